@@ -2,7 +2,8 @@
 //
 //   1  src/machines and src/core do no I/O; machines do not invoke, spawn or send to actors
 //   4  only src/cli and scenarios/engine/live create transports, and only transports import packages for networks and servers
-//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports none of them
+//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports none of them;
+//      the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
@@ -15,6 +16,15 @@ const root = resolve(process.argv[2] ?? dirname(dirname(fileURLToPath(import.met
 
 /** The folders in order. Each may import itself and those before it. */
 const FOLDERS = ['src/core', 'src/machines', 'src/streams', 'src/actors', 'scenarios', 'src/cli'];
+/** The folders of src/actors, lowest first. Each may import itself and those before it. docs/architecture.md draws them. */
+const ACTORS = [
+  ...['stores', 'processes', 'api', 'inspector', 'faults'],
+  ...['raft', 'peers', 'shard', 'control', 'access'],
+  ...['agent', 'fleet', 'ingest'],
+  ...['redis', 'history', 'compute', 'queries', 'subscriptions'],
+  ...['protocols', 'promql', 'alerts'],
+  ...['broker', 'dashboard', 'transports'],
+];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
@@ -75,6 +85,7 @@ function* sources(directory) {
 }
 
 const folderOf = (file) => FOLDERS.find((folder) => file.startsWith(`${folder}/`));
+const actorsFolderOf = (file) => /^src\/actors\/([^/]+)\//.exec(file)?.[1];
 const isIn = (file, places) => places.some((place) => file.startsWith(place));
 const lineOf = (text, index) => text.slice(0, index).split('\n').length;
 /** Removes comments, but keeps the line numbers. */
@@ -106,6 +117,9 @@ function checkFile(file, line, target, isTypes) {
   } else if (FOLDERS.indexOf(targetFolder) > FOLDERS.indexOf(folder)) {
     complain(file, line, `law 6: ${folder} must not import ${targetFolder}`);
   }
+  const [from, to] = [actorsFolderOf(file), actorsFolderOf(target)];
+  if (ACTORS.includes(from) && ACTORS.indexOf(to) > ACTORS.indexOf(from))
+    complain(file, line, `law 6: actors/${from} must not import actors/${to}, which is above it`);
   if (!isTypes && target.startsWith('src/actors/transports/') && !isIn(file, OUTSIDE_ADAPTERS))
     complain(file, line, `law 4: only cli and scenarios/engine/live may create ${target}`);
 }
@@ -153,6 +167,12 @@ for (const folder of ['src', 'scenarios', 'web']) {
     const file = relative(root, path).split(sep).join('/');
     const text = withoutComments(readFileSync(path, 'utf8'));
     files++;
+    if (file.startsWith('src/actors/') && !ACTORS.includes(actorsFolderOf(file)))
+      complain(
+        file,
+        1,
+        'law 6: its folder has no place in the order of src/actors; add it to ACTORS in scripts/walls.mjs',
+      );
     checkImports(file, text);
     checkLines(file, text);
   }

@@ -1,6 +1,6 @@
 // Measures the query engine of one broker alone, in this process.
 import { createInlinePool, type ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../src/actors/compute/reducer.ts';
+import { createReducer } from '../../src/actors/queries/reducer.ts';
 import { createThreadPool } from '../../src/actors/compute/thread-pool.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';

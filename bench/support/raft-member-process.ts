@@ -4,7 +4,7 @@
 //   node dist/bench/support/raft-member-process.js ID DIRECTORY id=grpc-address=client-address …
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { createPeers } from '../../src/actors/peers/create-peers.ts';
-import { createRaftGroups } from '../../src/actors/raft/raft-groups.ts';
+import { createRaftGroups } from '../../src/actors/peers/raft-groups.ts';
 import { crc32c } from '../../src/actors/stores/native-functions.ts';
 import { openLog } from '../../src/actors/stores/create-log-store.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';

@@ -2,9 +2,9 @@
 import { Subject } from 'rxjs';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import { webTransportRoute } from '../../src/actors/dashboard/webtransport-route.ts';
+import { webTransportRoute } from '../../src/actors/transports/webtransport-route.ts';
 import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { BrowserConnection } from '../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
 import { startHttpServer } from '../../src/actors/transports/http-server.ts';
 import { startWebTransport } from '../../src/actors/transports/quic/webtransport-server.ts';
 import { startWsServer } from '../../src/actors/transports/ws-server.ts';

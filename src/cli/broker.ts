@@ -7,7 +7,7 @@ import { reportOwnRows } from '../actors/broker/own-rows.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import { type Route, route } from '../actors/api/http-route.ts';
-import { brokerRoutes } from '../actors/api/broker-routes.ts';
+import { brokerRoutes } from '../actors/broker/broker-routes.ts';
 import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
 import { checkRaftOptions } from '../actors/raft/options.ts';
 import { createEngineClient } from '../actors/history/engine-client.ts';

@@ -1,4 +1,4 @@
-import type { HostsAnswer } from '../actors/api/fetch-hosts.ts';
+import type { HostsAnswer } from '../actors/queries/fetch-hosts.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { ageText } from '../core/units.ts';

@@ -1,5 +1,5 @@
 // `vedette machines`: shows the running statecharts of brokers and agents.
-import { machinesOf } from '../actors/inspector/broker-machines.ts';
+import { machinesOf } from '../actors/dashboard/broker-machines.ts';
 import type { Arrow, Box, Chart } from '../actors/inspector/chart.ts';
 import { type AskMachines, gatherMachines, type MachineList } from '../actors/inspector/machine-questions.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';

@@ -2,7 +2,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../src/actors/compute/reducer.ts';
+import { createReducer } from '../../src/actors/queries/reducer.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';

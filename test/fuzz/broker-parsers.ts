@@ -1,7 +1,7 @@
 // Requests to a complete broker in memory, over HTTP and gRPC. The broker must answer or refuse each of them, and keep running.
 import { NEVER, Subject } from 'rxjs';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { brokerRoutes } from '../../src/actors/api/broker-routes.ts';
+import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
 import type { Broker } from '../../src/actors/broker/broker.ts';
 import { adminAnswers } from '../../src/actors/transports/grpc/admin-codec.ts';
 import { VedetteError } from '../../src/core/errors.ts';

@@ -7,7 +7,7 @@ import { ticketIn } from '../../src/actors/transports/quic/tickets.ts';
 import { serveSession } from '../../src/actors/transports/quic/webtransport-session.ts';
 import { tokenIn } from '../../src/actors/access/token-header.ts';
 import { findToken, hashOf, parseToken, parseTokenRequest } from '../../src/actors/access/tokens.ts';
-import { parseAggregate, parseTopK } from '../../src/actors/compute/aggregate-messages.ts';
+import { parseAggregate, parseTopK } from '../../src/actors/queries/aggregate-messages.ts';
 import { checkConfig } from '../../src/actors/control/cluster-config.ts';
 import { idOf, parseBrowserMessage } from '../../src/actors/dashboard/browser-messages.ts';
 import { parseFault } from '../../src/actors/faults/fault-body.ts';
@@ -20,7 +20,7 @@ import { decodeProposal, encodeProposal } from '../../src/actors/shard/row-propo
 import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { checkSubscribeRequest } from '../../src/actors/subscriptions/request.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/actors/transports/grpc/peer-codec.ts';
-import type { Directory } from '../../src/actors/broker/directory.ts';
+import type { Directory } from '../../src/actors/shard/directory.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import type { AdminService, ClusterStatus, NodeStatus } from '../../src/actors/api/admin-service.ts';
 import type { Broker } from '../../src/actors/broker/broker.ts';
 import { checkConfig, configFrom } from '../../src/actors/control/cluster-config.ts';
-import { brokerRoutes } from '../../src/actors/api/broker-routes.ts';
+import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
 import { isReply, type Route } from '../../src/actors/api/http-route.ts';
 import type { MonitorService } from '../../src/actors/api/monitor-service.ts';
 import { createAdminClient } from '../../src/actors/transports/grpc/admin-client.ts';

@@ -8,7 +8,7 @@ import { firstValueFrom } from 'rxjs';
 import WebSocket from 'ws';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
-import type { BrowserConnection } from '../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
 import { startWsServer, type WsServer } from '../../src/actors/transports/ws-server.ts';
 import type { BrokerId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';

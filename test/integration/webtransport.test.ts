@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { firstValueFrom, Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Caller } from '../../src/actors/access/caller.ts';
+import type { Caller } from '../../src/actors/api/caller.ts';
 import type { Token } from '../../src/actors/access/tokens.ts';
 import { createGate, openGate } from '../../src/actors/transports/access.ts';
 import { loadQuiche } from '../../src/actors/transports/quic/quiche.ts';

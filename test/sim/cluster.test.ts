@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
 import { prometheusText } from '../../src/actors/broker/broker-metrics.ts';
 import type { ClusterStatus } from '../../src/actors/api/admin-service.ts';
-import { brokerRoutes } from '../../src/actors/api/broker-routes.ts';
+import { brokerRoutes } from '../../src/actors/broker/broker-routes.ts';
 import { isReply } from '../../src/actors/api/http-route.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import type { VedetteError } from '../../src/core/errors.ts';

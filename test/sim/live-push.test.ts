@@ -5,7 +5,7 @@ import { Subject } from 'rxjs';
 import { test } from 'uvu';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
-import type { BrowserConnection } from '../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { vedette } from '../../src/core/proto.ts';

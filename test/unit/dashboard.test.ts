@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
 import { isReply, type Route } from '../../src/actors/api/http-route.ts';
 import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
-import type { BrowserConnection } from '../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../src/actors/dashboard/browser-connection.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
 import type { FetchJson } from '../../src/actors/dashboard/cluster-routes.ts';
 import { invalidArgument, unavailable, VedetteError } from '../../src/core/errors.ts';

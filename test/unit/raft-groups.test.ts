@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { checkRaftOptions } from '../../src/actors/raft/options.ts';
-import { createRaftGroups } from '../../src/actors/raft/raft-groups.ts';
+import { createRaftGroups } from '../../src/actors/peers/raft-groups.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId, GroupId } from '../../src/core/ids.ts';
 import type { RaftEnvelope } from '../../src/streams/envelope.ts';

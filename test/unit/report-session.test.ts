@@ -3,7 +3,7 @@ import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { defaultConfig } from '../../src/actors/control/cluster-config.ts';
-import type { Directory } from '../../src/actors/broker/directory.ts';
+import type { Directory } from '../../src/actors/shard/directory.ts';
 import { createIngest } from '../../src/actors/ingest/ingest.ts';
 import { openReportSession } from '../../src/actors/ingest/report-session.ts';
 import { createRouter } from '../../src/actors/ingest/router.ts';

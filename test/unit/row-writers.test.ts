@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
-import type { Directory } from '../../src/actors/broker/directory.ts';
+import type { Directory } from '../../src/actors/shard/directory.ts';
 import { createRowWriters } from '../../src/actors/redis/row-writers.ts';
 import { createStoredRows } from '../../src/actors/redis/stored-rows.ts';
 import type { Redis } from '../../src/actors/redis/open-redis.ts';

@@ -1,7 +1,7 @@
 // Requests between brokers: sent directly or forwarded, and their outcomes when connections break.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createRequestHandler } from '../../src/actors/peers/request-handler.ts';
+import { createRequestHandler } from '../../src/actors/broker/request-handler.ts';
 import { createRpc, type Rpc } from '../../src/actors/peers/rpc.ts';
 import { createSchemaCache } from '../../src/actors/shard/schemas.ts';
 import { createRowQueue } from '../../src/actors/ingest/row-queue.ts';

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Directory } from '../../src/actors/broker/directory.ts';
+import type { Directory } from '../../src/actors/shard/directory.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
 import { createShardHistory, type ShardHistoryPorts } from '../../src/actors/history/shard-history.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';

@@ -1,5 +1,5 @@
 // Creates a world (world.ts): real brokers on simulated machines, in virtual time.
-import { brokerRoutes } from '../../../src/actors/api/broker-routes.ts';
+import { brokerRoutes } from '../../../src/actors/broker/broker-routes.ts';
 import { compilePath } from '../../../src/actors/api/http-path.ts';
 import { isReply } from '../../../src/actors/api/http-route.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';

@@ -1,6 +1,6 @@
 // History in memory: the rows of all parts, reduced in TypeScript. A part has the rows of the entries `first` to `last` of a shard's log.
 import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../../src/actors/compute/reducer.ts';
+import { createReducer } from '../../../src/actors/queries/reducer.ts';
 import type { HistoryLevel, HistoryStore, StoredHost } from '../../../src/actors/history/history-store.ts';
 import { placeSteps } from '../../../src/actors/history/long-reduce.ts';
 import { decodeProposal, encodeProposal } from '../../../src/actors/shard/row-proposal.ts';

@@ -1,6 +1,6 @@
 // A browser's WebSocket, in memory.
 import { ReplaySubject, Subject } from 'rxjs';
-import type { BrowserConnection } from '../../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/browser-connection.ts';
 import { unavailable } from '../../../src/core/errors.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import type { Viewer } from '../run/stage.ts';

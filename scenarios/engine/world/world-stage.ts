@@ -4,7 +4,7 @@ import { NO_FIGURES } from '../../../src/actors/api/metrics-text.ts';
 import { createDashboard, type Dashboard } from '../../../src/actors/dashboard/dashboard.ts';
 import { injectOnLinks } from '../../../src/actors/faults/link-faults.ts';
 import type { Recorder } from '../../../src/actors/inspector/recorder.ts';
-import type { BrowserConnection } from '../../../src/actors/transports/browser-connection.ts';
+import type { BrowserConnection } from '../../../src/actors/dashboard/browser-connection.ts';
 import type { BrokerId, Millis } from '../../../src/core/ids.ts';
 import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
 import { createInspector, type Inspector } from '../../../src/streams/inspector.ts';

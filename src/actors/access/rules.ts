@@ -1,56 +1,7 @@
 // The access rules. HTTP routes have their rule in `access` (api/http-route.ts); the tables below have those of all gRPC methods and WebSocket
 // operations. transports/access.ts enforces them.
+import type { Access } from '../api/caller.ts';
 import type { Route } from '../api/http-route.ts';
-import type { BrowserMessage } from '../dashboard/browser-messages.ts';
-import type { Role } from './tokens.ts';
-
-/**
- * - `anyone`: no token is needed. Only for health checks and logging in.
- * - `any-token`: viewers, agents and admins.
- * - `viewer`: reads. Admins may do it, too.
- * - `agent`: reports metrics. Admins may do it, too.
- * - `dashboard`: requests of dashboards to brokers.
- * - `broker`: requests between the brokers of a cluster.
- * - `join`: adds a broker. Admins may do it, and the new broker itself.
- * - `admin`: changes the cluster.
- */
-export type Access = 'anyone' | 'any-token' | 'viewer' | 'agent' | 'dashboard' | 'broker' | 'join' | 'admin';
-
-/**
- * Brokers and dashboards need no token if their certificate is from the cluster's own authority. A dashboard with any other certificate
- * needs one.
- */
-export type CertificateRole = 'broker' | 'dashboard';
-
-/**
- * The role of a caller. If no tokens are needed, a caller on the same host is `local`, and may do everything. Others, and all that come
- * through a proxy, are guests: they may do everything that is not for admins.
- */
-export type CallerRole = Role | CertificateRole | 'local' | 'guest';
-
-const EVERYTHING: readonly Access[] = [
-  'anyone',
-  'any-token',
-  'viewer',
-  'agent',
-  'dashboard',
-  'broker',
-  'join',
-  'admin',
-];
-
-const ALLOWED: Readonly<Record<CallerRole, readonly Access[]>> = {
-  viewer: ['anyone', 'any-token', 'viewer'],
-  agent: ['anyone', 'any-token', 'agent'],
-  admin: ['anyone', 'any-token', 'viewer', 'agent', 'join', 'admin'],
-  broker: EVERYTHING,
-  local: EVERYTHING,
-  // A dashboard reads for viewers, and passes on the samples of agents. It passes on the changes of an admin with the admin's token.
-  dashboard: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard'],
-  guest: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard', 'broker', 'join'],
-};
-
-export const mayCall = (role: CallerRole, access: Access): boolean => ALLOWED[role].includes(access);
 
 export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/grpc.health.v1.Health/Check': 'anyone',
@@ -114,7 +65,9 @@ export function hasSafeAccess({ method, path, access }: Omit<Route, 'handle'>): 
   return method === 'GET' ? access !== 'anyone' : access === 'admin';
 }
 
-export const WEBSOCKET_ACCESS: Readonly<Record<BrowserMessage['op'], Access>> = {
+type BrowserOperation = 'subscribe' | 'update' | 'unsubscribe' | 'ack' | 'ping';
+
+export const WEBSOCKET_ACCESS: Readonly<Record<BrowserOperation, Access>> = {
   subscribe: 'viewer',
   update: 'viewer',
   unsubscribe: 'viewer',

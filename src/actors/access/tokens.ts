@@ -4,10 +4,8 @@ import type { Observable } from 'rxjs';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
+import { type Role, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
-
-const ROLES = ['viewer', 'agent', 'admin', 'dashboard'] as const;
-export type Role = (typeof ROLES)[number];
 
 export interface Token {
   readonly id: string;
@@ -48,7 +46,7 @@ export function findToken({ all }: Pick<Tokens, 'all'>, text: string): Token | n
 const HOSTS_MAX = 200;
 const NAME_MAX = 100;
 const HASH = /^[0-9a-f]{64}$/;
-const isRole = (value: unknown): value is Role => ROLES.some((role) => role === value);
+const isRole = (value: unknown): value is Role => TOKEN_ROLES.some((role) => role === value);
 const isName = (value: unknown): value is string => typeof value === 'string' && value.length <= NAME_MAX;
 const areHosts = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((name) => typeof name === 'string' && name !== '' && name.length <= 128);
@@ -68,7 +66,7 @@ export function parseTokenRequest(body: unknown): Pick<Token, 'role' | 'name' | 
   for (const field of Object.keys(others))
     throw invalidArgument(field, `${field} is not a known field${didYouMean(field, ['role', 'name', 'hosts'])}`);
   if (!isName(name)) throw invalidArgument('name', `name must be a text of at most ${NAME_MAX} characters`);
-  if (!isRole(role)) throw invalidArgument('role', `role must be one of ${ROLES.join(', ')}`);
+  if (!isRole(role)) throw invalidArgument('role', `role must be one of ${TOKEN_ROLES.join(', ')}`);
   if (!areHosts(hosts) || hosts.length > HOSTS_MAX)
     throw invalidArgument('hosts', `hosts must be a list of at most ${HOSTS_MAX} names or globs`);
   if (hosts.length > 0 && role !== 'agent')

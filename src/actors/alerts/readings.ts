@@ -11,7 +11,7 @@ import { labelOf, matchNames } from '../../core/names.ts';
 import { isOwnHost, matchHosts, NO_HOST, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../api/fetch-hosts.ts';
+import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/fetch-hosts.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';

@@ -1,5 +1,10 @@
 // Shows and manages the cluster. Independent of the transport: called by the gRPC server, the HTTP routes and tests.
-import type { SessionCall } from '../control/control-proposer.ts';
+
+/** A call of a session that the caller opened itself. */
+export interface SessionCall {
+  readonly session: number;
+  readonly sequence: number;
+}
 
 export interface BrokerStatus {
   readonly id: string;

@@ -1,8 +1,7 @@
 // A route of the HTTP API. Independent of the server, so that tests can call routes directly.
 import { invalidArgument } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
-import type { Caller } from '../access/caller.ts';
-import type { Access } from '../access/rules.ts';
+import type { Access, Caller } from './caller.ts';
 
 export interface HttpRequest {
   /** The values of the names in braces in the path, decoded. */

@@ -2,13 +2,13 @@
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { QueryFigures } from './measured-service.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
-import type { Aggregates } from '../compute/aggregates.ts';
+import type { Aggregates } from '../queries/aggregates.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
-import type { RaftGroups } from '../raft/raft-groups.ts';
+import type { RaftGroups } from '../peers/raft-groups.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { Ingest } from '../ingest/ingest.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';

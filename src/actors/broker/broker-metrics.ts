@@ -9,7 +9,7 @@ import {
   type ProcessFigures,
   processMetrics,
 } from '../api/metrics-text.ts';
-import { storageMetrics } from '../redis/storage-metrics.ts';
+import { storageMetrics } from './storage-metrics.ts';
 import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
 
 export interface BrokerProcessFigures extends ProcessFigures {

@@ -4,8 +4,8 @@ import type { AgentId, BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { CallContext, MonitorService } from '../api/monitor-service.ts';
-import { createAggregates } from '../compute/aggregates.ts';
-import { createReducer } from '../compute/reducer.ts';
+import { createAggregates } from '../queries/aggregates.ts';
+import { createReducer } from '../queries/reducer.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import { createBrokerHistory } from '../history/broker-history.ts';
@@ -23,7 +23,7 @@ import { createShardReaders } from '../shard/shard-readers.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import { createSubscriptions } from '../subscriptions/subscriptions.ts';
 import type { BrokerPorts } from './broker.ts';
-import type { Directory } from './directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { MemoryGuard } from './memory-guard.ts';
 
 export interface BrokerServicePorts {

@@ -10,13 +10,13 @@ import { createMemberKeeper } from '../control/member-keeper.ts';
 import { followMembership } from '../control/membership.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import type { Peers } from '../peers/peers.ts';
-import type { RaftGroups } from '../raft/raft-groups.ts';
+import type { RaftGroups } from '../peers/raft-groups.ts';
 import type { Layouts } from '../shard/placement/layout.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
 import { createShardMover } from '../shard/placement/shard-mover.ts';
 import type { BrokerPorts } from './broker.ts';
-import type { Directory } from './directory.ts';
+import type { Directory } from '../shard/directory.ts';
 
 export interface ClusterUpkeepPorts {
   readonly broker: BrokerPorts;

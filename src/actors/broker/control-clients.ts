@@ -9,7 +9,7 @@ import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRemoteWrite } from '../protocols/remote-writers.ts';
 import type { BrokerService } from './broker-service.ts';
-import type { Directory } from './directory.ts';
+import type { Directory } from '../shard/directory.ts';
 
 export interface ControlClientPorts {
   readonly broker: BrokerPorts;

@@ -3,7 +3,7 @@ import { type Observable, Subject } from 'rxjs';
 import type { BrokerId, ClusterId, ShardId } from '../../core/ids.ts';
 import type { BrokerFacts } from '../../core/control/agreed-members.ts';
 import { shardOf } from '../../core/placement.ts';
-import type { BrokerInfo, Directory } from './directory.ts';
+import type { BrokerInfo, Directory } from '../shard/directory.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { Layouts } from '../shard/placement/layout.ts';

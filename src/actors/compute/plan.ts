@@ -12,7 +12,7 @@ import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts'
 import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
-import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from './groups.ts';
+import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
 
 export interface Plan {
   readonly job: Job;

@@ -3,7 +3,7 @@ import type { AgreedEvent } from '../../core/control/agreed-events.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { isMemberOf, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { ClusterStatus, LinkStatus, NodeStatus, ShardMove } from '../api/admin-service.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { LostDisks } from './lost-disks.ts';

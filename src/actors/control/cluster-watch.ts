@@ -11,7 +11,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { ControlGroup } from './control-group.ts';
 
 export interface ClusterWatchPorts {

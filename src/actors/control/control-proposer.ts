@@ -13,12 +13,7 @@ import { notDone } from '../../core/outcome.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { RpcOutcome } from '../../streams/envelope.ts';
 import type { CallDone, LeaderCalls } from '../peers/leader-calls.ts';
-
-/** A call of a session that the caller opened itself. */
-export interface SessionCall {
-  readonly session: number;
-  readonly sequence: number;
-}
+import type { SessionCall } from '../api/admin-service.ts';
 
 export interface ControlProposer {
   /** Uses the session of this broker, or the caller's if `call` is set. `done` is called exactly once. */

@@ -6,7 +6,7 @@ import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { WEBSOCKET_ACCESS } from '../access/rules.ts';
-import type { BrowserConnection } from '../transports/browser-connection.ts';
+import type { BrowserConnection } from './browser-connection.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import {
   BINARY_SUBPROTOCOL,

@@ -8,7 +8,7 @@
 // A live query starts with its first viewer and ends with the last.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
-import { aggregateJson, askAggregate, askTopK, topKJson } from '../api/aggregate-routes.ts';
+import { aggregateJson, askAggregate, askTopK, topKJson } from '../queries/aggregate-routes.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import { errorMessage, type LiveMessage } from './browser-messages.ts';

@@ -1,8 +1,7 @@
 // Logging in to the dashboard with a token. The browser keeps it in a cookie that scripts cannot read. The dashboard stores nothing, so a login
 // survives its restart, and is valid on every dashboard that is reached under the same host name.
 import { VedetteError } from '../../core/errors.ts';
-import { localCaller } from '../access/caller.ts';
-import { mayCall } from '../access/rules.ts';
+import { localCaller, mayCall } from '../api/caller.ts';
 import { sessionCookie } from '../access/token-header.ts';
 import type { Token } from '../access/tokens.ts';
 import { type HttpReply, reply, type Route, route } from '../api/http-route.ts';

@@ -13,7 +13,7 @@ import {
   type SeenMessages,
 } from '../inspector/machine-questions.ts';
 import { pairMessages } from '../inspector/pair-messages.ts';
-import { machinesOf } from '../inspector/broker-machines.ts';
+import { machinesOf } from './broker-machines.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 

@@ -3,7 +3,7 @@ import type { VedetteError } from '../../core/errors.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
-import type { BrowserConnection } from '../transports/browser-connection.ts';
+import type { BrowserConnection } from './browser-connection.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { errorMessage, type SubscribeMessage, type UpdateMessage } from './browser-messages.ts';
 import { DatagramRows } from './datagram-rows.ts';

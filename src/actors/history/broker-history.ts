@@ -10,7 +10,7 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';

@@ -4,7 +4,7 @@ import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { HostHeartbeat, HostHeartbeats, HostDuplicate } from '../../streams/envelope.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { Peers } from '../peers/peers.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { isLinked, relayTo } from '../peers/relay.ts';

@@ -8,7 +8,7 @@ import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { CallContext, ReportCall } from '../api/monitor-service.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RowQueue } from './row-queue.ts';

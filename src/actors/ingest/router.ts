@@ -9,7 +9,7 @@ import type { Outcome } from '../../core/outcome.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import { encodeProposal, type RowProposal } from '../shard/row-proposal.ts';
 
 export interface Router {

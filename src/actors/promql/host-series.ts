@@ -15,7 +15,7 @@ import { promqlLabel } from '../../core/prometheus/names.ts';
 import { type Samples, timeOf } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
-import type { Reducer } from '../compute/reducer.ts';
+import type { Reducer } from '../queries/reducer.ts';
 import type { Shard } from '../shard/shard.ts';
 import { type SeriesSelector, selectSeries } from './matching.ts';
 import type { Results } from './read-shards.ts';

@@ -1,16 +1,24 @@
 // Alert rules, recording rules and alerts in the shapes of Prometheus's HTTP API. Grafana lists them under Alerting.
-import { type AlertState, alertLabels } from '../../core/alerts/alert-log.ts';
-import { parseRule, type Rule } from '../../core/alerts/rule.ts';
+import { type AgreedAlert, type AlertState, alertLabels } from '../../core/alerts/alert-log.ts';
+import { parseRule, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
 import { ruleQuery } from '../../core/alerts/rule-query.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { durationText } from '../../core/units.ts';
-import type { AlertJson, Alerts } from '../alerts/alerts.ts';
 import type { RecordingRules } from './recording-rules.ts';
 import type { RuleRun, RuleRuns } from './rule-runs.ts';
 
+interface ActiveAlert extends Pick<AgreedAlert, 'rule' | 'labels' | 'text' | 'state' | 'beganMs' | 'value'> {
+  readonly hostId: string;
+  readonly why: string;
+}
+
 export interface RuleSources {
-  readonly alerts: Pick<Alerts, 'list' | 'rules' | 'runs'>;
+  readonly alerts: {
+    list(): { readonly alerts: readonly ActiveAlert[] };
+    rules(): readonly { readonly name: string; readonly rule: RuleJson }[];
+    readonly runs: RuleRuns;
+  };
   readonly recordingRules: Pick<RecordingRules, 'all' | 'runs'>;
 }
 
@@ -32,7 +40,7 @@ const STATES: Readonly<Record<AlertState, string>> = {
 const NEVER = '0001-01-01T00:00:00Z';
 
 export function createPrometheusRules(sources: () => RuleSources): PrometheusRules {
-  function alertingRule(rule: Rule, alerts: readonly AlertJson[], runs: RuleRuns) {
+  function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns) {
     const active = alerts.filter((alert) => alert.rule === rule.name).map(alertShape);
     const states = active.map(({ state }) => state);
     return {
@@ -121,7 +129,7 @@ function healthOf(run: RuleRun | undefined) {
   };
 }
 
-function alertShape({ rule, hostId, labels, text, why, state, beganMs, value }: AlertJson) {
+function alertShape({ rule, hostId, labels, text, why, state, beganMs, value }: ActiveAlert) {
   return {
     labels: alertLabels({ rule, subject: hostId, labels }),
     annotations: annotationsOf(text, why),

@@ -12,7 +12,7 @@ import { isInstant, type Selection, selectSteps, spanOf } from '../../core/promq
 import { endsOf } from '../../core/promql/staleness.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { missingThrough } from '../compute/plan.ts';
-import type { Reducer } from '../compute/reducer.ts';
+import type { Reducer } from '../queries/reducer.ts';
 import type { Shard } from '../shard/shard.ts';
 import { addHostSeries } from './host-series.ts';
 import { labelsOf, type SeriesSelector, selectSeries } from './matching.ts';

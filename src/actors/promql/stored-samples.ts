@@ -14,7 +14,7 @@ import type { Samples } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { MINUTE_MS } from '../../core/units.ts';
-import type { Reducer } from '../compute/reducer.ts';
+import type { Reducer } from '../queries/reducer.ts';
 import type { Shard } from '../shard/shard.ts';
 import { hostsOf, labelsOf, type SeriesSelector } from './matching.ts';
 

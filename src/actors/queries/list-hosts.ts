@@ -11,7 +11,7 @@ import type { vedette } from '../../core/proto.ts';
 import { shortList } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { StoredHost, StoredRows } from '../redis/stored-rows.ts';
 import { lastSeenOf, type Shard } from '../shard/shard.ts';
 import { checkPatterns, isEventual } from './check-request.ts';

@@ -1,6 +1,6 @@
 // Queries for the rows of a host, and the lists of hosts and brokers. The rows come from memory, the history on disk, Redis, or another broker.
 import type { Clock } from '../../streams/clock.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
 import { createListHosts } from './list-hosts.ts';

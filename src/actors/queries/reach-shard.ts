@@ -5,7 +5,7 @@ import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { Shard } from '../shard/shard.ts';
 import { sleep } from '../../streams/sleep.ts';

@@ -5,7 +5,7 @@ import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import type { StorageStatus } from '../api/admin-service.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Redis } from './open-redis.ts';
 import type { PoolFigures } from './pool.ts';

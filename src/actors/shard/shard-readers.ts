@@ -3,7 +3,7 @@
 import type { ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from './directory.ts';
 import { type ReaderPorts, ShardReader } from './shard-reader.ts';
 import { Tail } from './window/tail.ts';
 

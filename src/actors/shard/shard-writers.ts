@@ -2,7 +2,7 @@
 import type { ClusterId, Millis, ShardId, Term } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from './directory.ts';
 import type { ShardReaders } from './shard-readers.ts';
 import type { Shard } from './shard.ts';
 

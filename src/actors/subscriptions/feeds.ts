@@ -7,7 +7,7 @@ import type { BrokerId, ClusterId, LogIndex, Millis, ShardId } from '../../core/
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Feed, Positions } from './feed.ts';

@@ -4,7 +4,7 @@ import { invalidArgument } from '../../core/errors.ts';
 import type { ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import { checkPatterns } from '../queries/check-request.ts';
 import { shardsOf } from '../queries/list-hosts.ts';
 

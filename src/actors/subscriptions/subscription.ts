@@ -17,7 +17,7 @@ import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { runMachine, type Untimed } from '../../streams/run-machine.ts';
 import type { Sink } from '../../streams/sink.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';

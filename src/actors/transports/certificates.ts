@@ -8,7 +8,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { countText, DAY_MS } from '../../core/units.ts';
-import type { CertificateRole } from '../access/rules.ts';
+import type { CertificateRole } from '../api/caller.ts';
 
 interface Pair {
   readonly cert: Buffer;

@@ -10,7 +10,7 @@ import { type ErrorCode, errorJson, invalidArgument, VedetteError } from '../../
 import { cannotListen } from './connection-problem.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText, splitAddress } from '../../core/units.ts';
-import type { Caller } from '../access/caller.ts';
+import type { Caller } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
 import { hasSafeAccess } from '../access/rules.ts';
 import { tokenIn } from '../access/token-header.ts';

@@ -1,7 +1,7 @@
 // Runs the routes of the HTTP API in this process, for commands that print their results. The data comes from the brokers over gRPC.
 import type { Route } from '../../actors/api/http-route.ts';
-import { hostRoutes } from '../../actors/api/host-routes.ts';
-import { queryRoutes } from '../../actors/api/query-routes.ts';
+import { hostRoutes } from '../../actors/queries/host-routes.ts';
+import { queryRoutes } from '../../actors/promql/query-routes.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import { createBrokerPool } from '../../actors/dashboard/broker-pool.ts';
 import { assert } from '../../core/assert.ts';

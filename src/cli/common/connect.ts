@@ -1,7 +1,7 @@
 // Connects commands to brokers, with the right certificates and token.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CertificateRole } from '../../actors/access/rules.ts';
+import type { CertificateRole } from '../../actors/api/caller.ts';
 import { type AdminClient, createAdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';

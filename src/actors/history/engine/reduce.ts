@@ -11,7 +11,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { matchSeries } from '../../../core/names.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
-import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../compute/groups.ts';
+import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/compute/groups.ts';
 import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
 import { ask, type Result, rowsOf } from './database.ts';

@@ -7,8 +7,8 @@ import type {
   ConfigAnswer,
   NodeStatus,
   ShardMove,
+  SessionCall,
 } from '../../api/admin-service.ts';
-import type { SessionCall } from '../../control/control-proposer.ts';
 
 const callOf = (call: vedette.v1.ICall | null | undefined): SessionCall | undefined =>
   call === null || call === undefined ? undefined : { session: call.session ?? 0, sequence: call.sequence ?? 0 };

@@ -27,7 +27,7 @@ import type { Headers } from '../../access/token-header.ts';
 import type { CallContext, MonitorService } from '../../api/monitor-service.ts';
 import { type OtlpRequest, storeOtlp } from '../../protocols/protocol-routes.ts';
 import type { SampleForwarder } from '../../protocols/sample-forwarder.ts';
-import type { Caller } from '../../access/caller.ts';
+import type { Caller } from '../../api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
 import { adminAnswers } from './admin-codec.ts';
 import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certificates.ts';

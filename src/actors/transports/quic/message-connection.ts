@@ -5,7 +5,7 @@ import { ReplaySubject, Subject } from 'rxjs';
 import { unavailable } from '../../../core/errors.ts';
 import { type Frame, frameHead } from '../../../core/http3/frames.ts';
 import { BINARY_SUBPROTOCOL, POLICY_VIOLATION } from '../../dashboard/browser-messages.ts';
-import type { BrowserConnection } from '../browser-connection.ts';
+import type { BrowserConnection } from '../../dashboard/browser-connection.ts';
 import type { MessageStream } from './webtransport-session.ts';
 
 const TEXT = 0;

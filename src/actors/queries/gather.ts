@@ -14,11 +14,11 @@ import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
-import type { Directory } from '../broker/directory.ts';
-import { missingReason, shardsOf } from '../queries/list-hosts.ts';
+import type { Directory } from '../shard/directory.ts';
+import { missingReason, shardsOf } from './list-hosts.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
-import { isTransient, type ReachShard } from '../queries/reach-shard.ts';
+import { isTransient, type ReachShard } from './reach-shard.ts';
 
 export interface Gathered<Result> {
   readonly partials: readonly Result[];

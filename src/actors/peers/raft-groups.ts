@@ -6,12 +6,12 @@ import type { Inspector } from '../../streams/inspector.ts';
 import { type SeenMessage, seenType } from '../../streams/message-log.ts';
 import type { Random } from '../../streams/random.ts';
 import type { RaftMessage } from '../../machines/raft/messages.ts';
-import type { RaftGroup, StateMachine } from './raft-group.ts';
-import type { RaftGroupOptions } from './options.ts';
-import { createRaftGroup } from './create-raft-group.ts';
-import type { SnapshotPorts } from './snapshots/group-snapshots.ts';
+import type { RaftGroup, StateMachine } from '../raft/raft-group.ts';
+import type { RaftGroupOptions } from '../raft/options.ts';
+import { createRaftGroup } from '../raft/create-raft-group.ts';
+import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../stores/log-store.ts';
-import { createBrokerHeartbeats } from '../peers/broker-heartbeats.ts';
+import { createBrokerHeartbeats } from './broker-heartbeats.ts';
 
 export interface RaftGroups {
   readonly groups: ReadonlyMap<GroupId, RaftGroup>;

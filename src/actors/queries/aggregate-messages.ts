@@ -8,9 +8,9 @@ import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
-import { checkPatterns, missingRows } from '../queries/check-request.ts';
-import { missingReason } from '../queries/list-hosts.ts';
-import { ceilMillis, floorMillis, parseInstant } from '../queries/timestamps.ts';
+import { checkPatterns, missingRows } from './check-request.ts';
+import { missingReason } from './list-hosts.ts';
+import { ceilMillis, floorMillis, parseInstant } from './timestamps.ts';
 
 type Common = Pick<
   vedette.v1.AggregateRequest,

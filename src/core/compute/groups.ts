@@ -1,11 +1,11 @@
 // Decides which group a sample belongs to: by the labels of its series and, where the series lacks one, of its host.
-import { cached } from '../../core/cached.ts';
-import { valueOf } from '../../core/compute/cells.ts';
-import type { PartialGroup } from '../../core/compute/partial.ts';
-import type { ReduceRequest } from '../../core/compute/request.ts';
-import { encodeSeries } from '../../core/compute/series-group.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import { labelOf, matchNames } from '../../core/names.ts';
+import { cached } from '../cached.ts';
+import { valueOf } from './cells.ts';
+import type { PartialGroup } from './partial.ts';
+import type { ReduceRequest } from './request.ts';
+import { encodeSeries } from './series-group.ts';
+import type { SeriesDefinition } from '../frame.ts';
+import { labelOf, matchNames } from '../names.ts';
 
 /** One value for each name that the request groups by (`by`); undefined if the host or series does not have it. */
 export type Key = readonly (string | undefined)[];

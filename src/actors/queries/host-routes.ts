@@ -1,9 +1,9 @@
 // GET /api/v1/hosts. docs/protocol.md describes the responses.
 import { VedetteError } from '../../core/errors.ts';
 import { parseHostId } from '../../core/ids.ts';
-import { type Route, route } from './http-route.ts';
+import { type Route, route } from '../api/http-route.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
-import type { QueryPool } from './query-client.ts';
+import type { QueryPool } from '../api/query-client.ts';
 
 export function hostRoutes(pool: QueryPool): Route[] {
   const listHosts = createFetchHosts(pool);

@@ -1,21 +1,21 @@
 // The HTTP API of a broker.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Inspector } from '../../streams/inspector.ts';
-import type { AdminService } from './admin-service.ts';
+import type { AdminService } from '../api/admin-service.ts';
 import { alertRoutes } from '../alerts/alert-routes.ts';
-import type { Broker } from '../broker/broker.ts';
+import type { Broker } from './broker.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { accessRoutes } from '../access/access-routes.ts';
 import { changeTexts } from '../access/change-text.ts';
-import { changed, fieldsOf, reply, type Route, route, versionOf } from './http-route.ts';
+import { changed, fieldsOf, reply, type Route, route, versionOf } from '../api/http-route.ts';
 import { type AskMachines, answerMachines, gatherMachines } from '../inspector/machine-questions.ts';
 import { machineRoutes } from '../inspector/machine-routes.ts';
 import { recordingRoutes } from '../promql/recording-rules.ts';
 import { protocolRoutes } from '../protocols/protocol-routes.ts';
-import { metricsRoute } from './metrics-text.ts';
-import { hostRoutes } from './host-routes.ts';
-import { createLocalPool } from './query-client.ts';
-import { queryRoutes } from './query-routes.ts';
+import { metricsRoute } from '../api/metrics-text.ts';
+import { hostRoutes } from '../queries/host-routes.ts';
+import { createLocalPool } from '../api/query-client.ts';
+import { queryRoutes } from '../promql/query-routes.ts';
 
 export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector, metricsText: () => string): Route[] {
   const pool = createLocalPool(broker.service);

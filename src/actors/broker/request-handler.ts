@@ -12,7 +12,7 @@ import type { SchemaCache } from '../shard/schemas.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
-import type { Handler } from './rpc.ts';
+import type { Handler } from '../peers/rpc.ts';
 
 type Done = (outcome: RpcOutcome) => void;
 

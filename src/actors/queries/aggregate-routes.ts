@@ -5,11 +5,11 @@ import type { Millis } from '../../core/ids.ts';
 import { labelsFrom } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
-import { type Route, route } from './http-route.ts';
+import { toTimestamp } from './timestamps.ts';
+import { type Route, route } from '../api/http-route.ts';
 import { nameWarnings } from './name-warnings.ts';
-import type { QueryPool } from './query-client.ts';
-import { checkParameters, choiceOf, listOf, stepOf, timeOf } from './query-parameters.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { checkParameters, choiceOf, listOf, stepOf, timeOf } from '../api/query-parameters.ts';
 
 const COMMON = ['metric', 'fn', 'hosts', 'labels', 'start', 'end'] as const;
 const DEFAULT_K = 10;

@@ -4,11 +4,11 @@ import { merge, type PartialResult, type ReduceResult } from '../../core/compute
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
-import type { Directory } from '../broker/directory.ts';
+import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
-import { isEventual } from '../queries/check-request.ts';
+import { isEventual } from './check-request.ts';
 import type { StoredAggregates } from '../redis/stored-aggregates.ts';
-import type { ReachShard } from '../queries/reach-shard.ts';
+import type { ReachShard } from './reach-shard.ts';
 import { aggregateResponse, type Gaps, parseAggregate, parseTopK, topKResponse } from './aggregate-messages.ts';
 import { createGathering } from './gather.ts';
 import type { Reducer } from './reducer.ts';

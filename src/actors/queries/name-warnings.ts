@@ -3,9 +3,9 @@ import { nearest } from '../../core/did-you-mean.ts';
 import type { Millis } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
-import { toTimestamp } from '../queries/timestamps.ts';
+import { toTimestamp } from './timestamps.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
-import type { QueryPool } from './query-client.ts';
+import type { QueryPool } from '../api/query-client.ts';
 
 export interface QueriedNames {
   /** Selectors without a result. */

@@ -3,7 +3,7 @@ import type { Observable } from 'rxjs';
 import type { BrokerId, ClusterId, HostId, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
-import type { Shard } from '../shard/shard.ts';
+import type { Shard } from './shard.ts';
 
 export interface BrokerInfo {
   readonly id: BrokerId;

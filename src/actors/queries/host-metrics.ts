@@ -8,12 +8,12 @@ import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesFromProto } from '../../core/series-codec.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { runBatch } from '../queries/many-metrics.ts';
-import { type Route, route } from './http-route.ts';
+import { runBatch } from './many-metrics.ts';
+import { type Route, route } from '../api/http-route.ts';
 import { askAggregate, completeJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
-import type { QueryPool } from './query-client.ts';
-import { checkParameters, listOf, stepOf } from './query-parameters.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { checkParameters, listOf, stepOf } from '../api/query-parameters.ts';
 
 const PAGE_ROWS = 10_000;
 const PARAMETERS = ['metrics', 'start', 'end', 'step', 'fn'];

@@ -9,8 +9,8 @@ import { matchNames } from '../../core/names.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import { type ReadableShard, reduceLong } from '../history/long-reduce.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
-import type { ReducePool } from './reduce-pool.ts';
-import { missingThrough, plan } from './plan.ts';
+import type { ReducePool } from '../compute/reduce-pool.ts';
+import { missingThrough, plan } from '../compute/plan.ts';
 
 export interface Reducer {
   /**

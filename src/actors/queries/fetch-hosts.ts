@@ -2,8 +2,8 @@
 import { VedetteError } from '../../core/errors.ts';
 import { vedette } from '../../core/proto.ts';
 import { countText } from '../../core/units.ts';
-import { fromTimestamp } from '../queries/timestamps.ts';
-import type { QueryPool } from './query-client.ts';
+import { fromTimestamp } from './timestamps.ts';
+import type { QueryPool } from '../api/query-client.ts';
 
 const PAGE_HOSTS = 1_000;
 const { LINEARIZABLE, EVENTUAL } = vedette.v1.Consistency;

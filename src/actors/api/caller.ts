@@ -1,0 +1,87 @@
+// The caller of a request, and its rights.
+import { VedetteError } from '../../core/errors.ts';
+
+export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard'] as const;
+export type Role = (typeof TOKEN_ROLES)[number];
+
+/**
+ * - `anyone`: no token is needed. Only for health checks and logging in.
+ * - `any-token`: viewers, agents and admins.
+ * - `viewer`: reads. Admins may do it, too.
+ * - `agent`: reports metrics. Admins may do it, too.
+ * - `dashboard`: requests of dashboards to brokers.
+ * - `broker`: requests between the brokers of a cluster.
+ * - `join`: adds a broker. Admins may do it, and the new broker itself.
+ * - `admin`: changes the cluster.
+ */
+export type Access = 'anyone' | 'any-token' | 'viewer' | 'agent' | 'dashboard' | 'broker' | 'join' | 'admin';
+
+/**
+ * Brokers and dashboards need no token if their certificate is from the cluster's own authority. A dashboard with any other certificate
+ * needs one.
+ */
+export type CertificateRole = 'broker' | 'dashboard';
+
+/**
+ * The role of a caller. If no tokens are needed, a caller on the same host is `local`, and may do everything. Others, and all that come
+ * through a proxy, are guests: they may do everything that is not for admins.
+ */
+export type CallerRole = Role | CertificateRole | 'local' | 'guest';
+
+const EVERYTHING: readonly Access[] = [
+  'anyone',
+  'any-token',
+  'viewer',
+  'agent',
+  'dashboard',
+  'broker',
+  'join',
+  'admin',
+];
+
+const ALLOWED: Readonly<Record<CallerRole, readonly Access[]>> = {
+  viewer: ['anyone', 'any-token', 'viewer'],
+  agent: ['anyone', 'any-token', 'agent'],
+  admin: ['anyone', 'any-token', 'viewer', 'agent', 'join', 'admin'],
+  broker: EVERYTHING,
+  local: EVERYTHING,
+  // A dashboard reads for viewers, and passes on the samples of agents. It passes on the changes of an admin with the admin's token.
+  dashboard: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard'],
+  guest: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard', 'broker', 'join'],
+};
+
+export const mayCall = (role: CallerRole, access: Access): boolean => ALLOWED[role].includes(access);
+
+export interface Caller {
+  readonly role: CallerRole;
+  /** For the audit log: the role, id and name of the token, or where the call comes from. */
+  readonly name: string;
+  /** The hosts that an agent may report for: names and globs. Empty: all. */
+  readonly hosts: readonly string[];
+  /** The id of the token; null if there was none. */
+  readonly tokenId: string | null;
+  /** The token itself, to pass it on. */
+  readonly tokenText: string | null;
+}
+
+/** The caller for calls that do not come over the network. */
+export const localCaller: Caller = { role: 'local', name: 'this process', hosts: [], tokenId: null, tokenText: null };
+
+/** The role that the error message asks for, for kinds of access that are not named after a role. */
+const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', join: 'admin' };
+
+/** @throws VedetteError PERMISSION_DENIED if the caller may not do this. */
+export function checkRole({ role, name, tokenId }: Caller, access: Access): void {
+  if (mayCall(role, access)) return;
+  const needed = `this needs a token with the role ${ROLE_FOR[access] ?? access}`;
+  if (access === 'broker') throw new VedetteError('PERMISSION_DENIED', "this needs a broker's certificate");
+  if (role === 'dashboard' && tokenId === null)
+    throw new VedetteError('PERMISSION_DENIED', `${needed}; a dashboard's certificate is not enough`);
+  throw new VedetteError(
+    'PERMISSION_DENIED',
+    tokenId === null
+      ? `changes are accepted only from the server's own host, and this request came ${name}; ` +
+          'run "vedette cluster" on a broker\'s host, and name that broker with --brokers'
+      : `${needed}, and ${tokenId} has the role ${role}`,
+  );
+}
