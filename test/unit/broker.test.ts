@@ -13,7 +13,7 @@ import { crc32c } from '../../src/core/crc32c.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId, ClusterId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
+import { createRandom, type Random } from '../../src/streams/random.ts';
 import type { SnapshotMessage } from '../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../src/streams/wire.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -28,6 +28,7 @@ interface Setup {
   readonly after?: { readonly clock: VirtualClock; readonly disk: MemoryDisk };
   /** These replace parts of the broker. */
   readonly log?: Partial<BrokerLog>;
+  readonly random?: Random;
   readonly setCluster?: IdentityStore['setCluster'];
 }
 
@@ -53,7 +54,7 @@ function start({ cluster = '', after, ...overrides }: Setup = {}) {
     grpcAddress: 'x:1',
     httpAddress: 'x:2',
     clock,
-    random: createRandom(1),
+    random: overrides.random ?? createRandom(1),
     inspector,
     log: Object.assign(log, overrides.log),
     identity: {
@@ -179,6 +180,19 @@ test('if a part fails at the start, the broker reports the reason, and all its p
     inspector.machines({}).map(({ id, state }) => [id, state]),
     [['broker-1/broker', 'failed']],
   );
+});
+
+test('if a part cannot be created, the parts before it stop', () => {
+  const random = createRandom(1);
+  // These parts ask for their random numbers at different stages of the assembly.
+  for (const part of ['control', 'ingest', 'subscriptions', 'admin', 'alerts']) {
+    const clock = createVirtualClock();
+    const fork = (name: string) => (name === part ? assert.fail(`no ${part}`) : random.fork(name));
+    const after = { clock, disk: createMemoryDisk(clock) };
+    assert.throws(() => start({ after, random: { ...random, fork } }), { message: `no ${part}` });
+    clock.advance(100);
+    assert.equal(clock.pending, 0, `no timer is left without ${part}`);
+  }
 });
 
 test('a broker stops even if its log cannot be closed', () => {

@@ -3,6 +3,7 @@ import { unavailable, type VedetteError } from '../../core/errors.ts';
 import type { AgentId, BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
+import type { Stops } from '../../streams/stops.ts';
 import type { CallContext, MonitorService } from '../api/monitor-service.ts';
 import { createAggregates } from '../queries/aggregates.ts';
 import { createReducer } from '../queries/reducer.ts';
@@ -28,6 +29,7 @@ import type { MemoryGuard } from './memory-guard.ts';
 
 export interface BrokerServicePorts {
   readonly broker: BrokerPorts;
+  readonly stops: Stops;
   readonly directory: Directory;
   readonly config: () => ClusterConfig;
   readonly clusterEvents: ClusterEvents;
@@ -46,12 +48,12 @@ export type BrokerService = ReturnType<typeof createBrokerService>;
 
 export function createBrokerService({ broker, directory, config, clusterEvents, ...ports }: BrokerServicePorts) {
   const { id, clock, random, inspector, say, warn } = broker;
-  const { schemas, queue, budget, guard, refusal } = ports;
+  const { schemas, queue, budget, guard, refusal, stops } = ports;
   const common = { directory, clock, inspector, warn };
   const readers = createShardReaders(directory, clock);
   const reach = createReachShard(directory, clock);
 
-  const ingest = createIngest({ ...common, schemas, queue, random: random.fork('ingest'), config });
+  const ingest = stops.add(createIngest({ ...common, schemas, queue, random: random.fork('ingest'), config }));
   const samples = createSampleForwarder({
     agentId: `${id}/protocols` as AgentId,
     version: '',
@@ -63,11 +65,13 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     warn,
     random: random.fork('protocols'),
   });
+  stops.add(samples);
   const history =
     broker.history === undefined
       ? null
       : createBrokerHistory({ ...common, readers, store: broker.history, random: random.fork('history') });
-  const storage = createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers });
+  stops.add(history);
+  const storage = stops.add(createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers }));
   const reducer = createReducer({ budget, pool: broker.compute, history, admit: guard.admit });
   const aggregates = createAggregates({
     directory,
@@ -89,6 +93,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     config,
     random: random.fork('subscriptions'),
   });
+  stops.add(subscriptions);
 
   /** Only the leader of the control group evaluates rules, so it alone knows their health. */
   async function askPrometheus(
@@ -150,12 +155,5 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     aggregates,
     promql,
     subscriptions,
-    stop() {
-      ingest.stop();
-      subscriptions.stop();
-      samples.stop();
-      storage.stop();
-      history?.stop();
-    },
   };
 }

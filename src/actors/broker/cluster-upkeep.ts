@@ -1,6 +1,7 @@
 // The tasks that keep the cluster in order: its founding, its members, the reachable brokers, and the placement of the shards.
 import type { BehaviorSubject } from 'rxjs';
 import type { ClusterId } from '../../core/ids.ts';
+import type { Stops } from '../../streams/stops.ts';
 import { followClusterId } from '../control/cluster-id.ts';
 import { createClusterWatch } from '../control/cluster-watch.ts';
 import type { ControlGroup } from '../control/control-group.ts';
@@ -20,6 +21,7 @@ import type { Directory } from '../shard/directory.ts';
 
 export interface ClusterUpkeepPorts {
   readonly broker: BrokerPorts;
+  readonly stops: Stops;
   readonly control: ControlGroup;
   readonly peers: Peers;
   readonly raft: RaftGroups;
@@ -37,12 +39,11 @@ export interface ClusterUpkeepPorts {
 export interface ClusterUpkeep {
   /** Call this when the other brokers say that this one was removed. */
   removed(reason: string): void;
-  stop(): void;
 }
 
 export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: ClusterUpkeepPorts): ClusterUpkeep {
   const { id, grpcAddress, httpAddress, zone, clock, identity, say, warn } = broker;
-  const { raft, shards, layouts, directory, history, cluster, left, fail } = ports;
+  const { raft, shards, layouts, directory, history, cluster, left, fail, stops } = ports;
   const { founding } = identity.identity;
   const common = { self: id, control, peers, clock };
 
@@ -50,7 +51,8 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     ...common,
     holdsReplicas: (member) => leads.mayHold(member, founding.shards),
   });
-  const clusterWatch = createClusterWatch({ ...common, directory });
+  stops.add(keeper);
+  stops.add(createClusterWatch({ ...common, directory }));
   const foundingWatch = watchFounding({
     self: id,
     founders: checkFounding(founding),
@@ -61,8 +63,9 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     cluster: () => identity.identity.cluster,
     trust: () => raft.groups.forEach((group) => group.trust()),
   });
-  const membership = followMembership({ self: id, control, identity, peers, left, say });
-  const clusterIdSubscription = followClusterId({ control, identity, cluster, peers, fail });
+  stops.add(foundingWatch);
+  const membership = stops.add(followMembership({ self: id, control, identity, peers, left, say }));
+  stops.add(followClusterId({ control, identity, cluster, peers, fail }));
   control.noteHello({ id, incarnation: identity.identity.incarnation, grpcAddress, httpAddress, zone });
   const mover = createShardMover({
     self: id,
@@ -78,16 +81,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     loads: () => leads.loads(),
     hasHistory: (shard, replica) => history?.hasHistory(shard, replica) ?? true,
   });
+  stops.add(mover);
 
-  return {
-    removed: (reason) => membership.removed(reason),
-    stop() {
-      foundingWatch.stop();
-      membership.stop();
-      keeper.stop();
-      clusterWatch.stop();
-      clusterIdSubscription.unsubscribe();
-      mover.stop();
-    },
-  };
+  return { removed: (reason) => membership.removed(reason) };
 }

@@ -1,4 +1,5 @@
 // The features that keep their settings or their progress in the state of the control group: alerts, recording rules, access and remote write.
+import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
@@ -13,6 +14,7 @@ import type { Directory } from '../shard/directory.ts';
 
 export interface ControlClientPorts {
   readonly broker: BrokerPorts;
+  readonly stops: Stops;
   readonly control: ControlGroup;
   readonly admin: ControlChanges;
   readonly parts: BrokerService;
@@ -28,6 +30,7 @@ export function createControlClients({
   parts,
   directory,
   peers,
+  stops,
   ...ports
 }: ControlClientPorts) {
   const { id, clock, random, inspector, warn } = broker;
@@ -48,6 +51,7 @@ export function createControlClients({
           warn,
           random: random.fork('remote-write'),
         });
+  stops.add(remoteWrite);
   const recordingRules = createRecordingRules({
     ...stored,
     promql: parts.promql,
@@ -56,6 +60,7 @@ export function createControlClients({
     warn,
     isLeading: () => control.raft.status.serving && state.cluster !== null,
   });
+  stops.add(recordingRules);
   const alerts = createAlerts({
     self: id,
     control,
@@ -74,6 +79,7 @@ export function createControlClients({
     send: broker.sendMessage,
     random: random.fork('alerts'),
   });
+  stops.add(alerts);
   const access = createClusterAccess({
     ...stored,
     changes: control.changes,
@@ -82,15 +88,5 @@ export function createControlClients({
     warn,
   });
 
-  return {
-    remoteWrite,
-    recordingRules,
-    alerts,
-    access,
-    stop() {
-      recordingRules.stop();
-      remoteWrite?.stop();
-      alerts.stop();
-    },
-  };
+  return { remoteWrite, recordingRules, alerts, access };
 }

@@ -5,6 +5,7 @@
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
 import { type BrokerId, type ClusterId, type GroupId, groupNumber, shardGroup } from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
+import { assemble, type Stops } from '../../streams/stops.ts';
 import { figuresOf } from './broker-figures.ts';
 import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
 import { createStatusLog } from './status-log.ts';
@@ -45,6 +46,11 @@ import { createControlClients } from './control-clients.ts';
 /** @throws VedetteError INVALID_ARGUMENT for invalid settings. */
 export function createBroker(ports: BrokerPorts): Broker {
   checkLimits();
+  return assemble((stops) => assembleBroker(ports, stops));
+}
+
+/** Each part that has something to stop is added to `stops` where it is created. They stop in the reverse order. */
+function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
   const { id, grpcAddress, httpAddress, zone, clock, random, inspector, log, identity, say, warn } = ports;
   const { founding, memberList } = identity.identity;
   const founders = checkFounding(founding);
@@ -78,6 +84,7 @@ export function createBroker(ports: BrokerPorts): Broker {
     warn,
     refused: (error, isRemoved) => (isRemoved ? upkeep.removed(error.message) : fail(error)),
   });
+  stops.add(peers);
 
   const snapshots = createBrokerSnapshots({
     ...ports.snapshots,
@@ -88,6 +95,7 @@ export function createBroker(ports: BrokerPorts): Broker {
     hasGroup: (group) => raft.groups.has(group),
     warn,
   });
+  stops.add(snapshots);
   const raft = createRaftGroups({
     self: id,
     clock,
@@ -101,6 +109,7 @@ export function createBroker(ports: BrokerPorts): Broker {
     warn,
     failed: fail,
   });
+  stops.add(raft);
   const control = createControlGroup({
     // A joining broker waits for the leader to add it to the group.
     raft: (machine) => raft.create('control', founders.includes(id) ? founders : [], machine),
@@ -108,6 +117,7 @@ export function createBroker(ports: BrokerPorts): Broker {
     clock,
     newClusterId: ports.newClusterId,
   });
+  stops.add(control);
   const schemas = createSchemaCache();
   const budget = createWindowBudget(() => guard.rowBytes(control.config['memory.windowBytes'] || ports.memoryBytes));
   const guard = createMemoryGuard({
@@ -118,6 +128,7 @@ export function createBroker(ports: BrokerPorts): Broker {
     inspector,
     warn,
   });
+  stops.add(guard);
   const layouts = createLayouts(id, founding, control.state);
   const shards = createShardReplicas({
     self: id,
@@ -142,9 +153,10 @@ export function createBroker(ports: BrokerPorts): Broker {
     remove: (group) => raft.remove(group),
     claimOf: (shard) => leads.claimOf(shard),
   });
+  stops.add(shards);
 
   const { replicas, serving, changes: shardChanges } = shards;
-  const leads = createShardLeaders({ self: id, shards: replicas, layouts, shardChanges, peers, clock });
+  const leads = stops.add(createShardLeaders({ self: id, shards: replicas, layouts, shardChanges, peers, clock }));
   const directory = createClusterDirectory({
     self: id,
     grpcAddress,
@@ -160,9 +172,10 @@ export function createBroker(ports: BrokerPorts): Broker {
     shards: serving,
     ask: (...request) => rpc.ask(...request),
   });
+  stops.add(directory);
   const leaderOf = (group: GroupId) =>
     group === 'control' ? control.raft.status.leader : directory.leaderOf(groupNumber(group) - 1);
-  const rowQueue = createRowQueue(clock);
+  const rowQueue = stops.add(createRowQueue(clock));
   const rpc = createRpc({
     self: id,
     peers,
@@ -170,9 +183,11 @@ export function createBroker(ports: BrokerPorts): Broker {
     leaderOf,
     handle: createRequestHandler({ self: id, control, groups: raft.groups, shards: serving, schemas, queue: rowQueue }),
   });
+  stops.add(rpc);
   const clusterEvents = createClusterEvents(control);
   const parts = createBrokerService({
     broker: ports,
+    stops,
     directory,
     clusterEvents,
     schemas,
@@ -192,7 +207,8 @@ export function createBroker(ports: BrokerPorts): Broker {
     takeHeartbeats: () => ingest.takeHeartbeats(),
     warnOfDuplicates: (hosts) => ingest.warnOfDuplicates(hosts),
   });
-  const statusLog = createStatusLog({ self: id, events: clusterEvents, clock, say, warn });
+  stops.add(hostHeartbeats);
+  const statusLog = stops.add(createStatusLog({ self: id, events: clusterEvents, clock, say, warn }));
   const isFounded = () =>
     cluster.value !== null || peers.views.some((view) => view.cluster !== null && view.cluster !== '');
   const lostDisks = createLostDisks({
@@ -209,7 +225,8 @@ export function createBroker(ports: BrokerPorts): Broker {
     clock,
     warn,
   });
-  const links = createBrokerLinks({ self: id, peers, ask: rpc.ask, clock });
+  stops.add(lostDisks);
+  const links = stops.add(createBrokerLinks({ self: id, peers, ask: rpc.ask, clock }));
   const view = createClusterView({
     self: id,
     control,
@@ -232,9 +249,11 @@ export function createBroker(ports: BrokerPorts): Broker {
     clock,
     random: random.fork('admin'),
   });
+  stops.add(admin);
 
   const clients = createControlClients({
     broker: ports,
+    stops,
     control,
     admin,
     parts,
@@ -245,6 +264,7 @@ export function createBroker(ports: BrokerPorts): Broker {
   const measured = measureQueries(parts.service, clock);
   const upkeep = startClusterUpkeep({
     broker: ports,
+    stops,
     control,
     peers,
     raft,
@@ -257,9 +277,9 @@ export function createBroker(ports: BrokerPorts): Broker {
     fail,
     left: () => hasLeft.next(),
   });
-  const placementChanges = merge(control.changes, leads.changes).subscribe(() => shards.update());
-  const spread = createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock });
-  const inbox = openPeerInbox({ peers, raft, control, hostHeartbeats, ingest, leads, lostDisks, spread, rpc, warn });
+  stops.add(merge(control.changes, leads.changes).subscribe(() => shards.update()));
+  const spread = stops.add(createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock }));
+  stops.add(openPeerInbox({ peers, raft, control, hostHeartbeats, ingest, leads, lostDisks, spread, rpc, warn }));
 
   const checkGroups = createHealth({
     state,
@@ -275,31 +295,6 @@ export function createBroker(ports: BrokerPorts): Broker {
     return { ready: reasons.length === 0, reasons, storage: storage.status() };
   }
 
-  function halt(): void {
-    healthTimer.cancel();
-    guard.stop();
-    upkeep.stop();
-    links.stop();
-    lostDisks.stop();
-    raft.stop();
-    snapshots.stop();
-    hostHeartbeats.stop();
-    inbox.stop();
-    placementChanges.unsubscribe();
-    spread.stop();
-    parts.stop();
-    clients.stop();
-    statusLog.stop();
-    admin.stop();
-    rpc.stop();
-    rowQueue.stop();
-    directory.stop();
-    leads.stop();
-    shards.stop();
-    control.stop();
-    peers.stop();
-  }
-
   function handOverGroups(done: () => void): void {
     const preferredReplicas = (group: GroupId) => layouts.current.replicas[groupNumber(group) - 1] ?? [];
     const isConnected = (broker: BrokerId) => isLinked(peers.views, broker);
@@ -313,7 +308,8 @@ export function createBroker(ports: BrokerPorts): Broker {
     if (cluster.value !== null && !state().startsWith('stop')) statusLog.noteHealth(reasons);
     return isReady;
   });
-  lifecycle.begin({ halt, handOver: handOverGroups, closeLog: (done) => log.close(done) });
+  stops.add(healthTimer);
+  lifecycle.begin({ halt: stops.stop, handOver: handOverGroups, closeLog: (done) => log.close(done) });
 
   return {
     agents: () => ingest.agents(),
