@@ -10,6 +10,7 @@ import { compileMatchers } from '../../src/core/promql/matchers.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { type Labels, labelKey, type Samples } from '../../src/core/promql/samples.ts';
 import { type Selection, selectSteps, spanOf } from '../../src/core/promql/select.ts';
+import { type Warning, warningTexts } from '../../src/core/promql/warnings.ts';
 
 export interface StoredSample {
   readonly time: number;
@@ -52,10 +53,10 @@ export function createPromqlStore() {
       text: string,
       times: Omit<Query, 'text' | 'expr' | 'warn'>,
     ): { value: QueryValue; warnings: readonly string[] } {
-      const warnings: string[] = [];
+      const warnings: Warning[] = [];
       const expr = parsePromql(text, { stepMs: times.stepMs, rangeMs: times.endMs - times.startMs });
-      const value = run(evaluate({ ...times, text, expr, warn: (message) => warnings.push(message) }));
-      return { value, warnings };
+      const value = run(evaluate({ ...times, text, expr, warn: (warning) => warnings.push(warning) }));
+      return { value, warnings: warningTexts(warnings) };
     },
   };
 }

@@ -70,6 +70,7 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
     self: B1,
     isLeading: () => true,
     readings: createReadings({
+      promql: { query: () => Promise.reject(new Error('no rule here is a query')) },
       pool,
       clock,
       state: { brokers, events: createClusterEvents() },

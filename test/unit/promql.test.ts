@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { promqlValues } from '../../src/actors/alerts/promql-values.ts';
-import type { QueryPool } from '../../src/actors/api/query-client.ts';
 import { selectSeries } from '../../src/actors/promql/matching.ts';
 import { createReadShards } from '../../src/actors/promql/read-shards.ts';
 import { readStored } from '../../src/actors/promql/stored-samples.ts';
@@ -100,11 +99,11 @@ test('a range of a hundred years is refused, and series can be listed over it', 
 
 test('an alert rule sees a value of minus infinity', async () => {
   const rule = parseRule('low', { promql: 'ln(x)', when: 'below', threshold: 0 });
-  const result = [{ metric: { instance: 'web-1' }, values: [[1, '-Inf']] }];
-  const pool = {
-    call: async () => ({ body: new TextEncoder().encode(JSON.stringify({ data: { result } })) }),
-  } as unknown as QueryPool;
-  const { subjects } = await promqlValues(pool, rule, { startMs: 1_000, endMs: 1_000, stepMs: 1_000 });
+  const series = [
+    { labels: { instance: 'web-1' }, values: Float64Array.of(-Infinity), has: Uint8Array.of(1), dropsName: false },
+  ];
+  const query = async () => ({ value: { type: 'vector', series } as const, warnings: [] });
+  const { subjects } = await promqlValues({ query }, rule, { startMs: 1_000, endMs: 1_000, stepMs: 1_000 });
   assert.is(subjects.get('web-1')?.get(1_000), Number.NEGATIVE_INFINITY);
 });
 

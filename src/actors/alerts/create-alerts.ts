@@ -34,7 +34,7 @@ const UNACKED_MS: Millis = 5_000;
 const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
 
-export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others'> {
+export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
   readonly self: BrokerId;
@@ -56,13 +56,14 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
 }
 
 export function createAlerts(ports: AlertsPorts): Alerts {
-  const { self, control, change, caughtUp, pool, clock, send, warn, inspector } = ports;
+  const { self, control, change, caughtUp, pool, promql, clock, send, warn, inspector } = ports;
   const { state } = control;
   const stored = createStoredDocuments({ state, change, caughtUp });
   const { put, remove } = stored;
   const documents = createAlertDocuments(stored);
   const readings = createReadings({
     pool,
+    promql,
     clock,
     state,
     leaderlessShards: ports.leaderlessShards,
@@ -189,7 +190,10 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       }),
     async putRule(name, written, version) {
       const rule = parseRule(name, withBuiltIn(name, written));
-      const warnings = [...warningsAbout(rule, await names.read()), ...(await queryWarnings(pool, rule, clock.now()))];
+      const warnings = [
+        ...warningsAbout(rule, await names.read()),
+        ...(await queryWarnings(promql, rule, clock.now())),
+      ];
       return ruleAnswer(rule, await put('rule', name, ruleJson(rule), version), warnings);
     },
     async deleteRule(name) {
@@ -242,7 +246,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
           field: 'metric',
         });
       const warnings = ruleWarnings(rule, await names.read());
-      return { ...(await testRule(rule, { pool, clock, sinceMs })), warnings };
+      return { ...(await testRule(rule, { pool, promql, clock, sinceMs })), warnings };
     },
     stop() {
       evaluator.stop();

@@ -1,12 +1,14 @@
 // Values for rules that are PromQL queries. There is one alert for each subject, usually a host. If it has several series, the worst one
 // counts. The labels say which one that is.
 import type { Rule } from '../../core/alerts/rule.ts';
-import { describeError, unavailable } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
-import { promqlNumber } from '../../core/promql/literals.ts';
-import { limits } from '../../core/limits.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { isMissingData } from '../promql/promql.ts';
+import { sortedLabels } from '../../core/names.ts';
+import { type Labels, presentSteps, sortedByLabels, type StepSeries } from '../../core/promql/samples.ts';
+import { isMissingData } from '../../core/promql/warnings.ts';
+import type { Promql, PromqlRange } from '../promql/promql.ts';
+
+export type RuleQueries = Pick<Promql, 'query'>;
 
 export interface PromqlValues {
   /** The values by subject: a host, labels such as `zone=eu`, or `cluster` for a result without labels. */
@@ -16,47 +18,30 @@ export interface PromqlValues {
   readonly complete: boolean;
 }
 
-type Labels = Readonly<Record<string, string>>;
-
-interface Answer {
-  readonly warnings?: readonly string[];
-  readonly error?: string;
-  readonly data?: { readonly result: readonly Series[] };
-}
-interface Series {
-  readonly metric: Labels;
-  readonly values: readonly (readonly [seconds: number, value: string])[];
-}
-
 /** @throws VedetteError */
 export async function promqlValues(
-  pool: QueryPool,
+  queries: RuleQueries,
   { promql, when }: Rule,
-  range: { readonly startMs: Millis; readonly endMs: Millis; readonly stepMs: Millis },
+  range: PromqlRange,
 ): Promise<PromqlValues> {
-  const parameters = new URLSearchParams({
-    query: promql,
-    start: String(range.startMs / 1000),
-    end: String(range.endMs / 1000),
-    step: String(range.stepMs / 1000),
-  });
-  const { body } = await pool.call(
-    (client, deadlineMs) =>
-      client.prometheus({ path: 'query_range', parameters: parameters.toString() }, { deadlineMs }),
-    limits.promql.timeoutFactor,
-  );
-  const { data, error = '', warnings = [] } = JSON.parse(new TextDecoder().decode(body)) as Answer;
-  if (data === undefined) throw unavailable(error);
+  const { value: result, warnings } = await queries.query(promql, range);
+  const series: readonly Omit<StepSeries, 'dropsName'>[] =
+    result.type === 'scalar'
+      ? [{ labels: {}, values: result.values, has: new Uint8Array(result.values.length).fill(1) }]
+      : result.type === 'vector'
+        ? result.series
+        : [];
   const subjects = new Map<string, Map<Millis, number>>();
   const worst = new Map<string, Labels>();
   const isWorse = (value: number, than: number) => (when === 'above' ? value > than : value < than);
-  for (const { metric, values } of data.result) {
-    const { __name__: _, ...labels } = metric;
+  // Of equally bad series, the same one must count each time, in whatever order the brokers have answered.
+  for (const one of sortedByLabels(series)) {
+    const { __name__: _, ...labels } = sortedLabels(one.labels);
     const subject = subjectOf(labels);
     const points = subjects.get(subject) ?? new Map<Millis, number>();
     subjects.set(subject, points);
-    for (const [seconds, text] of values) {
-      const [at, value] = [Math.round(seconds * 1000), promqlNumber(text)];
+    for (const step of presentSteps(one)) {
+      const [at, value] = [range.startMs + step * range.stepMs, one.values[step] ?? Number.NaN];
       const other = points.get(at);
       if (Number.isNaN(value) || (other !== undefined && !isWorse(value, other))) continue;
       points.set(at, value);
@@ -67,10 +52,10 @@ export async function promqlValues(
 }
 
 /** Runs the query of a rule once. If it fails, returns a warning: labels may not match, or it may need too many samples. */
-export async function queryWarnings(pool: QueryPool, rule: Rule, now: Millis): Promise<string[]> {
+export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Millis): Promise<string[]> {
   if (rule.promql === '') return [];
   const range = { startMs: now, endMs: now, stepMs: 1_000 };
-  return promqlValues(pool, rule, range).then(
+  return promqlValues(queries, rule, range).then(
     () => [],
     (error: unknown) => [`the query fails: ${describeError(error)}`],
   );

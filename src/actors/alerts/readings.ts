@@ -15,7 +15,7 @@ import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
-import { promqlValues } from './promql-values.ts';
+import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { ruleSamples, subjectSeries } from './rule-samples.ts';
 
 export interface Reading {
@@ -45,6 +45,7 @@ export interface Readings {
 
 export interface ReadingsPorts {
   readonly pool: QueryPool;
+  readonly promql: RuleQueries;
   readonly clock: Clock;
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   /** The number of shards whose leader this broker does not know. */
@@ -227,7 +228,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
     const range = { startMs: now, endMs: now, stepMs: 1_000 };
-    const { subjects, labels, complete } = await promqlValues(pool, rule, range);
+    const { subjects, labels, complete } = await promqlValues(ports.promql, rule, range);
     const values = new Map(
       [...subjects].flatMap(([subject, points]) => [...points.values()].map((value) => [subject, value] as const)),
     );

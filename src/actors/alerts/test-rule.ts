@@ -9,21 +9,28 @@ import type { Clock } from '../../streams/clock.ts';
 import { createStepper } from '../../streams/stepper.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { RuleTest } from './alerts.ts';
-import { promqlValues } from './promql-values.ts';
+import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { ruleSamples, subjectSeries } from './rule-samples.ts';
 
 const STEPS_MAX = 1_440;
 
+interface TestOptions {
+  readonly pool: QueryPool;
+  readonly promql: RuleQueries;
+  readonly clock: Clock;
+  readonly sinceMs: Millis;
+}
+
 export async function testRule(
   rule: Rule,
-  { pool, clock, sinceMs }: { readonly pool: QueryPool; readonly clock: Clock; readonly sinceMs: Millis },
+  { pool, promql, clock, sinceMs }: TestOptions,
 ): Promise<Omit<RuleTest, 'warnings'>> {
   const now = clock.now();
   const startMs = Math.max(sinceMs, now - limits.alerts.testMaxMs);
   const pointMs = rule.aheadMs === 0 ? rule.windowMs : Math.ceil(rule.windowMs / TREND_STEPS);
   const stepMs = Math.max(1_000, Math.min(pointMs, now - startMs), Math.ceil((now - startMs) / STEPS_MAX));
   if (rule.promql !== '') {
-    const { subjects, complete } = await promqlValues(pool, rule, { startMs, endMs: now, stepMs });
+    const { subjects, complete } = await promqlValues(promql, rule, { startMs, endMs: now, stepMs });
     const times = Array.from(
       { length: Math.floor((now - startMs) / stepMs) + 1 },
       (_, step) => startMs + step * stepMs,

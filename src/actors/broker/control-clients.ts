@@ -70,6 +70,7 @@ export function createControlClients({
     inspector,
     warn,
     pool: createLocalPool(parts.service),
+    promql: parts.promql,
     reachesLeader,
     others: () =>
       directory.brokers.flatMap((broker) => (broker.state === 'up' ? (directory.client(broker.id) ?? []) : [])),

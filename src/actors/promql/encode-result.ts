@@ -4,14 +4,15 @@ import { limits } from '../../core/limits.ts';
 import { sortedLabels } from '../../core/names.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { numberText } from '../../core/promql/literals.ts';
-import { type Labels, labelKey, stepsBetween, timeOf } from '../../core/promql/samples.ts';
+import { type Labels, sortedByLabels, stepsBetween, timeOf } from '../../core/promql/samples.ts';
+import { warningTexts } from '../../core/promql/warnings.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { PromqlAnswer, PromqlRange } from './promql.ts';
 import { createTimeSlicer } from './time-slicer.ts';
 
 /** @param limit how many series to return at most. */
 export async function encodeResult(
-  { value, warnings }: PromqlAnswer<QueryValue>,
+  { value, warnings: found }: PromqlAnswer<QueryValue>,
   { startMs, endMs, stepMs }: PromqlRange,
   clock: Clock,
   limit: number,
@@ -21,6 +22,7 @@ export async function encodeResult(
   const stepTimes = Array.from({ length: steps.count }, (_, step) => String(timeOf(steps, step) / 1000));
   const timeSlicer = createTimeSlicer(clock);
   const pieces: string[] = [];
+  const warnings = warningTexts(found);
 
   const values = value.type === 'vector' || value.type === 'matrix' ? value.series : [];
   const count = values.reduce((sum, series) => sum + series.values.length, 0);
@@ -43,7 +45,7 @@ export async function encodeResult(
       const wait = timeSlicer();
       if (wait !== null) await wait;
     }
-    if (list.length > limit) warnings = [...warnings, `results truncated due to limit`];
+    if (list.length > limit) warnings.push('results truncated due to limit');
     return `[${pieces.join()}]`;
   }
 
@@ -66,7 +68,7 @@ export async function encodeResult(
           ),
         ];
       default: {
-        const series = isRange ? sorted(value.series) : value.series;
+        const series = isRange ? sortedByLabels(value.series) : value.series;
         const text = await addAll(series, ({ labels, values, has }) => {
           const samples: string[] = [];
           for (let step = 0; step < has.length; step++)
@@ -85,10 +87,3 @@ export async function encodeResult(
 
 /** Labels are sorted by name, as in Prometheus. Regular expressions in Grafana's variables may depend on this order. */
 const labelsJson = (labels: Labels): string => JSON.stringify(sortedLabels(labels));
-
-function sorted<T extends { readonly labels: Labels }>(series: readonly T[]): readonly T[] {
-  return series
-    .map((item) => [labelKey(item.labels), item] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, item]) => item);
-}

@@ -9,12 +9,13 @@ import { promqlDuration } from '../../core/promql/literals.ts';
 import { parsePromql } from '../../core/promql/parse.ts';
 import { type Labels, labelKey } from '../../core/promql/samples.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
+import { warningTexts } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
 import { parseDate } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { encodeResult } from './encode-result.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
-import type { Promql, PromqlAnswer } from './promql.ts';
+import type { Promql } from './promql.ts';
 
 export interface PrometheusError {
   readonly status: number;
@@ -92,7 +93,10 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   };
 
   /** The labels of all series that match one of `match[]`. */
-  async function list(parameters: URLSearchParams, needsMatch: boolean): Promise<PromqlAnswer<readonly Labels[]>> {
+  async function list(
+    parameters: URLSearchParams,
+    needsMatch: boolean,
+  ): Promise<{ readonly value: readonly Labels[]; readonly warnings: readonly string[] }> {
     const texts = parameters.getAll('match[]');
     if (texts.length === 0 && needsMatch) throw invalidArgument('match[]', 'no match[] parameter provided');
     const selectors = texts.length === 0 ? [EVERYTHING] : texts.map(matchersFrom);
@@ -116,7 +120,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     const found = new Map(
       answers.flatMap(({ value }) => value.map(({ labels }) => [labelKey(labels), labels] as const)),
     );
-    return { value: [...found.values()], warnings: [...new Set(answers.flatMap(({ warnings }) => warnings))] };
+    return { value: [...found.values()], warnings: warningTexts(answers.flatMap(({ warnings }) => warnings)) };
   }
 
   async function call(path: string, parameters: URLSearchParams): Promise<string> {

@@ -13,6 +13,7 @@ import {
 import { evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
 import { parsePromql } from '../../core/promql/parse.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
+import type { Warning } from '../../core/promql/warnings.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -34,12 +35,8 @@ export interface PromqlRange {
 
 export interface PromqlAnswer<Value> {
   readonly value: Value;
-  /** Warnings about the query, and about missing data. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
-
-/** Warnings about the query itself begin with "PromQL". All others say that data is missing. */
-export const isMissingData = (warning: string): boolean => !warning.startsWith('PromQL');
 
 /** Functions whose result changes if samples are left out. */
 const NEED_ALL_SAMPLES =
@@ -81,19 +78,18 @@ export function createPromql(ports: PromqlPorts): Promql {
     const { partials, missing, unconfirmed } = await gathering.gather(selection, true);
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
     const isRough = NEED_ALL_SAMPLES.test(selection.fn) && partials.some(({ isThinned }) => isThinned);
-    return {
-      value: partials.flatMap(({ series }) => series),
-      warnings: [
-        ...(isRough
-          ? [
-              `PromQL warning: ${selection.fn} sees only some of the samples, because older data is read with at most one sample per minute`,
-            ]
-          : []),
-        ...(missing.length === 0 ? [] : [missingReason(missing)]),
-        ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
-        ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
-      ],
-    };
+    const gaps = [
+      ...(missing.length === 0 ? [] : [missingReason(missing)]),
+      ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
+      ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
+    ];
+    const warnings = gaps.map((message): Warning => ({ kind: 'missing', message }));
+    if (isRough)
+      warnings.unshift({
+        kind: 'warning',
+        message: `${selection.fn} sees only some of the samples, because older data is read with at most one sample per minute`,
+      });
+    return { value: partials.flatMap(({ series }) => series), warnings };
   }
 
   return {
@@ -103,8 +99,8 @@ export function createPromql(ports: PromqlPorts): Promql {
       enqueue(async () => {
         const { startMs, endMs, stepMs } = range;
         const expr = parsePromql(text, { stepMs, rangeMs: endMs - startMs });
-        const warnings = new Set<string>();
-        const evaluation = evaluate({ ...range, text, expr, warn: (warning) => warnings.add(warning) });
+        const warnings: Warning[] = [];
+        const evaluation = evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
         const timeSlicer = createTimeSlicer(clock);
         let next = evaluation.next();
         while (next.done !== true) {
@@ -116,10 +112,10 @@ export function createPromql(ports: PromqlPorts): Promql {
             continue;
           }
           const found = await select(next.value);
-          for (const warning of found.warnings) warnings.add(warning);
+          warnings.push(...found.warnings);
           next = evaluation.next(found.value);
         }
-        return { value: next.value, warnings: [...warnings] };
+        return { value: next.value, warnings };
       }),
   };
 }

@@ -10,6 +10,7 @@ import { limits } from '../../core/limits.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { parseRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
+import { isMissingData } from '../../core/promql/warnings.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { durationText } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -17,7 +18,7 @@ import { repeat } from '../../streams/repeat.ts';
 import { type Route, route } from '../api/http-route.ts';
 import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
 import type { SampleForwarder } from '../protocols/sample-forwarder.ts';
-import { isMissingData, type Promql } from './promql.ts';
+import type { Promql } from './promql.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
 
 export interface RecordingRules {
@@ -55,7 +56,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 });
       // Do not store an incomplete result: a sample cannot carry a warning.
       const missing = warnings.find(isMissingData);
-      if (missing !== undefined) throw unavailable(`the result is not stored, because data is missing: ${missing}`);
+      if (missing !== undefined)
+        throw unavailable(`the result is not stored, because data is missing: ${missing.message}`);
       const { reason } = await samples.store(seriesOf(rule, value, at), 'computed');
       if (reason !== '') throw new VedetteError('INVALID_ARGUMENT', reason);
     });

@@ -37,6 +37,7 @@ import {
   withoutParens,
 } from './syntax.ts';
 import { positionOf } from './syntax-errors.ts';
+import type { Warning } from './warnings.ts';
 
 /** A series with a value for each step, or with all its samples if the selection asks for those. */
 export interface SelectedSeries {
@@ -64,7 +65,7 @@ export interface Query {
   /** 0: evaluate once, at `startMs`. */
   readonly stepMs: Millis;
   /** Called with warnings about the query. */
-  readonly warn: (message: string) => void;
+  readonly warn: (warning: Warning) => void;
 }
 
 /** The greatest age at which a sample counts as the current value. */
@@ -87,7 +88,7 @@ export function* evaluate(query: Query): Evaluation<QueryValue> {
 const isPresent = ({ has }: StepSeries): boolean => has.includes(1);
 
 function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
-  const note: AddWarning = (at, kind, message) => warn(`PromQL ${kind}: ${message} (${positionOf(text, at)})`);
+  const note: AddWarning = (at, kind, message) => warn({ kind, message: `${message} (${positionOf(text, at)})` });
 
   const atOf = ({ at }: Shift): Millis | null => (at === 'start' ? startMs : at === 'end' ? endMs : at);
 

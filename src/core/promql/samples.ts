@@ -54,6 +54,13 @@ export function labelKey(labels: Labels): string {
   return key;
 }
 
+export function sortedByLabels<T extends { readonly labels: Labels }>(series: readonly T[]): readonly T[] {
+  return series
+    .map((item) => [labelKey(item.labels), item] as const)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, item]) => item);
+}
+
 /** @param keep whether a label stays. */
 export function filterLabels(labels: Labels, keep: (name: string) => boolean): Labels {
   const kept: Record<string, string> = {};
