@@ -14,7 +14,7 @@ const flags = benchFlags('inspector', { seconds: 5 });
 const report = createReport('inspector', flags);
 const clock = createVirtualClock();
 /** An inspector that records nothing, as the baseline. */
-const noInspector: Inspector = { ...createInspector({ clock }), register: () => ({ stepped() {}, stopped() {} }) };
+const noInspector: Inspector = { ...createInspector({ clock }), register() {} };
 
 type Watching = 'without it' | 'nobody looks' | 'recorded';
 

@@ -115,7 +115,6 @@ export function createEndlessShard(
     load: () => 0,
     hideDeleted: (entry) => entry,
     forget: unsupported,
-    handleHeartbeats: unsupported,
     counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0 },
     stop: () => {},
   };

@@ -4,6 +4,7 @@
 //   node dist/bench/support/raft-member-process.js ID DIRECTORY id=grpc-address=client-address …
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { createPeers } from '../../src/actors/peers/create-peers.ts';
+import { splitPeerMessages } from '../../src/actors/peers/peer-messages.ts';
 import { createRaftGroups } from '../../src/actors/peers/raft-groups.ts';
 import { crc32c } from '../../src/actors/stores/native-functions.ts';
 import { openLog } from '../../src/actors/stores/create-log-store.ts';
@@ -65,12 +66,15 @@ const peers = createPeers({
   warn: () => {},
   refused: fail,
 });
+const messages = splitPeerMessages(peers.messages, () => {});
 const raft = createRaftGroups({
   self,
   clock,
   random,
   log,
   inspector,
+  batches: messages.open('raft'),
+  heartbeats: messages.open('brokerHeartbeat'),
   send: (to, envelope) => peers.sendRaft(to, envelope),
   sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
   options: { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, closedConnectionHint: true },
@@ -89,10 +93,6 @@ const group = raft.create('control', [...members.keys()], {
 group.trust();
 peers.opened.subscribe((peer) => raft.peerOpened(peer));
 peers.closed.subscribe((peer) => raft.peerClosed(peer));
-peers.messages.subscribe(({ from, message }) => {
-  if (message.kind === 'raft') raft.receive(from, message.envelopes);
-  if (message.kind === 'brokerHeartbeat') raft.heartbeat(from, message);
-});
 
 function serve(stream: ServerDuplexStream<Buffer, Buffer>): void {
   answerAll(stream, (what, content, answer) => {

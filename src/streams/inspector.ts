@@ -1,12 +1,14 @@
-// Lists the running statecharts of this process, and reports what they do in the inspection stream. While nobody watches, this costs very
-// little: a step increments a counter, and a change of state adds a small record to a list of limited length.
-import { Observable, Subject } from 'rxjs';
-import type { AnyStateMachine } from 'xstate';
+// Lists the running statecharts of this process. It subscribes to the transitions of each, and reports them in the inspection stream. While
+// nobody watches, this costs very little: a step increments a counter, and a change of state adds a small record to a list of limited length.
+import { concat, defer, filter, mergeMap, Observable, Subject } from 'rxjs';
+import type { AnyMachineSnapshot, AnyStateMachine } from 'xstate';
 import { cached } from '../core/cached.ts';
 import type { Millis } from '../core/ids.ts';
+import { consume } from './channel.ts';
 import type { Clock } from './clock.ts';
 import type { Inspection } from './inspection.ts';
 import { createMessageLog, type MessageLog } from './message-log.ts';
+import { type ChartStreams, statePaths, type Transition } from './transition.ts';
 
 /** A running statechart. */
 export interface MachineSummary {
@@ -49,10 +51,8 @@ export interface MachineFilter {
   readonly q?: string;
 }
 
-/** runMachine() reports the steps and the end of an actor through this interface. */
-export interface InspectedActor {
-  stepped(event: string, value: unknown, effects: readonly { readonly type: string }[]): void;
-  stopped(): void;
+export interface InspectedChart extends ChartStreams {
+  readonly snapshot: AnyMachineSnapshot;
 }
 
 export interface Inspector {
@@ -69,8 +69,10 @@ export interface Inspector {
   /** A hot stream that begins with all definitions and running actors. */
   readonly stream: Observable<Inspection>;
   readonly messages: MessageLog;
-  /** For runMachine() only. @param context returns the current context of the chart. */
-  register(id: string, kind: string, machine: AnyStateMachine, value: unknown, context: () => unknown): InspectedActor;
+  /** The streams of the chart with this id. They wait for it if it does not run yet, and continue when it is started again. */
+  follow(id: string): ChartStreams;
+  /** For runMachine() only. The chart is listed until its transitions complete. */
+  register(id: string, kind: string, machine: AnyStateMachine, chart: InspectedChart): void;
 }
 
 const TRANSITIONS_KEPT = 32;
@@ -79,7 +81,7 @@ interface Live {
   readonly id: string;
   readonly kind: string;
   readonly machine: AnyStateMachine;
-  readonly context: () => unknown;
+  readonly chart: InspectedChart;
   /** The time at which it was started, and its first state. */
   readonly start: { readonly at: Millis; readonly value: unknown };
   value: unknown;
@@ -113,6 +115,8 @@ interface Report {
 export function createInspector({ clock }: { readonly clock: Clock }): Inspector {
   const live = new Map<string, Live>();
   const watchers = new Subject<Report>();
+  const started = new Subject<Live>();
+
   function summary({ id, kind, machine, value, since }: Live): MachineSummary {
     return { id, kind, machine: machine.id, state: statePaths(value), since };
   }
@@ -150,11 +154,42 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
     return { type: '@xstate.actor', id, kind, machine: machine.id, state: statePaths(value), at };
   }
 
+  function noteTransition(actor: Live, { event, after, effects, changesState }: Transition): void {
+    actor.events++;
+    const from = actor.value;
+    const watched = watchers.observed;
+    actor.value = after.value;
+    if (!changesState && !watched) return;
+    const at = clock.now();
+    const transition = { at, event: event.type, from, to: actor.value };
+    if (changesState) {
+      actor.since = at;
+      actor.transitions.push(transition);
+      if (actor.transitions.length > TRANSITIONS_KEPT) actor.transitions.shift();
+    }
+    if (watched) {
+      const inspection = {
+        type: '@xstate.transition',
+        id: actor.id,
+        ...withPaths(transition),
+        effects: effects.map(({ type }) => type),
+      } as const;
+      watchers.next({ actor, inspection });
+    }
+  }
+
+  function noteEnd(actor: Live): void {
+    const { id } = actor;
+    // If the actor was restarted, the new one has the same id, and stays in the list.
+    if (live.get(id) === actor) live.delete(id);
+    if (watchers.observed) watchers.next({ actor, inspection: { type: '@vedette.stopped', id, at: clock.now() } });
+  }
+
   return {
     stream,
     messages: createMessageLog(clock),
-    machines(filter = {}) {
-      const found = [...live.values()].filter((actor) => matches(actor, filter)).map(summary);
+    machines(wanted = {}) {
+      const found = [...live.values()].filter((actor) => matches(actor, wanted)).map(summary);
       return found.sort((a, b) => (a.id < b.id ? -1 : 1));
     },
     machine(id) {
@@ -164,7 +199,7 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
       return {
         ...summary(actor),
         definition: definitionOf(machine),
-        context: toJson(actor.context()),
+        context: toJson(actor.chart.snapshot.context),
         transitions: transitions.map(withPaths),
         events,
       };
@@ -180,44 +215,23 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
       for (const { machine } of live.values()) if (machine.id === name) return machine;
       return undefined;
     },
-    register(id, kind, machine, value, context) {
-      const at = clock.now();
-      const start = { at, value };
-      const actor: Live = { id, kind, machine, context, start, value, since: at, events: 0, transitions: [] };
-      live.set(id, actor);
-      if (watchers.observed) watchers.next({ actor, inspection: presence(actor, actor.since) });
+    follow(id) {
+      const running = defer(() => [live.get(id)].filter((actor) => actor !== undefined));
+      const runs = concat(running, started.pipe(filter((actor) => actor.id === id)));
       return {
-        stepped(event, next, effects) {
-          actor.events++;
-          const from = actor.value;
-          const watched = watchers.observed;
-          const changed = !sameValue(from, next);
-          actor.value = next;
-          if (!changed && !watched) return;
-          const at = clock.now();
-          const transition = { at, event, from, to: next };
-          if (changed) {
-            actor.since = at;
-            actor.transitions.push(transition);
-            if (actor.transitions.length > TRANSITIONS_KEPT) actor.transitions.shift();
-          }
-          if (watched) {
-            const inspection = {
-              type: '@xstate.transition',
-              id,
-              ...withPaths(transition),
-              effects: effects.map(({ type }) => type),
-            } as const;
-            watchers.next({ actor, inspection });
-          }
-        },
-        stopped() {
-          // If the actor was restarted, the new one has the same id, and stays in the list.
-          if (live.get(id) === actor) live.delete(id);
-          if (watchers.observed)
-            watchers.next({ actor, inspection: { type: '@vedette.stopped', id, at: clock.now() } });
-        },
+        inbox: runs.pipe(mergeMap(({ chart }) => chart.inbox)),
+        transitions: runs.pipe(mergeMap(({ chart }) => chart.transitions)),
       };
+    },
+    register(id, kind, machine, chart) {
+      const at = clock.now();
+      const value: unknown = chart.snapshot.value;
+      const start = { at, value };
+      const actor: Live = { id, kind, machine, chart, start, value, since: at, events: 0, transitions: [] };
+      live.set(id, actor);
+      consume(chart.transitions, (transition) => noteTransition(actor, transition), { complete: () => noteEnd(actor) });
+      if (watchers.observed) watchers.next({ actor, inspection: presence(actor, at) });
+      started.next(actor);
     },
   };
 }
@@ -232,34 +246,6 @@ const definitions = new WeakMap<AnyStateMachine, unknown>();
 /** The chart as plain JSON; cached, because it is large and never changes. */
 function definitionOf(machine: AnyStateMachine): unknown {
   return cached(definitions, machine, () => toJson(machine.toJSON()));
-}
-
-/** If the state has not changed, xstate returns the same value object or an equal one. */
-function sameValue(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
-  const [before, after] = [a as Readonly<Record<string, unknown>>, b as Readonly<Record<string, unknown>>];
-  // Avoids allocating a list of the regions, because this runs at every step.
-  for (const region in after) if (!(region in before)) return false;
-  for (const region in before) if (!(region in after) || !sameValue(before[region], after[region])) return false;
-  return true;
-}
-
-const pathsOf = new WeakMap<object, string>();
-
-/** `{a: {b: 'c', d: 'e'}}` → `a.b.c,a.d.e`. */
-export function statePaths(value: unknown): string {
-  if (typeof value === 'string') return value;
-  if (typeof value !== 'object' || value === null) return '';
-  return cached(pathsOf, value, () => leaves(value).join(','));
-}
-
-function leaves(value: object): string[] {
-  return Object.entries(value).flatMap(([name, inner]: [string, unknown]) => {
-    if (typeof inner === 'string') return [`${name}.${inner}`];
-    const below = typeof inner === 'object' && inner !== null ? leaves(inner) : [];
-    return below.length === 0 ? [name] : below.map((path) => `${name}.${path}`);
-  });
 }
 
 /** Converts a context to JSON: maps become objects, sets become arrays, and typed arrays become their size in bytes. */

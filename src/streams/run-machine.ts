@@ -1,20 +1,24 @@
 // Runs a statechart as an actor. All charts run this way.
 //
-//   send(event) ─▶ step (pure) ─▶ effects, in order ─▶ onEffect
-//                     │
-//                     └▶ `after` transitions ─▶ clock timers ─▶ send
+//   send(event) ─▶ inbox ─▶ step (pure) ─┬▶ transitions ─▶ inspector
+//   routeBy ───────▲ ▲                   ├▶ effects, in order ─▶ onEffect
+//                    └── clock timers ◀──┴─ `after` transitions
 //
 // Invariants
 //   1. Run to completion: an event that arrives while another one is handled, also from its effects, waits until that one is done.
 //   2. After stop(), no event is handled, no timer fires and no effect is carried out. The same is true once the chart is in a final state
 //      (in xstate itself, a transition at the root would leave that state again).
 //   3. Timers belong to the clock. Their events have `at`, like all events.
+//   4. If a step or an effect throws, the sender of the event gets the exception (channel.ts).
+import type { Observable } from 'rxjs';
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine, EventFrom, InputFrom, SnapshotFrom } from 'xstate';
 import { AssertionError, assert } from '../core/assert.ts';
+import { Channel, consume } from './channel.ts';
 import type { Clock, Timer } from './clock.ts';
-import { type Inspector, statePaths } from './inspector.ts';
+import type { Inspector } from './inspector.ts';
 import type { Decisions } from './quiet-step.ts';
 import { createStepper, type SteppedAction } from './stepper.ts';
+import { type ChartStreams, statePaths, Transition } from './transition.ts';
 
 /** An event without its time, which the actor adds. */
 export type Untimed<Event> = Event extends unknown ? Omit<Event, 'at'> : never;
@@ -25,12 +29,17 @@ export interface Effect {
   readonly params?: unknown;
 }
 
+/** The events in a routed inbox may have more fields than the chart knows, such as their key. */
+type Inbox<Event> = Observable<Event> & Pick<Channel<Event>, 'next' | 'complete'>;
+
 export interface RunOptions<TMachine extends AnyStateMachine, TEffect extends Effect> {
   /** The id of this actor, e.g. `broker-1/raft/control`. */
   readonly id: string;
   /** A word to filter by in the inspector, e.g. `raft`, `host` or `agent`. */
   readonly kind: string;
   readonly input: InputFrom<TMachine>;
+  /** The stream that `routeBy` has opened for this chart. By default the chart creates its own. */
+  readonly inbox?: Inbox<EventFrom<TMachine>>;
   /** The actions of the chart as functions, which make frequent steps faster (quiet-step.ts). */
   readonly decisions?: Decisions | undefined;
   readonly clock: Clock;
@@ -43,7 +52,8 @@ export interface RunOptions<TMachine extends AnyStateMachine, TEffect extends Ef
   readonly timerFields?: () => object;
 }
 
-export interface Running<TSnapshot, TEvent> {
+export interface Running<TSnapshot, TEvent> extends ChartStreams<TSnapshot, TEvent> {
+  /** Puts an event into the inbox. */
   send(event: TEvent): void;
   readonly snapshot: TSnapshot;
   stop(): void;
@@ -63,6 +73,8 @@ export function runMachine<TMachine extends AnyStateMachine, TEffect extends Eff
   options: RunOptions<TMachine, TEffect>,
 ): Running<SnapshotFrom<TMachine>, EventFrom<TMachine>> {
   const { id, clock, onEffect, onStep } = options;
+  const inbox = options.inbox ?? new Channel<EventFrom<TMachine>>();
+  const transitions = new Channel<Transition<SnapshotFrom<TMachine>, EventFrom<TMachine>>>();
   const stepper = createStepper(machine, options.input, options.decisions);
   const timers = new Map<string, Timer>();
   let waiting: EventFrom<TMachine>[] = [];
@@ -71,10 +83,11 @@ export function runMachine<TMachine extends AnyStateMachine, TEffect extends Eff
 
   const first = stepper.initial();
   // No accessors: V8 makes an object literal with a getter slow, and this one is read at every step.
-  const running = { send, snapshot: first.snapshot, stop };
+  const running = { inbox, transitions, send, snapshot: first.snapshot, stop };
   /** The snapshot, with the type that all charts have in common. */
   const current = (): AnyMachineSnapshot => running.snapshot;
-  const inspected = options.inspector.register(id, options.kind, machine, current().value, () => current().context);
+  consume(inbox, accept);
+  options.inspector.register(id, options.kind, machine, running);
 
   function carryOut(action: SteppedAction, event: EventFrom<TMachine> | null): void {
     if (!action.type.startsWith('xstate.')) {
@@ -131,7 +144,7 @@ export function runMachine<TMachine extends AnyStateMachine, TEffect extends Eff
       throw new AssertionError(`${id} in ${statePaths(current().value)}, on ${type}: ${reason}`, { cause: error });
     }
     running.snapshot = stepped.snapshot;
-    inspected.stepped(type, current().value, stepped.actions);
+    transitions.next(new Transition(event, before, stepped.snapshot, stepped.actions));
     perform(stepped.actions, event);
   }
 
@@ -148,7 +161,10 @@ export function runMachine<TMachine extends AnyStateMachine, TEffect extends Eff
   }
 
   function send(event: EventFrom<TMachine>): void {
-    if (stopped) return;
+    inbox.next(event);
+  }
+
+  function accept(event: EventFrom<TMachine>): void {
     if (busy) {
       assert(
         waiting.length < WAITING_MAX,
@@ -175,7 +191,8 @@ export function runMachine<TMachine extends AnyStateMachine, TEffect extends Eff
     for (const timer of timers.values()) timer.cancel();
     timers.clear();
     waiting = [];
-    inspected.stopped();
+    inbox.complete();
+    transitions.complete();
   }
 
   perform(first.actions, null);

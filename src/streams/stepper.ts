@@ -4,6 +4,7 @@
 // without input). Here all steps of a machine share one inert scope (2.6 µs). A chart that passes `decisions` is faster still
 // (quiet-step.ts). test/unit/quiet-step.test.ts compares the results with those of `transition()`.
 import {
+  type AnyActorRef,
   type AnyActorScope,
   type AnyStateMachine,
   createActor,
@@ -11,6 +12,7 @@ import {
   type InputFrom,
   type SnapshotFrom,
 } from 'xstate';
+import { cached } from '../core/cached.ts';
 import { createQuietStep, type Decisions, type QuietStep } from './quiet-step.ts';
 
 /** An action that a step returns. Built-in ones are named `xstate.…`. */
@@ -39,6 +41,9 @@ function quietStepOf(machine: AnyStateMachine, decisions: Decisions): QuietStep 
   return found;
 }
 
+/** A scope needs a `self`. No chart here uses it and it is never started, so all actors of a chart share one. */
+const selves = new WeakMap<AnyStateMachine, AnyActorRef>();
+
 export function createStepper<TMachine extends AnyStateMachine>(
   machine: TMachine,
   input: InputFrom<TMachine>,
@@ -46,8 +51,7 @@ export function createStepper<TMachine extends AnyStateMachine>(
 ): Stepper<TMachine> {
   let actions: SteppedAction[] = [];
   const stepQuietly = decisions === undefined ? () => null : quietStepOf(machine, decisions);
-  // The scope needs a `self`. This actor is never started, and no chart here uses it.
-  const self = createActor(machine, { input } as never);
+  const self = cached(selves, machine, () => createActor(machine, { input } as never));
   const scope: AnyActorScope = {
     self,
     system: self.system,

@@ -50,7 +50,6 @@ export function createFakeRaft(id: GroupId, members: readonly BrokerId[], machin
     apply,
     propose: (payload, _timeout, done) => void proposed.push({ payload, done }),
     read() {},
-    receive() {},
     beat() {},
     keepsUp: () => false,
     claimTo: () => null,

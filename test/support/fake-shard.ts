@@ -163,7 +163,6 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     forget: () => {
       throw new Error('nothing is deleted here');
     },
-    handleHeartbeats: () => [],
     counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0 },
     stop: () => applied.complete(),
   };

@@ -2,7 +2,8 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { type AgentContext, type AgentEffect, type AgentEvent, agentMachine } from '../../src/machines/agent.ts';
-import { createInspector, statePaths } from '../../src/streams/inspector.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { statePaths } from '../../src/streams/transition.ts';
 import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 

@@ -1,10 +1,13 @@
 // Which messages and options a broker accepts for its Raft groups.
 import { strict as assert } from 'node:assert';
+import { NEVER } from 'rxjs';
 import { test } from 'uvu';
 import { checkRaftOptions } from '../../src/actors/raft/options.ts';
 import { createRaftGroups } from '../../src/actors/peers/raft-groups.ts';
+import type { FromPeer } from '../../src/actors/peers/peer-messages.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId, GroupId } from '../../src/core/ids.ts';
+import { Channel } from '../../src/streams/channel.ts';
 import type { RaftEnvelope } from '../../src/streams/envelope.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -18,12 +21,17 @@ const OPTIONS = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, close
 function host() {
   const clock = createVirtualClock();
   const sent: { readonly at: number; readonly to: BrokerId; readonly envelope: RaftEnvelope }[] = [];
+  const batches = new Channel<FromPeer<'raft'>>();
+  const receive = (from: BrokerId, envelopes: RaftEnvelope[]) =>
+    batches.next({ from, message: { kind: 'raft', envelopes } });
   const raft = createRaftGroups({
     self: A,
     clock,
     random: createRandom(1),
     log: openLogOn(createMemoryDisk(clock), clock).log,
     inspector: createInspector({ clock }),
+    batches,
+    heartbeats: NEVER,
     send: (to, envelope) => sent.push({ at: clock.monotonic(), to, envelope }),
     sendHeartbeat() {},
     options: OPTIONS,
@@ -36,19 +44,19 @@ function host() {
     message: { type, from, to: A, term, granted: true },
     entries: [],
   });
-  return { clock, sent, raft, reply };
+  return { clock, sent, raft, reply, receive };
 }
 
 test('a broker cannot send in the name of another, and messages for unknown groups are dropped', () => {
-  const { clock, raft, reply } = host();
+  const { clock, raft, reply, receive } = host();
   const group = raft.create('control', [A, B, C], { apply() {} });
   assert.equal(group.status.role, 'storageUncertain', 'a new directory may be a lost disk');
   group.trust();
   clock.advance(600);
   assert.equal(group.status.role, 'preCandidate');
-  raft.receive(C, [reply('control', B, 'preVoteReply', 1), reply('shard-7', C, 'preVoteReply', 1)]);
+  receive(C, [reply('control', B, 'preVoteReply', 1), reply('shard-7', C, 'preVoteReply', 1)]);
   assert.equal(group.status.role, 'preCandidate');
-  raft.receive(B, [reply('control', B, 'preVoteReply', 1)]);
+  receive(B, [reply('control', B, 'preVoteReply', 1)]);
   assert.equal(group.status.role, 'candidate');
 });
 

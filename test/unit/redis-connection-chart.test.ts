@@ -6,7 +6,8 @@ import {
   type RedisConnectionEvent,
   redisConnectionMachine,
 } from '../../src/machines/redis-connection.ts';
-import { createInspector, statePaths } from '../../src/streams/inspector.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { statePaths } from '../../src/streams/transition.ts';
 import { runMachine, type Untimed } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 

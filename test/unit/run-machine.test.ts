@@ -1,7 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { setup } from 'xstate';
-import { createInspector, statePaths } from '../../src/streams/inspector.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { statePaths } from '../../src/streams/transition.ts';
 import type { Inspection } from '../../src/streams/inspection.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import { createShard } from '../../src/actors/shard/create-shard.ts';
+import type { ShardHeartbeats } from '../../src/actors/shard/hosts/host-states.ts';
 import type { RowProposal } from '../../src/actors/shard/row-proposal.ts';
 import { createStampIndex } from '../../src/actors/shard/window/stamp-index.ts';
 import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
@@ -14,6 +15,8 @@ import type { HostState, SeriesDefinition } from '../../src/core/frame.ts';
 import { type BrokerId, type HostId, type ShardId, shardGroup } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { notDone, type Outcome } from '../../src/core/outcome.ts';
+import { Channel } from '../../src/streams/channel.ts';
+import type { HostHeartbeat } from '../../src/streams/envelope.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
@@ -29,6 +32,7 @@ const START = 1_700_000_000_000;
 function replica() {
   const clock = createVirtualClock({ startMs: START });
   let raft: FakeRaft | null = null;
+  const heartbeats = new Channel<ShardHeartbeats>();
   const shard = createShard({
     id: SHARD,
     self: A,
@@ -41,6 +45,7 @@ function replica() {
     inspector: createInspector({ clock }),
     budget: createWindowBudget(() => 1e9),
     keepsLog: false,
+    heartbeats,
     heartbeatMs: () => 5_000,
     schemas: createSchemaCache(),
   });
@@ -52,7 +57,8 @@ function replica() {
     shard.propose(proposal, (outcome) => outcomes.push(outcome));
     clock.advance(limits.shard.batchMs);
   };
-  return { clock, shard, raft: group, outcomes, propose };
+  const hear = (hosts: HostHeartbeat[]) => heartbeats.next({ shard: SHARD, hosts, reportDuplicates() {} });
+  return { clock, shard, raft: group, outcomes, propose, hear };
 }
 
 const series = (...metrics: string[]): SeriesDefinition[] =>
@@ -148,11 +154,11 @@ test('no entry exceeds the limit of Raft, however many rows, schemas and hosts w
 });
 
 test('simultaneous changes of labels and state do not undo each other', () => {
-  const { clock, raft, shard, propose } = replica();
+  const { clock, raft, shard, propose, hear } = replica();
   const host = 'one' as HostId;
   const beat = { host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 3, rowsEveryMs: 60_000 };
   // The heartbeat and the labels of a new host arrive before either is committed, in both orders.
-  shard.handleHeartbeats([beat]);
+  hear([beat]);
   clock.advance(limits.shard.batchMs);
   propose({ rows: [], hosts: [{ host, labels: { rack: '1' } }] });
   while (raft.proposed.length > 0) raft.commit();
@@ -163,7 +169,7 @@ test('simultaneous changes of labels and state do not undo each other', () => {
   while (raft.proposed.length > 0) raft.commit();
   assert.is(shard.hosts.get(host)?.state, 'offline');
   propose({ rows: [], hosts: [{ host, labels: { rack: '2' } }] });
-  shard.handleHeartbeats([beat]);
+  hear([beat]);
   clock.advance(limits.shard.batchMs);
   while (raft.proposed.length > 0) raft.commit();
   assert.is(shard.hosts.get(host)?.state, 'online');
@@ -172,18 +178,14 @@ test('simultaneous changes of labels and state do not undo each other', () => {
 });
 
 test('a change of state that was not committed is proposed again', () => {
-  const { clock, raft, shard } = replica();
+  const { clock, raft, shard, hear } = replica();
   const host = 'one' as HostId;
-  shard.handleHeartbeats([
-    { host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 },
-  ]);
+  hear([{ host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 }]);
   clock.advance(limits.shard.batchMs);
   raft.proposed.shift()?.done(notDone('RESOURCE_EXHAUSTED', 'the disk is full'));
   assert.is(shard.hosts.get(host), undefined);
   for (let beats = 0; beats < limits.shard.lastSeenEveryMs / 1_000; beats++) {
-    shard.handleHeartbeats([
-      { host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 },
-    ]);
+    hear([{ host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 }]);
     clock.advance(1_000);
   }
   while (raft.proposed.length > 0) raft.commit();
@@ -191,16 +193,14 @@ test('a change of state that was not committed is proposed again', () => {
 });
 
 test('an entry marks whether the state of a host has changed', () => {
-  const { clock, raft, shard } = replica();
+  const { clock, raft, shard, hear } = replica();
   const host = 'one' as HostId;
   const records: { state: HostState; news: boolean }[] = [];
   shard.applied.subscribe(({ hosts }) => {
     for (const { state, stateKept } of hosts) records.push({ state, news: stateKept !== true });
   });
   for (let second = 0; second <= 2 * (limits.shard.lastSeenEveryMs / 1_000); second++) {
-    shard.handleHeartbeats([
-      { host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 },
-    ]);
+    hear([{ host, agent: 'x', address: 'y', ageMs: 0, intervalMs: 5_000, clockSkewMs: 0, rowsEveryMs: 60_000 }]);
     clock.advance(1_000);
     while (raft.proposed.length > 0) raft.commit();
   }

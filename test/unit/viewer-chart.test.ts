@@ -6,7 +6,8 @@ import {
   type ViewerEvent,
   viewerSubscriptionMachine,
 } from '../../src/machines/viewer-subscription.ts';
-import { createInspector, statePaths } from '../../src/streams/inspector.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { statePaths } from '../../src/streams/transition.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 

@@ -136,7 +136,7 @@ export function createCluster(
         cluster.delivered++;
         const arrived = planted.incoming?.(envelope) ?? envelope;
         noteMessage(trace, to, group, from, arrived);
-        target.group(group)?.receive(arrived);
+        target.inbox.next(arrived);
       }, group);
     };
     const bytes = envelope.entries.reduce((sum, { payload }) => sum + payload.length, 0);

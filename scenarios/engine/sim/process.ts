@@ -11,6 +11,7 @@ import type { RaftGroup } from '../../../src/actors/raft/raft-group.ts';
 import type { LogStore, RecoveredGroup } from '../../../src/actors/stores/log-store.ts';
 import { VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, GroupId, Millis } from '../../../src/core/ids.ts';
+import { Channel, routeBy } from '../../../src/streams/channel.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../../src/streams/envelope.ts';
@@ -31,6 +32,8 @@ import { WatchedLog } from './storage/watched-log.ts';
 
 export interface SimProcess {
   readonly number: number;
+  /** The messages for its members. Send them within `enter`. */
+  readonly inbox: Channel<RaftEnvelope>;
   isUp(): boolean;
   isPaused(): boolean;
   /** Undefined while the process is down. */
@@ -117,6 +120,8 @@ export function createProcess(ports: ProcessPorts): SimProcess {
   const self = names[number] as BrokerId;
   let view: ClockView | null = null;
   let running: RaftGroup[] = [];
+  const inbox = new Channel<RaftEnvelope>();
+  const byGroup = routeBy(inbox, ({ group }) => group);
   let lives = 0;
   let armed: { readonly moment: 'write' | 'synced'; readonly crash: () => void } | null = null;
   /** If set, the process ends with this turn. */
@@ -301,6 +306,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
       random: random.fork(`life ${lives} of ${group}`),
       log: planted.log?.(log, now, self) ?? log,
       inspector,
+      inbox: byGroup.open(group),
       outbox(envelope) {
         const outgoing = planted.outgoing?.(envelope) ?? envelope;
         checker.sent(number, outgoing.message);
@@ -375,6 +381,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
 
   return {
     number,
+    inbox,
     isUp: () => view !== null,
     isPaused: () => view?.paused ?? false,
     group: (position) => running[position],

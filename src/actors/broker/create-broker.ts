@@ -5,6 +5,7 @@
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
 import { type BrokerId, type ClusterId, type GroupId, groupNumber, shardGroup } from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
+import { Channel, routeBy } from '../../streams/channel.ts';
 import { assemble, type Stops } from '../../streams/stops.ts';
 import { figuresOf } from './broker-figures.ts';
 import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
@@ -24,6 +25,7 @@ import { createLayouts } from '../shard/placement/layout.ts';
 import { openPeerInbox } from './peer-inbox.ts';
 import { createBrokerLinks } from '../peers/broker-links.ts';
 import { createPeers } from '../peers/create-peers.ts';
+import { splitPeerMessages } from '../peers/peer-messages.ts';
 import { createRaftGroups } from '../peers/raft-groups.ts';
 import { isVoterIn } from '../../machines/raft/membership.ts';
 import { isLinked } from '../peers/relay.ts';
@@ -36,6 +38,7 @@ import { createAdminService } from '../control/create-admin-service.ts';
 import { createSessionSpread } from '../ingest/session-spread.ts';
 import { createRowQueue } from '../ingest/row-queue.ts';
 import { createShard } from '../shard/create-shard.ts';
+import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
 import { createWindowBudget } from '../shard/window/window-budget.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
@@ -85,6 +88,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     refused: (error, isRemoved) => (isRemoved ? upkeep.removed(error.message) : fail(error)),
   });
   stops.add(peers);
+  const messages = stops.add(splitPeerMessages(peers.messages, warn));
 
   const snapshots = createBrokerSnapshots({
     ...ports.snapshots,
@@ -102,6 +106,8 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     random,
     log,
     inspector,
+    batches: messages.open('raft'),
+    heartbeats: messages.open('brokerHeartbeat'),
     send: (to, envelope) => peers.sendRaft(to, envelope),
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
     options: ports.raft,
@@ -130,6 +136,8 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
   });
   stops.add(guard);
   const layouts = createLayouts(id, founding, control.state);
+  const heartbeats = new Channel<ShardHeartbeats>();
+  const heartbeatsByShard = stops.add(routeBy(heartbeats, ({ shard }) => shard));
   const shards = createShardReplicas({
     self: id,
     clock,
@@ -148,6 +156,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
         budget,
         schemas,
         keepsLog: ports.history !== undefined,
+        heartbeats: heartbeatsByShard.open(shard),
         heartbeatMs: () => control.config['agents.heartbeatMs'],
       }),
     remove: (group) => raft.remove(group),
@@ -204,6 +213,8 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     directory,
     peers,
     clock,
+    fromPeers: messages.open('hostHeartbeats'),
+    toShards: heartbeats,
     takeHeartbeats: () => ingest.takeHeartbeats(),
     warnOfDuplicates: (hosts) => ingest.warnOfDuplicates(hosts),
   });
@@ -279,7 +290,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
   });
   stops.add(merge(control.changes, leads.changes).subscribe(() => shards.update()));
   const spread = stops.add(createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock }));
-  stops.add(openPeerInbox({ peers, raft, control, hostHeartbeats, ingest, leads, lostDisks, spread, rpc, warn }));
+  stops.add(openPeerInbox({ peers, messages, raft, control, ingest, leads, lostDisks, spread, rpc }));
 
   const checkGroups = createHealth({
     state,

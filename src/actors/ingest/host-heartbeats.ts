@@ -1,24 +1,26 @@
 // Forwards the heartbeats of hosts from the broker that received them to the leaders of their shards: one message per leader and second.
 // Without a link to the leader, another broker forwards them.
-import type { BrokerId } from '../../core/ids.ts';
+import type { Observable, Observer } from 'rxjs';
+import { cached } from '../../core/cached.ts';
+import type { BrokerId, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
-import type { HostHeartbeat, HostHeartbeats, HostDuplicate } from '../../streams/envelope.ts';
+import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { Directory } from '../shard/directory.ts';
+import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
+import type { FromPeer } from '../peers/peer-messages.ts';
 import type { Peers } from '../peers/peers.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { isLinked, relayTo } from '../peers/relay.ts';
 
-export interface HostHeartbeatForwarder {
-  /** Handles heartbeats from another broker: for shards that this broker leads, or to forward. */
-  receive(from: BrokerId, beats: HostHeartbeats): void;
-  stop(): void;
-}
-
 export interface HostHeartbeatsPorts {
-  readonly directory: Pick<Directory, 'self' | 'shards' | 'shardOf' | 'leaderOf'>;
+  readonly directory: Pick<Directory, 'self' | 'shardOf' | 'leaderOf'>;
   readonly peers: Pick<Peers, 'views' | 'send'>;
   readonly clock: Clock;
+  /** Heartbeats from other brokers: for shards that this broker leads, or to forward. */
+  readonly fromPeers: Observable<FromPeer<'hostHeartbeats'>>;
+  readonly toShards: Pick<Observer<ShardHeartbeats>, 'next'>;
   /** The heartbeats received since the last call. */
   readonly takeHeartbeats: () => readonly HostHeartbeat[];
   /**
@@ -32,18 +34,19 @@ export function createHostHeartbeats({
   directory,
   peers,
   clock,
+  fromPeers,
+  toShards,
   takeHeartbeats,
   warnOfDuplicates,
-}: HostHeartbeatsPorts): HostHeartbeatForwarder {
+}: HostHeartbeatsPorts): { stop(): void } {
   let round = 0;
 
   function deliver(from: BrokerId, beats: readonly HostHeartbeat[]): void {
-    const hosts = beats.flatMap(
-      (beat) => directory.shards.get(directory.shardOf(beat.host))?.handleHeartbeats([beat]) ?? [],
-    );
-    if (hosts.length === 0) return;
-    if (from === directory.self) warnOfDuplicates(hosts);
-    else peers.send(from, { kind: 'duplicates', hosts });
+    const reportDuplicates = (hosts: readonly HostDuplicate[]) =>
+      from === directory.self ? warnOfDuplicates(hosts) : peers.send(from, { kind: 'duplicates', hosts });
+    const byShard = new Map<ShardId, HostHeartbeat[]>();
+    for (const beat of beats) cached(byShard, directory.shardOf(beat.host), () => []).push(beat);
+    for (const [shard, hosts] of byShard) toShards.next({ shard, hosts, reportDuplicates });
   }
 
   /** @returns the heartbeats whose leader is unknown or not connected. */
@@ -73,11 +76,15 @@ export function createHostHeartbeats({
     if (relay !== null) peers.send(relay, { kind: 'hostHeartbeats', hosts, relay: true });
   });
 
+  const receiving = consume(fromPeers, ({ from, message: { hosts, relay } }) => {
+    if (relay) route(hosts);
+    else deliver(from, hosts);
+  });
+
   return {
-    receive(from, { hosts, relay }) {
-      if (relay) route(hosts);
-      else deliver(from, hosts);
+    stop() {
+      rounds.cancel();
+      receiving.unsubscribe();
     },
-    stop: () => rounds.cancel(),
   };
 }

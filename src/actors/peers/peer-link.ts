@@ -11,7 +11,7 @@ import { type PeerLinkEffect, type PeerLinkEvent, peerLinkMachine } from '../../
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Timer } from '../../streams/clock.ts';
 import type { PeerHello, PeerMessage } from '../../streams/envelope.ts';
-import { statePaths } from '../../streams/inspector.ts';
+import { statePaths } from '../../streams/transition.ts';
 import { type Running, runMachine, type Untimed } from '../../streams/run-machine.ts';
 import { type RefusalReason, refusalFor } from './handshake.ts';
 import type { PeersPorts, PeerView } from './peers.ts';

@@ -6,6 +6,7 @@
 import { Subscription } from 'rxjs';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { PeerMessage } from '../../streams/envelope.ts';
 import type { Wire } from '../../streams/wire.ts';
@@ -53,13 +54,16 @@ export function openPeerStream({ wire, clock, helloTimeoutMs, received, ended }:
   }
 
   inbox.add(
-    wire.inbox.subscribe({
-      next: (message) => {
+    consume(
+      wire.inbox,
+      (message) => {
         if (isOpen) received(message);
       },
-      error: (error: unknown) => endWith(describeError(error)),
-      complete: () => endWith('it closed the connection'),
-    }),
+      {
+        error: (error: unknown) => endWith(describeError(error)),
+        complete: () => endWith('it closed the connection'),
+      },
+    ),
   );
   isOpening = false;
 

@@ -1,5 +1,9 @@
 // Runs all Raft groups of this broker. They send heartbeats together, so each peer gets one frame.
+//
+//   batches of a peer ─▶ envelopes ─▶ routeBy(group) ─▶ the inbox of each member
+import type { Observable } from 'rxjs';
 import type { BrokerId, GroupId } from '../../core/ids.ts';
+import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -12,18 +16,16 @@ import { createRaftGroup } from '../raft/create-raft-group.ts';
 import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../stores/log-store.ts';
 import { createBrokerHeartbeats } from './broker-heartbeats.ts';
+import type { FromPeer } from './peer-messages.ts';
 
 export interface RaftGroups {
   readonly groups: ReadonlyMap<GroupId, RaftGroup>;
   create(group: GroupId, members: readonly BrokerId[], machine: StateMachine): RaftGroup;
   /** Call this after the group's member on this broker was stopped. Messages to it are dropped from then on. */
   remove(group: GroupId): void;
-  /** Passes messages to their groups. Drops those with a wrong sender, and those to groups without a member on this broker. */
-  receive(from: BrokerId, envelopes: readonly RaftEnvelope[]): void;
-  heartbeat(from: BrokerId, heartbeat: BrokerHeartbeat): void;
   peerOpened(peer: BrokerId): void;
   peerClosed(peer: BrokerId): void;
-  /** Stops the heartbeats, but not the groups. */
+  /** Stops the routing and the heartbeats, but not the groups. */
   stop(): void;
 }
 
@@ -33,6 +35,9 @@ export interface RaftGroupsPorts {
   readonly random: Random;
   readonly log: LogStore;
   readonly inspector: Inspector;
+  /** Messages with a wrong sender, and those to groups without a member on this broker, are dropped. */
+  readonly batches: Observable<FromPeer<'raft'>>;
+  readonly heartbeats: Observable<FromPeer<'brokerHeartbeat'>>;
   readonly send: (to: BrokerId, envelope: RaftEnvelope) => void;
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
   readonly options: RaftGroupOptions;
@@ -93,6 +98,22 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     },
   });
 
+  const envelopes = new Channel<RaftEnvelope>();
+  const byGroup = routeBy(envelopes, ({ group }) => group);
+  const receiving = consume(ports.batches, ({ from, message }) => {
+    for (const envelope of message.envelopes) {
+      if (envelope.message.from !== from) continue;
+      showMessage('arrived', envelope);
+      envelopes.next(envelope);
+    }
+  });
+  receiving.add(
+    consume(ports.heartbeats, ({ from, message }) => {
+      showHeartbeat('arrived', from, self, message);
+      heartbeats.receive(from, message);
+    }),
+  );
+
   return {
     groups,
     create(group, members, machine) {
@@ -109,6 +130,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
         random: random.fork(earlierCreations === 0 ? group : `${group}/${earlierCreations}`),
         log,
         inspector,
+        inbox: byGroup.open(group),
         outbox(envelope) {
           showMessage('sent', envelope);
           ports.send(envelope.message.to, envelope);
@@ -123,17 +145,9 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       groups.set(group, member);
       return member;
     },
-    remove: (group) => void groups.delete(group),
-    receive(from, envelopes) {
-      for (const envelope of envelopes) {
-        if (envelope.message.from !== from) continue;
-        showMessage('arrived', envelope);
-        groups.get(envelope.group)?.receive(envelope);
-      }
-    },
-    heartbeat(from, heartbeat) {
-      showHeartbeat('arrived', from, self, heartbeat);
-      heartbeats.receive(from, heartbeat);
+    remove(group) {
+      groups.delete(group);
+      byGroup.close(group);
     },
     peerOpened(peer) {
       heartbeats.opened(peer);
@@ -143,6 +157,10 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       heartbeats.closed(peer);
       for (const group of groups.values()) group.peerClosed(peer);
     },
-    stop: () => heartbeats.stop(),
+    stop() {
+      receiving.unsubscribe();
+      byGroup.stop();
+      heartbeats.stop();
+    },
   };
 }

@@ -1,7 +1,7 @@
 // Runs one member of a Raft group: passes events to its statechart, and carries out the effects (the rules are in
 // machines/raft/effects.ts).
 //
-//   peers ─▶ receive ─┐                    ┌▶ log store ─▶ synced ─▶ messages that wait for the disk
+//   inbox ─▶ receive ─┐                    ┌▶ log store ─▶ synced ─▶ messages that wait for the disk
 //   propose ──────────┼▶ chart ─▶ effects ─┼▶ messages that are sent immediately
 //   clock, beats ─────┘                    └▶ applier ─▶ state machine ─▶ results of proposals and reads
 //
@@ -18,6 +18,8 @@ import { membersOf } from '../../machines/raft/membership.ts';
 import type { RaftMessage } from '../../machines/raft/messages.ts';
 import { raftMachine } from '../../machines/raft/raft-machine.ts';
 import { raftDecisions } from '../../machines/raft/vocabulary.ts';
+import { consume } from '../../streams/channel.ts';
+import type { RaftEnvelope } from '../../streams/envelope.ts';
 import { runMachine } from '../../streams/run-machine.ts';
 import { createApplier } from './applier.ts';
 import { beatEvent } from './beat-event.ts';
@@ -181,6 +183,30 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     reads.answerApplied();
   }
 
+  /** Turns a message of a peer into an event of the chart. */
+  function receive({ message, entries }: RaftEnvelope): void {
+    if (message.to !== self) return;
+    // A vote request or an append may come from a member that is not known yet, but a reply may not.
+    if (REPLIES.has(message.type) && !context().peers.includes(message.from)) return;
+    const at = clock.monotonic();
+    if (message.type === 'vote' || message.type === 'preVote') {
+      send({ at, link: link(), ...message });
+      return;
+    }
+    if (message.type === 'append') {
+      const event = appendEvent(message, at, configurationsIn(message, entries));
+      carried.carry(event, entries);
+      send(event);
+    } else if (message.type === 'installSnapshot')
+      send({
+        at,
+        snapshotIndex: snapshots?.newestIndex() ?? 0,
+        snapshotConfiguration: snapshots?.newestConfiguration(),
+        ...message,
+      });
+    else send(eventOf(message, at));
+  }
+
   // ---------------------------------------------------------------- requests
 
   function propose({ ticket, payloads, bytes }: Batch): void {
@@ -275,28 +301,6 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
       };
       transfers.open(to, begin, (error) => done(to === self && leads() ? null : error));
     },
-    receive({ message, entries }) {
-      if (stopped || message.to !== self) return;
-      // A vote request or an append may come from a member that is not known yet, but a reply may not.
-      if (REPLIES.has(message.type) && !context().peers.includes(message.from)) return;
-      const at = clock.monotonic();
-      if (message.type === 'vote' || message.type === 'preVote') {
-        send({ at, link: link(), ...message });
-        return;
-      }
-      if (message.type === 'append') {
-        const event = appendEvent(message, at, configurationsIn(message, entries));
-        carried.carry(event, entries);
-        send(event);
-      } else if (message.type === 'installSnapshot')
-        send({
-          at,
-          snapshotIndex: snapshots?.newestIndex() ?? 0,
-          snapshotConfiguration: snapshots?.newestConfiguration(),
-          ...message,
-        });
-      else send(eventOf(message, at));
-    },
     beat(links) {
       // Only leaders handle beats, and most groups are led by other brokers.
       if (!leads()) return;
@@ -339,6 +343,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     stop() {
       if (stopped) return;
       stopped = true;
+      receiving.unsubscribe();
       snapshots?.stop();
       chart.stop();
       sender.stop();
@@ -350,5 +355,6 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
       statusChanges.complete();
     },
   };
+  const receiving = consume(ports.inbox, receive);
   return member;
 }

@@ -117,8 +117,6 @@ export interface RaftGroup {
    * asynchronously.
    */
   transfer(to: BrokerId, done: (error: Error | null) => void): void;
-  /** Handles a message from a peer. */
-  receive(envelope: RaftEnvelope): void;
   /** Called at each heartbeat interval of the broker. @param links if omitted, every follower gets a heartbeat. */
   beat(links?: BeatLinks): void;
   /** True if this member leads, and `peer` has nearly all committed entries and intact storage. */
@@ -155,6 +153,8 @@ export interface RaftGroupPorts {
   readonly random: Random;
   readonly log: LogStore;
   readonly inspector: Inspector;
+  /** The messages of the other members. */
+  readonly inbox: Observable<RaftEnvelope>;
   readonly outbox: (envelope: RaftEnvelope) => void;
   readonly machine: StateMachine;
   readonly options: RaftGroupOptions;

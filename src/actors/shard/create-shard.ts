@@ -3,7 +3,7 @@
 //   Raft ─▶ apply ─▶ schemas, window, hosts ─▶ applied ─▶ subscribers
 //             ▲
 //   propose ─▶ proposer (leader only) ◀─ statecharts of the hosts (leader only) ◀─ heartbeats
-import { Subject } from 'rxjs';
+import { type Observable, Subject } from 'rxjs';
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { AppliedEntry } from '../../core/frame.ts';
 import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
@@ -14,7 +14,7 @@ import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
-import { createHostStates } from './hosts/host-states.ts';
+import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
@@ -38,6 +38,7 @@ export interface ShardPorts {
   readonly schemas: SchemaCache;
   /** If true, entries stay in the log until `release` is called for them. */
   readonly keepsLog: boolean;
+  readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
 }
@@ -80,6 +81,7 @@ export function createShard(ports: ShardPorts): Shard {
     hosts: hosts.records,
     clock,
     inspector,
+    heartbeats: ports.heartbeats,
     heartbeatMs: ports.heartbeatMs,
     announce: (update) => proposer.announce(update),
   });
@@ -209,11 +211,6 @@ export function createShard(ports: ShardPorts): Shard {
       }
       proposer.propose({ rows: [], hosts: [{ host, state }] }, done);
     },
-    handleHeartbeats: (beats) =>
-      beats.flatMap((beat) => {
-        const agents = hostStates.beat(beat);
-        return agents.length === 0 ? [] : [{ host: beat.host, agents }];
-      }),
     get counters() {
       return { rowsApplied, samplesApplied, duplicates: proposer.duplicates, conflicts: proposer.conflicts };
     },
@@ -221,7 +218,7 @@ export function createShard(ports: ShardPorts): Shard {
     stop() {
       stopped = true;
       statusSubscription.unsubscribe();
-      hostStates.end();
+      hostStates.stop();
       proposer.stop();
       raft.stop();
       applied.complete();

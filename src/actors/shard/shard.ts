@@ -4,7 +4,6 @@ import type { Observable } from 'rxjs';
 import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
-import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { RowProposal } from './row-proposal.ts';
 import type { SampledSeries } from './window/read-series.ts';
@@ -93,11 +92,6 @@ export interface Shard {
   hideDeleted(entry: AppliedEntry): AppliedEntry;
   /** Deletes a host that is offline, or has never sent a heartbeat. Works only on the leader. */
   forget(host: HostId, done: (outcome: Outcome<unknown>) => void): void;
-  /**
-   * Handles heartbeats of hosts. They are ignored unless this broker is the leader. @returns the hosts under whose id several agents
-   * report.
-   */
-  handleHeartbeats(hosts: readonly HostHeartbeat[]): readonly HostDuplicate[];
   readonly counters: ShardCounters;
   /** The recent rate of samples per second. */
   load(): number;

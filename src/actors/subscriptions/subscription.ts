@@ -11,6 +11,7 @@ import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import { sizeText } from '../../core/units.ts';
 import { type SubscriptionEffect, type SubscriptionEvent, subscriptionMachine } from '../../machines/subscription.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
@@ -315,10 +316,10 @@ export function openSubscription(ports: SubscriptionPorts): { close(error: Vedet
   }
 
   listeners.add(readers.onNewEntries(checkShards));
-  if (options.events) listeners.add(ports.clusterEvents.changes.subscribe(pump.run));
-  listeners.add(directory.changes.subscribe(() => feeds.layoutChanged()));
-  listeners.add(sink.drained.subscribe(() => tell({ type: 'sink.drained' })));
-  listeners.add(sink.closed.subscribe(() => end()));
+  if (options.events) listeners.add(consume(ports.clusterEvents.changes, pump.run));
+  listeners.add(consume(directory.changes, () => feeds.layoutChanged()));
+  listeners.add(consume(sink.drained, () => tell({ type: 'sink.drained' })));
+  listeners.add(consume(sink.closed, () => end()));
   if (!ended) openFeeds();
   return { close: end };
 }

@@ -32,7 +32,6 @@ export function groupWith(group: RaftGroup, change: Partial<RaftGroup>): RaftGro
     statusChanges: group.statusChanges,
     propose: (payload, timeoutMs, done) => group.propose(payload, timeoutMs, done),
     read: (done) => group.read(done),
-    receive: (envelope) => group.receive(envelope),
     beat: (links) => group.beat(links),
     keepsUp: (peer) => group.keepsUp(peer),
     claimTo: (peer) => group.claimTo(peer),

@@ -1,15 +1,28 @@
 // The statecharts of a shard's hosts (machines/host-session.ts). They run only on the leader of the shard.
+//
+//   heartbeats of the shard ─┬▶ events ─▶ routeBy(host) ─▶ the inbox of each host's chart
+//   stored rows, deletions ──┘
+import type { Observable } from 'rxjs';
 import type { AgentAddress, HostRecord, HostRows, HostState } from '../../../core/frame.ts';
-import type { BrokerId, HostId, Millis } from '../../../core/ids.ts';
+import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { type HostSessionEffect, hostSessionMachine } from '../../../machines/host-session.ts';
+import { type HostSessionEffect, type HostSessionEvent, hostSessionMachine } from '../../../machines/host-session.ts';
+import { Channel, consume, routeBy } from '../../../streams/channel.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
-import type { HostHeartbeat } from '../../../streams/envelope.ts';
+import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts';
 import type { Inspector } from '../../../streams/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
 import { type Running, runMachine } from '../../../streams/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
+
+/** A batch of heartbeats for one shard. It is ignored unless this broker leads the shard. */
+export interface ShardHeartbeats {
+  readonly shard: ShardId;
+  readonly hosts: readonly HostHeartbeat[];
+  /** Called if several agents report under the id of some of these hosts. */
+  readonly reportDuplicates: (hosts: readonly HostDuplicate[]) => void;
+}
 
 export interface HostStates {
   /** This broker became the leader. Starts a statechart for every known host, in its replicated state and with a new timeout. */
@@ -18,14 +31,13 @@ export interface HostStates {
   end(): void;
   /** Called when the record of a host was applied. Starts a statechart for a new host. */
   applied(record: HostRecord): void;
-  /** @returns the agents that report under the host's id at the same time: none, or at least two. */
-  beat(beat: HostHeartbeat): readonly AgentAddress[];
   /** Called when rows were applied. */
   stored(rows: readonly HostRows[]): void;
   /** Deletes a host if it is offline or has never sent a heartbeat. @returns its state afterwards: `retired` if it is deleted. */
   forget(host: HostId): HostState;
   /** Stops the statechart of a host whose record was removed. */
   close(host: HostId): void;
+  stop(): void;
 }
 
 export interface HostStatesPorts {
@@ -33,6 +45,7 @@ export interface HostStatesPorts {
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
   readonly inspector: Inspector;
+  readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
   readonly announce: (update: HostUpdate) => void;
@@ -45,6 +58,8 @@ const { staleAfterMs, staleAfterRows } = limits.shard;
 export function createHostStates(ports: HostStatesPorts): HostStates {
   const { self, hosts, clock, inspector, heartbeatMs, announce } = ports;
   const charts = new Map<HostId, HostChart>();
+  const events = new Channel<HostSessionEvent & { readonly host: HostId }>();
+  const byHost = routeBy(events, ({ host }) => host);
   /** Changes from heartbeats that are not replicated yet. */
   const pendingChanges = new Map<HostId, { lastSeenMs: number; clockSkewMs: number }>();
   /** The time at which rows of the host were last applied. */
@@ -59,6 +74,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     const chart = runMachine<typeof hostSessionMachine, HostSessionEffect>(hostSessionMachine, {
       id: `${self}/host/${host}`,
       kind: 'host',
+      inbox: byHost.open(host),
       input: { state: hosts.get(host)?.state ?? 'unseen', intervalMs: heartbeatMs(), at: clock.monotonic() },
       clock,
       inspector,
@@ -92,6 +108,51 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     return duplicates;
   }
 
+  /** @returns the agents that report under the host's id at the same time: none, or at least two. */
+  function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
+    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
+    const at = clock.monotonic();
+    const withoutRowsMs = at - (storedAt.get(host) ?? Number.NEGATIVE_INFINITY);
+    // If a host has no agent, a broker keeps sending heartbeats for some minutes after its last report. So use the time of its rows.
+    const silentMs = agent === '' ? withoutRowsMs : ageMs;
+    const lastSeenMs = Number.isFinite(silentMs)
+      ? clock.now() - silentMs
+      : (hosts.get(host)?.lastSeenMs ?? clock.now());
+    pendingChanges.set(host, { lastSeenMs, clockSkewMs });
+    const rowsTimeoutMs = Math.max(staleAfterMs, staleAfterRows * rowsEveryMs);
+    open(host);
+    events.next({ type: 'beat', host, ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, at });
+    agents.receive(beat, at);
+    return checkAgents(host);
+  }
+
+  function close(host: HostId): void {
+    charts.get(host)?.stop();
+    charts.delete(host);
+    byHost.close(host);
+    storedAt.delete(host);
+    agents.forget(host);
+  }
+
+  function end(): void {
+    refresh?.cancel();
+    refresh = null;
+    for (const host of charts.keys()) close(host);
+    pendingChanges.clear();
+    storedAt.clear();
+    agents.clear();
+  }
+
+  const receiving = consume(ports.heartbeats, (batch) => {
+    const duplicates: HostDuplicate[] = [];
+    for (const beat of batch.hosts) {
+      if (refresh === null) return;
+      const found = noteBeat(beat);
+      if (found.length > 0) duplicates.push({ host: beat.host, agents: found });
+    }
+    if (duplicates.length > 0) batch.reportDuplicates(duplicates);
+  });
+
   return {
     begin() {
       if (refresh !== null) return;
@@ -101,54 +162,28 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       }
       refreshLater();
     },
-    end() {
-      refresh?.cancel();
-      refresh = null;
-      for (const chart of charts.values()) chart.stop();
-      charts.clear();
-      pendingChanges.clear();
-      storedAt.clear();
-      agents.clear();
-    },
+    end,
     applied({ host }) {
       if (refresh !== null) open(host);
-    },
-    beat(beat) {
-      if (refresh === null) return [];
-      const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
-      const at = clock.monotonic();
-      const withoutRowsMs = at - (storedAt.get(host) ?? Number.NEGATIVE_INFINITY);
-      // If a host has no agent, a broker keeps sending heartbeats for some minutes after its last report. So use the time of its rows.
-      const silentMs = agent === '' ? withoutRowsMs : ageMs;
-      const lastSeenMs = Number.isFinite(silentMs)
-        ? clock.now() - silentMs
-        : (hosts.get(host)?.lastSeenMs ?? clock.now());
-      pendingChanges.set(host, { lastSeenMs, clockSkewMs });
-      const rowsTimeoutMs = Math.max(staleAfterMs, staleAfterRows * rowsEveryMs);
-      open(host).send({ type: 'beat', ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, at });
-      agents.receive(beat, at);
-      return checkAgents(host);
     },
     stored(rows) {
       if (refresh === null) return;
       const at = clock.monotonic();
       for (const { host } of rows) {
         storedAt.set(host, at);
-        const chart = charts.get(host);
-        const state = chart?.snapshot.value;
-        if (state === 'stale' || state === 'retired') chart?.send({ type: 'rows', at });
+        const state = charts.get(host)?.snapshot.value;
+        if (state === 'stale' || state === 'retired') events.next({ type: 'rows', host, at });
       }
     },
     forget(host) {
       const chart = open(host);
-      chart.send({ type: 'forget', at: clock.monotonic() });
+      events.next({ type: 'forget', host, at: clock.monotonic() });
       return chart.snapshot.value;
     },
-    close(host) {
-      charts.get(host)?.stop();
-      charts.delete(host);
-      storedAt.delete(host);
-      agents.forget(host);
+    close,
+    stop() {
+      receiving.unsubscribe();
+      end();
     },
   };
 }
