@@ -1,6 +1,7 @@
 // Connections to real Redis servers: how they fail and recover.
 // needs: redis-server
 // watchdog: 120s
+import { readFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { HostId } from '../../src/core/ids.ts';
@@ -13,6 +14,7 @@ import { startSentinels } from '../../scenarios/engine/live/redis-sentinel.ts';
 import { type RedisDeployment, startRedis } from '../../scenarios/engine/live/redis-server.ts';
 import { openStore, type StoreOverRedis } from '../support/redis-stores.ts';
 import { makeCertificate } from '../support/redis-tls.ts';
+import { withDocumentedUser } from '../support/redis-user.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('connections to Redis');
@@ -159,7 +161,7 @@ test('the memory of the fullest node of a Redis Cluster counts', async () => {
   const all = keep(await startCluster());
   const { pool } = await connect(all.url);
   const clock = createVirtualClock();
-  const memory = watchMemory(pool as RedisPool, true, clock);
+  const memory = watchMemory(pool as RedisPool, true, clock, assert.unreachable);
   for (const server of all.servers.slice(0, 3)) {
     await server.cli('config', 'set', 'maxmemory', 8_000_000);
     clock.advance(10_000);
@@ -169,6 +171,22 @@ test('the memory of the fullest node of a Redis Cluster counts', async () => {
     await until('the share of the machine', () => memory.share < 0.1);
   }
   memory.stop();
+});
+
+test('Redis refuses nothing to the documented user, with Sentinels and in a Cluster', async () => {
+  const sentinels = keep(await startSentinels());
+  const behindSentinels = await connect(await withDocumentedUser(sentinels.servers, sentinels.url));
+  assert.equal(await behindSentinels.write(1, hostWrite(A, null, 1, now)), []);
+
+  const cluster = keep(await startCluster());
+  const more = /On a Redis Cluster, add `(.+?)`/.exec(readFileSync('docs/redis.md', 'utf8'))?.[1] ?? '';
+  const { write, pool } = await connect(await withDocumentedUser(cluster.servers, cluster.url, ...more.split(' ')));
+  assert.equal(await write(1, hostWrite(A, null, 1, now)), []);
+  await cluster.failOver(Number(await cluster.servers[0]?.cli('cluster', 'keyslot', '{a}')));
+  await until('a write', () => write(1, hostWrite(A, null, 2, now)).then(Boolean, () => false));
+  await until('peace', () => pool.state === 'ready');
+  for (const server of [...sentinels.servers, ...cluster.servers])
+    assert.is(await server.cli('acl', 'log').catch(() => ''), '');
 });
 
 test('TLS works, also with a client certificate', async () => {

@@ -156,8 +156,9 @@ export function createConnection(ports: ConnectionPorts): RedisConnection {
       busyBytes += size;
       link?.send(command, (error, reply) => {
         busyBytes -= size;
-        ports.answered(clock.monotonic() - began, error);
-        if (error !== null) checkError(error);
+        const problem = command.isOptional === true ? null : error;
+        ports.answered(clock.monotonic() - began, problem);
+        if (problem !== null) checkError(problem);
         done(error, reply);
       });
     },

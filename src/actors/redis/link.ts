@@ -6,6 +6,8 @@ export interface RedisCommand {
   readonly key: string;
   /** The whole command in the format of the Redis protocol (RESP). */
   readonly bytes: Uint8Array;
+  /** True if rows are copied without it, so that its errors say nothing about the connection. */
+  readonly isOptional?: boolean;
 }
 
 /**

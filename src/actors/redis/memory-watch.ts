@@ -10,25 +10,40 @@ const EVERY_MS: Millis = 10_000;
 /** In a Cluster, a key chooses the node. With this many keys, a node is rarely left out. Each round uses other keys. */
 const KEYS = 32;
 
+/** The user lacks the right, or the command was renamed. */
+const REFUSED = /^NOPERM |^ERR unknown command/;
+
 export interface MemoryWatch {
   /** The fraction of the memory that is in use; NaN if it is not known. */
   readonly share: number;
   stop(): void;
 }
 
-export function watchMemory(primary: Pick<RedisPool, 'send'>, isCluster: boolean, clock: Clock): MemoryWatch {
+export function watchMemory(
+  primary: Pick<RedisPool, 'send'>,
+  isCluster: boolean,
+  clock: Clock,
+  warn: (message: string) => void,
+): MemoryWatch {
   let share = Number.NaN;
   let nextKey = 0;
+  let hasWarned = false;
 
   function ask(): void {
     const shares: number[] = [];
     const keys = isCluster ? Array.from({ length: KEYS }, () => `memory-${nextKey++}`) : [''];
     let waiting = keys.length;
     for (const key of keys) {
-      const info = redisCommand('INFO', '', 'memory');
+      const info = { ...redisCommand('INFO', '', 'memory'), isOptional: true };
       // INFO has no keys, so it is labelled as a GET. That makes the link send it to the node that has the key.
       primary.send(key === '' ? info : { ...info, name: 'get', key }, (error, reply) => {
         if (error === null && typeof reply === 'string') shares.push(shareIn(reply));
+        if (error !== null && !hasWarned && REFUSED.test(error.message)) {
+          hasWarned = true;
+          warn(
+            `Redis refuses INFO, so the alert redis-full cannot fire. Give its user the right +info. (${error.message})`,
+          );
+        }
         if (--waiting === 0) share = shares.length === 0 ? Number.NaN : Math.max(...shares);
       });
     }

@@ -49,7 +49,7 @@ export function openRedis(ports: RedisPorts): Redis {
           random: random.fork('redis replicas'),
           changed: () => {},
         });
-  const memory = watchMemory(primary, storage.mode === 'cluster', clock);
+  const memory = watchMemory(primary, storage.mode === 'cluster', clock, warn);
   return {
     storage,
     store: createRedisStore({ storage, primary, replicas, clock, warn }),

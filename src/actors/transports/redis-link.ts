@@ -62,7 +62,7 @@ function readCertificates(storage: RedisStorage): Certificates {
 }
 
 function connect(storage: RedisStorage, certificates: Certificates, role: RedisRole, name: string): Redis | Cluster {
-  const { mode, master, db, tls, username, password, sentinelUsername, sentinelPassword } = storage;
+  const { mode, master, tls, username, password, sentinelUsername, sentinelPassword } = storage;
   const servers = storage.addresses.map(splitAddress);
   const options = {
     ...(username === '' ? {} : { username }),
@@ -94,7 +94,7 @@ function connect(storage: RedisStorage, certificates: Certificates, role: RedisR
       ...(tls ? { dnsLookup: (address, done) => done(null, address) } : {}),
     });
   }
-  if (mode === 'single') return new Redis({ ...options, ...servers[0], db });
+  if (mode === 'single') return new Redis({ ...options, ...servers[0] });
   return new Redis({
     ...options,
     sentinels: servers,
@@ -162,10 +162,15 @@ const plain = (message: string): string =>
 /** Errors of ioredis that say that no node could be reached, but not why. */
 const NO_NODE = /^Too many Cluster redirections|^Connection is closed/;
 
-/** Checks that the server responds (it refuses a ping while it loads its data), and that it has the right role. */
-async function checkServer(client: Redis | Cluster, { mode }: RedisStorage, role: RedisRole): Promise<void> {
+/** Checks that the server responds (it refuses a ping while it loads its data), has the database, and has the right role. */
+async function checkServer(client: Redis | Cluster, { mode, db }: RedisStorage, role: RedisRole): Promise<void> {
   await client.ping();
   if (mode === 'cluster') return;
+  // The option `db` of ioredis would stay in database 0 after an error.
+  if (db !== 0)
+    await client.call('SELECT', db).catch((error: unknown) => {
+      throw new Error(`cannot select database ${db}: ${describeError(error)}`);
+    });
   const [actual] = (await client.call('ROLE')) as [string];
   if ((actual === 'master') !== (role === 'primary'))
     throw new Error(role === 'primary' ? 'the server is a read-only replica' : 'the server is not a replica');
