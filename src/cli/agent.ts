@@ -10,7 +10,7 @@ import { countFailedUnits } from '../actors/transports/systemd.ts';
 import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
-import { parseHostId } from '../core/ids.ts';
+import { parseReportedHostId } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { labelsFrom, splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
@@ -52,7 +52,7 @@ function collectGarbage(): void {
 }
 
 async function runAgent(values: Values): Promise<number> {
-  const hostId = parseHostId(values.text('host-id'), 'host-id');
+  const hostId = parseReportedHostId(values.text('host-id'), 'host-id');
   const intervalMs = parseDuration(values.text('interval'), 'interval');
   if (intervalMs < 100 || intervalMs > 60_000)
     throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);

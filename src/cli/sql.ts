@@ -2,9 +2,9 @@
 // `minutes` has a summary of each series for each minute.
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
-import { openDatabase, quoted } from '../actors/history/engine/database.ts';
+import { openDatabase, pathAsGlob, quoted } from '../actors/history/engine/database.ts';
 import { KEYS, loadRollups, loadSamples } from '../actors/history/engine/load.ts';
 import { exactRows } from '../actors/history/engine/short-values.ts';
 import type { Disk } from '../actors/stores/disk.ts';
@@ -46,7 +46,8 @@ async function runSql(values: Values): Promise<number> {
   if (paths.length === 0) hint('there are no files yet: the first ones are written at the next full hour');
   else if (process.stderr.isTTY) hint(`rows after ${completeUntil(files.minute)} may not be in files yet`);
   // Even a SELECT can write files, by turning on DuckDB's log.
-  await connection.run(`set allowed_paths = [${paths.map(quoted).join(', ')}]; set enable_external_access = false`);
+  const allowed = paths.flatMap((path) => [resolve(path), pathAsGlob(path)]);
+  await connection.run(`set allowed_paths = [${allowed.map(quoted).join(', ')}]; set enable_external_access = false`);
   for (const [table, level] of [
     ['samples', 'raw'],
     ['minutes', 'minute'],

@@ -2,7 +2,7 @@
 // its rows are too old or too far in the future.
 import { invalidArgument, VedetteError } from './errors.ts';
 import type { HostRows, Schema, SeriesDefinition } from './frame.ts';
-import { type HostId, type Millis, parseHostId } from './ids.ts';
+import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
 import { limits } from './limits.ts';
 import { isLabelName, isMetricName, seriesKey } from './names.ts';
 import { vedette } from './proto.ts';
@@ -115,7 +115,7 @@ function check(frame: vedette.v1.IHostFrame, context: FrameContext): CheckedFram
 
 function checkHost(text: string): HostId {
   try {
-    return parseHostId(text);
+    return parseReportedHostId(text);
   } catch (error) {
     throw new Refusal('bad_host_id', error instanceof VedetteError ? error.message : String(error));
   }
@@ -213,13 +213,7 @@ function checkSeries(series: readonly SeriesDefinition[]): void {
     throw new Refusal('over_limit', `the host has ${series.length} series; the maximum is ${seriesPerHostMax}`);
   const seen = new Set<string>();
   for (const definition of series) {
-    const { metric, labels } = definition;
-    if (!isMetricName(metric))
-      throw new Refusal(
-        'bad_metric_name',
-        `${JSON.stringify(metric)} is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _`,
-      );
-    checkLabels(labels, metric);
+    checkDefinition(definition);
     const key = seriesKey(definition);
     if (seen.has(key)) throw new Refusal('bad_metric_name', `the frame has ${key} twice`);
     seen.add(key);
@@ -233,6 +227,27 @@ function checkSeries(series: readonly SeriesDefinition[]): void {
 }
 
 /** @throws Refusal. */
+function checkDefinition({ metric, labels, unit }: SeriesDefinition): void {
+  if (!isMetricName(metric))
+    throw new Refusal(
+      'bad_metric_name',
+      `${JSON.stringify(metric)} is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _`,
+    );
+  checkLabels(labels, metric);
+  checkText(unit, 'the unit', metric);
+  if (unit.includes('\0'))
+    throw new Refusal('bad_metric_name', `the unit of ${metric} is ${JSON.stringify(unit)}; a unit cannot hold a NUL`);
+}
+
+/** UTF-8 cannot hold half of a surrogate pair, so texts that differ in one would become equal in the log. @throws Refusal. */
+function checkText(text: string, what: string, of: string): void {
+  if (text.length > labelValueMax)
+    throw new Refusal('over_limit', `${what} of ${of} is longer than ${labelValueMax} characters`);
+  if (/\p{Surrogate}/u.test(text))
+    throw new Refusal('bad_metric_name', `${what} of ${of} is ${JSON.stringify(text)}, which is not valid Unicode`);
+}
+
+/** @throws Refusal. */
 function checkLabels(labels: Readonly<Record<string, string>>, of: string): void {
   const names = Object.keys(labels);
   if (names.length > labelsMax)
@@ -240,15 +255,20 @@ function checkLabels(labels: Readonly<Record<string, string>>, of: string): void
   for (const name of names) {
     if (!isLabelName(name))
       throw new Refusal('bad_metric_name', `${of}: ${JSON.stringify(name)} is not a valid label name`);
-    if ((labels[name] ?? '').length > labelValueMax)
-      throw new Refusal('over_limit', `label ${name} of ${of} is longer than ${labelValueMax} characters`);
+    checkText(labels[name] ?? '', `label ${name}`, of);
   }
 }
 
 /** Returns the reason why the labels are not allowed, or ''. @param of the metric or host that has them. */
-export function problemWithLabels(labels: Readonly<Record<string, string>>, of: string): string {
+export const problemWithLabels = (labels: Readonly<Record<string, string>>, of: string): string =>
+  problemOf(() => checkLabels(labels, of));
+
+/** Returns the reason why a series cannot be stored, or ''. */
+export const problemWithSeries = (series: SeriesDefinition): string => problemOf(() => checkDefinition(series));
+
+function problemOf(act: () => void): string {
   try {
-    checkLabels(labels, of);
+    act();
     return '';
   } catch (error) {
     if (error instanceof Refusal) return error.message;

@@ -45,6 +45,16 @@ export function parseHostId(text: string, field = 'host_id'): HostId {
   return parseName(text, field, 'host id') as HostId;
 }
 
+/**
+ * For a host that reports. Queries use `parseHostId`, so that they still find what release 0.1.0 stored under `.` and `..`.
+ * @throws VedetteError INVALID_ARGUMENT that names `field`.
+ */
+export function parseReportedHostId(text: string, field = 'host_id'): HostId {
+  if (text === '.' || text === '..')
+    throw invalidArgument(field, `host id ${JSON.stringify(text)} cannot be part of a URL; add a letter or a digit`);
+  return parseHostId(text, field);
+}
+
 /** @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export function parseBrokerId(text: string, field = 'broker_id'): BrokerId {
   // Ids are used as keys of objects.

@@ -8,21 +8,30 @@ const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;
 
 /** 1 to 200 characters that OpenTelemetry or Prometheus allow. */
 export const isMetricName = (name: string): boolean => METRIC_NAME.test(name);
-export const isLabelName = (name: string): boolean => LABEL_NAME.test(name);
+/** Labels are kept in objects, where `__proto__` is not a key like the others. */
+export const isLabelName = (name: string): boolean => LABEL_NAME.test(name) && name !== '__proto__';
 
 /** The value of a label; undefined if it is missing. Labels may be called `constructor`, which every object inherits. */
 export const labelOf = (labels: Readonly<Record<string, string>>, name: string): string | undefined =>
   Object.hasOwn(labels, name) ? labels[name] : undefined;
 
-/** `name` or `name{key=value,…}`, with sorted keys. A frame in which two series have the same key is rejected. */
+/**
+ * `name` or `name{key=value,…}`, with sorted keys. Different series have different keys. Other programs find aggregates in Redis by it, so a
+ * value is written as a JSON string only if it could be taken for the start of another label, or for such a string.
+ */
 export function seriesKey({ metric, labels }: Pick<SeriesDefinition, 'metric' | 'labels'>): string {
   const keys = Object.keys(labels);
   if (keys.length === 0) return metric;
   return `${metric}{${keys
     .sort()
-    .map((key) => `${key}=${labels[key]}`)
+    .map((key) => `${key}=${valueInKey(labels[key] ?? '')}`)
     .join(',')}}`;
 }
+
+const valueInKey = (value: string): string =>
+  value.startsWith('"') || (value.includes(',') && value.lastIndexOf('=') > value.indexOf(','))
+    ? JSON.stringify(value)
+    : value;
 
 /** Returns a function that tests a text against a glob. No pattern takes exponential time. */
 export function compileGlob(pattern: string): (text: string) => boolean {
@@ -93,33 +102,46 @@ export function parseSelector(selector: string, field = 'metrics'): Selector {
   if (name === '') throw invalidArgument(field, `${JSON.stringify(selector)} has no metric name`);
   if (brace < 0) return { name, labels: [] };
   if (!selector.endsWith('}')) throw invalidArgument(field, `${JSON.stringify(selector)} has no closing brace`);
-  const pairs = selector.slice(brace + 1, -1).split(',');
+  const pairs = splitAtCommas(selector.slice(brace + 1, -1), false);
   const labels = pairs
     .filter((pair) => pair.trim() !== '')
     .map((pair) => {
       const equals = pair.indexOf('=');
       if (equals <= 0) throw invalidArgument(field, `${JSON.stringify(selector)}: write labels as key=value`);
       const value = pair.slice(equals + 1).trim();
-      return [pair.slice(0, equals).trim(), value.replace(/^"(.*)"$/, '$1')] as const;
+      return [pair.slice(0, equals).trim(), value.replace(/^"(.*)"$/s, '$1')] as const;
     });
   return { name, labels };
 }
 
 /** `a,b{x=1,y=2},c` → its three selectors: commas inside braces belong to the labels. */
-export function splitSelectors(text: string): string[] {
-  const selectors: string[] = [];
+export const splitSelectors = (text: string): string[] =>
+  splitAtCommas(text, true)
+    .map((selector) => selector.trim())
+    .filter((selector) => selector !== '');
+
+/**
+ * A value in quotes ends at the first quote before a comma, a closing brace or the end. It has no escapes, so `"C:\temp"` is that path. The
+ * last alternative matches a quote that is never closed, so that the text is read only once.
+ */
+const QUOTED_VALUE = /=\s*".*?(?:("\s*)(?=[,}]|$)|$)/gs;
+
+/** Splits at the commas that are not in a quoted value and, if `bracesProtect`, not in braces. */
+function splitAtCommas(text: string, bracesProtect: boolean): string[] {
+  const masked = text.replace(QUOTED_VALUE, (value, end?: string) =>
+    end === undefined ? value : ' '.repeat(value.length),
+  );
+  const parts: string[] = [];
   let depth = 0;
   let start = 0;
-  for (let at = 0; at <= text.length; at++) {
-    const character = text[at];
-    if (character === '{') depth++;
-    if (character === '}') depth--;
-    if (character !== undefined && (character !== ',' || depth > 0)) continue;
-    const selector = text.slice(start, at).trim();
-    if (selector !== '') selectors.push(selector);
+  for (let at = 0; at < masked.length; at++) {
+    if (masked[at] === '{') depth++;
+    if (masked[at] === '}') depth--;
+    if (masked[at] !== ',' || (bracesProtect && depth > 0)) continue;
+    parts.push(text.slice(start, at));
     start = at + 1;
   }
-  return selectors;
+  return [...parts, text.slice(start)];
 }
 
 /** `['a=1', 'b=2']` → `{a: '1', b: '2'}`. @throws VedetteError INVALID_ARGUMENT naming `field`. */

@@ -2,6 +2,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import { isLabelName, isMetricName, matchNames, matchSeries, seriesKey } from '../../src/core/names.ts';
+import { fc } from '../support/fast-check.ts';
 
 const test = suite('names');
 const series = (metric: string, labels: Record<string, string> = {}): SeriesDefinition => ({
@@ -66,6 +67,18 @@ test('names may have the characters of OpenTelemetry and Prometheus', () => {
 test('the key of a series does not depend on the order of its labels', () => {
   assert.is(seriesKey(series('m', { b: '2', a: '1' })), 'm{a=1,b=2}');
   assert.is(seriesKey(series('m')), 'm');
+});
+
+test('the key of a series quotes only the values that could be misread', () => {
+  assert.is(seriesKey(series('m', { a: 'x=y', b: 'rw,nosuid', c: '{"d"}' })), 'm{a=x=y,b=rw,nosuid,c={"d"}}');
+  assert.is(seriesKey(series('m', { a: '1,b=2' })), 'm{a="1,b=2"}');
+  const text = fc.string({ unit: fc.constantFrom('a', 'b', ',', '=', '"', '}', '\\', ',b=', ',c='), maxLength: 3 });
+  const labelsByKey = new Map<string, object>();
+  for (const labels of fc.sample(fc.dictionary(fc.constantFrom('a', 'b', 'c'), text), 20_000)) {
+    const key = seriesKey(series('m', labels));
+    assert.equal({ ...labels }, labelsByKey.get(key) ?? { ...labels }, key);
+    labelsByKey.set(key, { ...labels });
+  }
 });
 
 test.run();

@@ -95,7 +95,10 @@ test('samples that cannot be stored are counted, with a reason', () => {
       timeseries({ __name__: 'ok', instance: 'x' }, [[1, 1]]),
     ),
   );
-  assert.deepEqual([report.series.length, report.rejected, report.reason], [1, 2, '"a b" is not a valid metric name']);
+  assert.deepEqual(
+    [report.series.length, report.rejected, report.reason],
+    [1, 2, '"a b" is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _'],
+  );
 });
 
 test('OTLP: gauges, sums, histograms and summaries; host and service come from the resource', () => {

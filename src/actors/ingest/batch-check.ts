@@ -8,7 +8,7 @@ import {
   checkSchema,
   type RejectedFrame,
 } from '../../core/frame-check.ts';
-import { type HostId, parseHostId, type ShardId } from '../../core/ids.ts';
+import { type HostId, parseReportedHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
@@ -54,7 +54,7 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
   let areLabelsAdded = false;
 
   function hintOf(hostId: string, labels: Readonly<Record<string, string>>, sessionHost: string): HostHint {
-    const host = parseHostId(hostId, 'batch.hosts.host_id');
+    const host = parseReportedHostId(hostId, 'batch.hosts.host_id');
     if (sessionHost !== '' && host !== sessionHost)
       throw invalidArgument('batch.hosts.host_id', `this session is for host ${sessionHost}, not ${host}`);
     checkHost(host);

@@ -6,7 +6,7 @@
 import { Subscription } from 'rxjs';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { checkHostLabels } from '../../core/frame-check.ts';
-import { type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
+import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -150,7 +150,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     // The id is limited because it is stored in the log with the host.
     if ((greeting.agentId ?? '').length > agentIdMax)
       throw invalidArgument('hello.agent_id', `agent_id is longer than ${agentIdMax} characters`);
-    const host = (greeting.hostId ?? '') === '' ? null : parseHostId(greeting.hostId ?? '', 'hello.host_id');
+    const host = (greeting.hostId ?? '') === '' ? null : parseReportedHostId(greeting.hostId ?? '', 'hello.host_id');
     if (host !== null) checkHost(host);
     checkHostLabels(greeting.labels ?? {}, 'hello.labels');
     hello = greeting;
@@ -175,7 +175,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     const skew = (sentAtMs ?? 0) === 0 ? 0 : (sentAtMs ?? 0) - clock.now();
     const sessionHost = greeting.hostId ?? '';
     for (const id of sessionHost === '' ? (hostIds ?? []) : [sessionHost, ...(hostIds ?? [])]) {
-      const host = parseHostId(id, 'heartbeat.host_ids');
+      const host = parseReportedHostId(id, 'heartbeat.host_ids');
       checkHost(host);
       noteBeat(host, skew, greeting);
     }

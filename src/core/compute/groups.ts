@@ -62,7 +62,7 @@ export function selectLabels(request: ReduceRequest): LabelSelection | null {
         return isWanted ? [{ key: key.slice(0, by.length), ...rest }] : [];
       });
       const groupsWithValue = kept.filter(({ cells, sketches }) => !Number.isNaN(valueOf(fn, cells, 0, sketches[0])));
-      return { groups: kept, groupsWithValue: new Set(groupsWithValue.map(({ key }) => key.join())).size };
+      return { groups: kept, groupsWithValue: new Set(groupsWithValue.map(({ key }) => JSON.stringify(key))).size };
     },
   };
 }

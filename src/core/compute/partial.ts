@@ -53,7 +53,7 @@ export function merge(request: ReduceRequest, partials: readonly PartialResult[]
   const byKey = new Map<string, PartialGroup[]>();
   for (const part of parts) {
     if (part.key === null) continue;
-    const text = part.key.join('\0');
+    const text = JSON.stringify(part.key);
     const others = byKey.get(text);
     if (others === undefined) byKey.set(text, [part]);
     else others.push(part);

@@ -50,7 +50,11 @@ export function presentSteps({ has }: Pick<StepSeries, 'has'>): number[] {
 /** Equal for equal labels. */
 export function labelKey(labels: Labels): string {
   let key = '';
-  for (const name of Object.keys(labels).sort()) key += `${name}\0${labels[name]}\0`;
+  for (const name of Object.keys(labels).sort()) {
+    const value = labels[name] ?? '';
+    // A single NUL ends a value.
+    key += `${name}\0${value.includes('\0') ? value.replaceAll('\0', '\0\0') : value}\0`;
+  }
   return key;
 }
 

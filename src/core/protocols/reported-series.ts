@@ -1,10 +1,9 @@
 // Samples that another program reports in a protocol of its own, such as Prometheus's remote write.
 import type { SeriesDefinition } from '../frame.ts';
-import { type HostId, parseHostId } from '../ids.ts';
+import { type HostId, parseReportedHostId } from '../ids.ts';
 import { VedetteError } from '../errors.ts';
-import { problemWithLabels } from '../frame-check.ts';
+import { problemWithSeries } from '../frame-check.ts';
 import { hash32 } from '../hash.ts';
-import { isMetricName } from '../names.ts';
 import { NO_HOST } from '../own-hosts.ts';
 
 export interface ReportedSeries {
@@ -33,7 +32,7 @@ export class ReportDraft {
 
   /** Adds a series. If the limits do not allow it, its samples are rejected. */
   add(series: ReportedSeries): void {
-    const problem = problemOf(series.definition);
+    const problem = problemWithSeries(series.definition);
     if (problem === '') this.series.push(series);
     else this.reject(series.times.length, problem);
   }
@@ -49,9 +48,6 @@ export class ReportDraft {
   }
 }
 
-const problemOf = ({ metric, labels }: SeriesDefinition): string =>
-  isMetricName(metric) ? problemWithLabels(labels, metric) : `${JSON.stringify(metric)} is not a valid metric name`;
-
 /**
  * Turns any text into a host id. Characters that are not allowed become `_`, and a hash then keeps different texts apart. An empty text
  * becomes `NO_HOST`.
@@ -59,10 +55,10 @@ const problemOf = ({ metric, labels }: SeriesDefinition): string =>
 export function hostIdFrom(text: string): HostId {
   if (text === '') return NO_HOST;
   try {
-    return parseHostId(text);
+    return parseReportedHostId(text);
   } catch (error) {
     if (!(error instanceof VedetteError)) throw error;
     const allowed = text.replace(/[^A-Za-z0-9._:\-@/]/g, '_').slice(0, 119);
-    return parseHostId(`${allowed}-${hash32(text).toString(16)}`);
+    return parseReportedHostId(`${allowed}-${hash32(text).toString(16)}`);
   }
 }

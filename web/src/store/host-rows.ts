@@ -10,7 +10,7 @@ export interface Column {
 /** Times are in seconds since 1970. */
 export interface Table {
   readonly times: readonly number[];
-  /** By `name` or `name{key=value,…}`. */
+  /** By `name` or `name{key="value",…}`. */
   readonly columns: ReadonlyMap<string, Column>;
 }
 
@@ -29,7 +29,9 @@ const DROP_AT_LEAST = 60;
 
 function seriesKey({ metric, labels }: Series): string {
   const pairs = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
-  return pairs.length === 0 ? metric : `${metric}{${pairs.map(([key, value]) => `${key}=${value}`).join(',')}}`;
+  return pairs.length === 0
+    ? metric
+    : `${metric}{${pairs.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(',')}}`;
 }
 
 /** The index of the first row at or after `time`. */

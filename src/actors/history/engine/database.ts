@@ -1,4 +1,5 @@
 // A thin layer over DuckDB. It reads and writes whole columns as typed arrays, because converting single values is slow.
+import { resolve } from 'node:path';
 import {
   type DuckDBConnection,
   DuckDBDataChunk,
@@ -20,7 +21,7 @@ type Numbers = Float64Array | BigInt64Array | Int32Array | Uint8Array | Uint16Ar
  */
 export async function openDatabase(threads: number, memoryBytes: number, temporary: string): Promise<DuckDBInstance> {
   return DuckDBInstance.create(':memory:', {
-    temp_directory: temporary,
+    temp_directory: resolve(temporary),
     threads: String(threads),
     memory_limit: `${Math.floor(memoryBytes / 1e6)}MB`,
     // Otherwise DuckDB tries to download extensions.
@@ -29,7 +30,22 @@ export async function openDatabase(threads: number, memoryBytes: number, tempora
   });
 }
 
-export const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+/**
+ * Replaces what SQL cannot hold: DuckDB ends a statement at a NUL, and takes only valid Unicode. Labels are JSON, which escapes both. But
+ * a query may have them, and so may the units in a log of release 0.1.0.
+ */
+export const storable = (text: string): string => text.replaceAll('\0', '\ufffd').replace(/\p{Surrogate}/gu, '\ufffd');
+
+export const quoted = (text: string): string => `'${storable(text).replaceAll("'", "''")}'`;
+
+/**
+ * The form in which DuckDB reads exactly this file. It takes every path for a glob, and a relative one may look like `~` or a URL. In a glob,
+ * a backslash separates folders and cannot be escaped, so it becomes `?`. The name of a file has its checksum, so that finds no other rows.
+ */
+export function pathAsGlob(path: string): string {
+  const absolute = resolve(path);
+  return /[*?[]/.test(absolute) ? absolute.replace(/[*?[]/g, '[$&]').replaceAll('\\', '?') : absolute;
+}
 
 /** Formats rows for a VALUES clause: `('a', 1), ('b', 2)`. */
 export const rowsOf = (rows: readonly (readonly (string | number)[])[]): string =>

@@ -4,7 +4,7 @@ import { decimalsOf } from '../../../core/decimals.ts';
 import { rollUp } from '../../../core/history/rollup.ts';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
-import { quoted, TableWriter } from './database.ts';
+import { quoted, storable, TableWriter } from './database.ts';
 
 /** The columns that identify a series and its host. */
 export const KEYS = ['metric', 'labels', 'unit', 'kind', 'host'] as const;
@@ -26,7 +26,13 @@ export const NO_DECIMALS = 255;
  * the values.
  */
 function constantsOf(runs: readonly SeriesRun[]) {
-  const words = runs.map(({ series, labels, host }) => [series.metric, labels, series.unit, series.kind, host]);
+  const words = runs.map(({ series, labels, host }) => [
+    series.metric,
+    labels,
+    storable(series.unit),
+    series.kind,
+    host,
+  ]);
   // A dictionary must not be empty.
   const lists = KEYS.map((_, key) => [...new Set(['', ...words.map((word) => word[key] ?? '')])].sort());
   const codes = lists.map((list) => new Map(list.map((word, code) => [word, code])));

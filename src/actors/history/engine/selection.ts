@@ -1,6 +1,6 @@
 // SQL fragments that select the metrics, times and files of a query.
 import type { Millis } from '../../../core/ids.ts';
-import { quoted } from './database.ts';
+import { pathAsGlob, quoted } from './database.ts';
 
 /** The condition may match more than the selectors do, because it ignores labels. */
 export function metricCondition(selectors: readonly string[]): string {
@@ -23,5 +23,6 @@ export function metricCondition(selectors: readonly string[]): string {
 export const timeCondition = (fromMs: Millis, beforeMs: Millis): string =>
   `time >= make_timestamp_ms(${Math.ceil(fromMs)}) and time < make_timestamp_ms(${Math.ceil(beforeMs)})`;
 
+/** With `hive_partitioning`, a folder named `host=b1` would set the column `host`. */
 export const filesOf = (paths: readonly string[], ...options: readonly string[]): string =>
-  `read_parquet(${[`[${paths.map(quoted).join(', ')}]`, ...options].join(', ')})`;
+  `read_parquet(${[`[${paths.map(pathAsGlob).map(quoted).join(', ')}]`, 'hive_partitioning = false', ...options].join(', ')})`;

@@ -1,5 +1,6 @@
 // Writes two Parquet files: one with all samples, and one with a rollup of each minute. Equal samples give equal files.
 import { closeSync, fsyncSync, openSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
@@ -37,7 +38,7 @@ export async function copyTo(connection: DuckDBConnection, query: string, path: 
   // Enums are cast to text. Otherwise DuckDB 1.5 gives each row group the bounds of the whole dictionary, and queries cannot skip any group.
   const casts = KEYS.map((key) => `${key}::varchar as ${key}`).join(', ');
   await connection.run(
-    `copy (select * replace (${casts}) from (${query})) to ${quoted(path)}
+    `copy (select * replace (${casts}) from (${query})) to ${quoted(resolve(path))}
      (format parquet, parquet_version v2, compression zstd, compression_level 18, row_group_size 122880,
       dictionary_size_limit 1000, write_bloom_filter false)`,
   );

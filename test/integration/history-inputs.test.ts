@@ -1,0 +1,160 @@
+// Whatever a broker's log holds is written to files and read back, in any data directory.
+import { cpSync, mkdirSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createEngine } from '../../src/actors/history/engine/engine.ts';
+import type { HistoryStore } from '../../src/actors/history/history-store.ts';
+import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { parseFunction } from '../../src/core/compute/functions.ts';
+import { merge } from '../../src/core/compute/partial.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
+import type { HostId } from '../../src/core/ids.ts';
+import { hostRows } from '../support/rows.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { startVedette } from '../support/vedette-process.ts';
+
+const test = suite('odd inputs of the history');
+const HOUR = 3_600_000;
+const START = Date.UTC(2026, 11, 10, 6);
+const END = START + 48 * HOUR;
+const host = 'a' as HostId;
+const engine = { ...createEngine(tempDirectory('inputs-engine')), stop() {} };
+
+const gauge = (labels: Record<string, string> = {}, unit = '', metric = 'm'): SeriesDefinition => ({
+  metric,
+  labels,
+  unit,
+  kind: 'gauge',
+});
+
+const open = (data: string): HistoryStore =>
+  createParquetStore({
+    ...{ disk: createNodeDisk(), directory: `${data}/history`, engine, crc32c, warn: assert.unreachable },
+    retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
+  });
+
+function write(store: HistoryStore, part: number, rows: HostRows): Promise<void> {
+  const chunks = [[rows]];
+  return store.store(0, { first: part, last: part }, async () => chunks.shift() ?? null, END);
+}
+
+const read = (store: HistoryStore, metrics: string[] = []) =>
+  store.read({ shard: 0, host, startMs: START, endMs: END, metrics, maxRows: 100, recent: [] });
+
+async function reduce(store: HistoryStore, fn: string, by: string[], metrics = ['m'], stepMs: number | null = null) {
+  const request = {
+    ...{ fn: parseFunction(fn), metrics, hosts: [], labels: {}, by, top: null },
+    ...{ startMs: START, endMs: START + 3 * HOUR, stepMs },
+  };
+  const hosts = [{ host, labels: {}, sinceMs: 0 }];
+  return merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request })])
+    .groups;
+}
+
+test('units that SQL cannot hold are written, merged and read', async () => {
+  const store = open(tempDirectory('units'));
+  const units = ['s\0', 's\0x', '\ud800', '\udc00', "it's", '\ufffd'];
+  const series = units.map((unit, at) => gauge({ n: `${at}` }, unit));
+  for (const part of [1, 2])
+    await write(store, part, hostRows(host, series, [START + (part - 1) * HOUR], units.keys()));
+  await store.tidy(END);
+  const { columns } = await read(store);
+  assert.equal(
+    columns.map(({ series: { unit }, values }) => [unit, ...values]),
+    ['s\ufffd', 's\ufffdx', '\ufffd', '\ufffd', "it's", '\ufffd'].map((unit, at) => [unit, at, at]),
+  );
+});
+
+test('series that differ only in where their labels end stay apart', async () => {
+  const store = open(tempDirectory('labels'));
+  const series = [
+    gauge({ a: '1,b=2' }),
+    gauge({ a: '1', b: '2' }),
+    gauge({ a: '"1', b: '2"' }),
+    gauge({ a: 'x\0', b: 'y' }),
+    gauge({ a: 'x', b: '\0y' }),
+    gauge({ a: "'); drop table series; --", b: '\\' }),
+    gauge({ a: '😀', b: '\uffff' }),
+  ];
+  await write(store, 1, hostRows(host, series, [START], series.keys()));
+  const { columns } = await read(store);
+  assert.equal(
+    columns.toSorted((a, b) => (a.values[0] ?? 0) - (b.values[0] ?? 0)).map((column) => column.series),
+    series,
+  );
+  assert.is((await reduce(store, 'max', ['a', 'b'])).length, series.length);
+});
+
+test('a query for a name that SQL cannot hold finds nothing', async () => {
+  const store = open(tempDirectory('names'));
+  await write(store, 1, hostRows(host, [gauge()], [START], [1]));
+  for (const name of ['m\0', 'm\0*', '\ud800', "m'"]) {
+    assert.equal((await read(store, [name])).columns, []);
+    assert.equal(await reduce(store, 'max', [], [name]), []);
+  }
+});
+
+test('extreme values come back unchanged, and every function has an answer', async () => {
+  const store = open(tempDirectory('values'));
+  const { MAX_VALUE, MIN_VALUE, POSITIVE_INFINITY, NEGATIVE_INFINITY } = Number;
+  const values = [
+    [MAX_VALUE, MAX_VALUE, -MAX_VALUE],
+    [POSITIVE_INFINITY, NEGATIVE_INFINITY, 0],
+    [MIN_VALUE, -MIN_VALUE, 2 ** -1022],
+    [2 ** 63, -(2 ** 63), 2 ** 53],
+    [1e149, -1e149, 1e151],
+    [0.000001, 1099511.627775, -1099511.627775],
+  ];
+  const series = values.map((_, at) => gauge({ n: `${at}` }));
+  await write(store, 1, hostRows(host, series, [START, START + 1, START + 2], values.flat()));
+  assert.equal(
+    (await read(store)).columns.map((column) => [...column.values]),
+    values,
+  );
+  for (const fn of ['avg', 'sum', 'min', 'max', 'stddev', 'first', 'last', 'rate', 'increase', 'p99'])
+    for (const stepMs of [null, HOUR + 1_000])
+      assert.is((await reduce(store, fn, [], ['m'], stepMs))[0]?.samples[0], values.flat().length, fn);
+});
+
+test('the path of the data directory is never interpreted', async () => {
+  const root = tempDirectory('paths');
+  // The globs below match this directory, too.
+  await write(open(`${root}/disk1`), 1, hostRows(host, [gauge()], [START], [1]));
+  for (const name of ['host=b1', 'disk[1]', 'disk?', 'd*', "o'brien {a,b} 100%", 'a\\b[1]']) {
+    mkdirSync(`${root}/${name}`);
+    cpSync(`${root}/disk1`, `${root}/${name}`, { recursive: true });
+    const store = open(`${root}/${name}`);
+    await write(store, 2, hostRows(host, [gauge()], [START, START + HOUR], [1, 2]));
+    assert.equal([...((await reduce(store, 'sum', []))[0]?.values ?? [])], [3], name);
+    if (name === 'disk[1]') assert.match(await sql(`${root}/${name}`), '{"host":"a","sum":3}');
+    await store.tidy(END);
+    assert.equal([...((await read(store)).columns[0]?.values ?? [])], [1, 2], name);
+  }
+});
+
+test('a relative path is not taken for a home directory or a URL', async () => {
+  const { cwd, home } = { cwd: process.cwd(), home: process.env['HOME'] };
+  process.chdir(tempDirectory('relative'));
+  process.env['HOME'] = tempDirectory('home');
+  try {
+    for (const data of ['~/vedette', 'file:/vedette']) {
+      const store = open(data);
+      await write(store, 1, hostRows(host, [gauge()], [START], [1]));
+      assert.equal([...((await read(store)).columns[0]?.values ?? [])], [1], data);
+    }
+  } finally {
+    process.chdir(cwd);
+    process.env['HOME'] = home;
+  }
+});
+
+async function sql(data: string): Promise<string> {
+  const query = 'select host, sum(value) as sum from samples group by host';
+  const { child, output } = startVedette('sql', '--data', data, '--json', query);
+  await new Promise((resolve) => child.once('close', resolve));
+  return output();
+}
+
+test.run();
