@@ -1,0 +1,107 @@
+// Runs a built checkout of vedette from outside: this one in tests, and that of a release when it is recorded.
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { until } from '../support/until.ts';
+
+export const HERE = fileURLToPath(new URL('.', import.meta.url));
+export const THIS_CHECKOUT = join(HERE, '../..');
+/** Each release has a folder that is named after its version. */
+export const RELEASES = readdirSync(HERE).filter((name) => /^\d+\.\d+\.\d+$/.test(name));
+export const PATIENCE_MS = 60_000;
+
+/** Finds the version of a checkout that is to be recorded, and the folder for its files. */
+export function releaseIn(path: string | undefined): { checkout: string; version: string; folder: string } {
+  if (path === undefined) throw new Error('name the directory of a built checkout of the release');
+  const { version } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as { version: string };
+  return { checkout: resolve(path), version, folder: join(HERE, version) };
+}
+
+export interface Program {
+  readonly checkout: string;
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+export interface Server {
+  /** Waits for a condition. Fails with the server's output if it ends first, or if the wait is too long. */
+  until(what: string, condition: (output: string) => boolean | Promise<boolean>): Promise<void>;
+  stop(signal?: NodeJS.Signals): Promise<void>;
+}
+
+export interface Outcome {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+const running = new Set<ChildProcess>();
+process.on('exit', () => running.forEach((child) => child.kill('SIGKILL')));
+
+export function start({ checkout, env }: Program, ...args: string[]): Server {
+  const child = spawn(process.execPath, [join(checkout, 'bin/vedette.mjs'), ...args], {
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  running.add(child);
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  const closed = new Promise((resolve) => child.once('close', resolve)).then(() => void running.delete(child));
+  return {
+    async until(what, condition) {
+      const isOver = async () => {
+        if (await (async () => condition(output))().catch(() => false)) return true;
+        if (running.has(child)) return false;
+        throw new Error(`it ended with ${child.exitCode ?? child.signalCode} before this: ${what}`);
+      };
+      await until(what, isOver, PATIENCE_MS).catch((error: Error) => {
+        throw new Error(`vedette ${args[0]}: ${error.message}\n${output}`);
+      });
+    },
+    stop(signal = 'SIGTERM') {
+      child.kill(signal);
+      return closed;
+    },
+  };
+}
+
+/** Runs commands one after another. They share a process, because loading the program for each would take ten times as long. */
+export async function runAll({ checkout, env }: Program, commands: readonly (readonly string[])[]): Promise<Outcome[]> {
+  const args = [join(HERE, 'run-commands.mjs'), checkout, JSON.stringify(commands)];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } });
+  return JSON.parse(stdout) as Outcome[];
+}
+
+/** Runs one command in a process of its own. Rejects if it fails. */
+export async function run({ checkout, env }: Program, ...args: string[]): Promise<string> {
+  const program = join(checkout, 'bin/vedette.mjs');
+  return (await promisify(execFile)(process.execPath, [program, ...args], { env: { ...process.env, ...env } })).stdout;
+}
+
+export function request(url: string, method = 'GET', body?: unknown): Promise<Response> {
+  if (body === undefined) return fetch(url, { method, redirect: 'manual' });
+  if (body instanceof URLSearchParams) return fetch(url, { method, body, redirect: 'manual' });
+  if (body instanceof Uint8Array)
+    return fetch(url, { method, body: new Uint8Array(body), headers: { 'Content-Type': 'application/x-protobuf' } });
+  return fetch(url, { method, body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } });
+}
+
+/** Rejects unless the request succeeds. */
+export async function json<T = unknown>(url: string, method?: string, body?: unknown): Promise<T> {
+  const response = await request(url, method, body);
+  if (!response.ok) throw new Error(`${method ?? 'GET'} ${url}: ${response.status} ${await response.text()}`);
+  return (await response.json()) as T;
+}
+
+/** A request of OTLP as JSON, with one gauge. */
+export const otlpGauge = (host: string, name: string, timeMs: number, value: number) => ({
+  resourceMetrics: [
+    {
+      resource: { attributes: [{ key: 'host.name', value: { stringValue: host } }] },
+      scopeMetrics: [
+        { metrics: [{ name, gauge: { dataPoints: [{ timeUnixNano: `${timeMs}000000`, asDouble: value }] } }] },
+      ],
+    },
+  ],
+});

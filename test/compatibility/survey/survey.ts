@@ -1,0 +1,162 @@
+// Finds the interfaces of a checkout by using it: starts `vedette up`, and asks it what a program would ask.
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
+import { startRedis } from '../../../scenarios/engine/live/redis-server.ts';
+import { tempDirectory } from '../../support/temp.ts';
+import { json, type Program, runAll, start } from '../program.ts';
+import { report } from '../report.ts';
+import { surveyCommands, surveyDeclaredMetrics, surveyProtos, surveyScenarioFields } from './declared.ts';
+import { fieldsOf, Names } from './names.ts';
+import * as routes from './routes.ts';
+import { surveyWebSocket } from './websocket.ts';
+
+const { FIRING, HOST, METRIC } = routes;
+/** Every Linux host has these metrics. */
+const EVERYWHERE = 'system.cpu.*,system.memory.*,system.process.*,system.uptime';
+
+export async function survey(checkout: string): Promise<Names> {
+  const names = new Names();
+  const program: Program = { checkout };
+  const work = tempDirectory('survey');
+  const base = await freePortBase(24);
+  const address = (offset: number) => `127.0.0.1:${base + offset}`;
+  const [agent = '', broker = '', dashboard = '', webhook = ''] = [8, 9, 20, 21].map((at) => `http://${address(at)}`);
+
+  // Stands for a receiver of alerts, and for the target of remote write.
+  const receiver = createServer((request, response) => {
+    void text(request).then((body) => {
+      if (request.url === '/alerts') names.add('webhook', fieldsOf(JSON.parse(body)));
+      response.end('{}');
+    });
+  }).listen(base + 21, '127.0.0.1');
+  await once(receiver, 'listening');
+  const redis = await startRedis();
+  const up = start(
+    { checkout, env: { VEDETTE_HOST_ID: HOST, VEDETTE_LABEL: 'region=eu' } },
+    ...['up', '--brokers', '2', '--replicas', '2', '--shards', '1', '--zones', 'a,b', '--data', join(work, 'data')],
+    ...['--grpc-base', `${base}`, '--http-base', `${base + 8}`, '--dashboard', address(20), '--quic', `${base + 22}`],
+    ...['--storage', redis.url, '--remote-write', `${webhook}/write`, '--allow-faults'],
+  );
+  const calls = {
+    broker: routes.caller('broker', broker, names),
+    dashboard: routes.caller('dashboard', dashboard, names),
+  };
+  const client: Program = { checkout, env: { VEDETTE_BROKERS: address(1) } };
+  const alerts = () => json<{ alerts: unknown[]; past: unknown[] }>(`${broker}/api/v1/alerts`);
+  try {
+    await surveyCommands(program, names);
+    surveyProtos(program, names);
+    surveyScenarioFields(program, names);
+    await surveyDeclaredMetrics(program, names);
+
+    await up.until('it is ready', (output) => output.includes('vedette ready'));
+    await up.until('the agent reports', async () => (await routes.seriesNames(broker, HOST, METRIC)).length > 0);
+    const endWebSocket = await surveyWebSocket(dashboard, names);
+    await json(`${broker}/api/v1/alerts/receivers/ops`, 'PUT', { url: `${webhook}/alerts`, dashboard });
+    for (const name of ['stays', 'ends']) await json(`${broker}/api/v1/alerts/rules/${name}`, 'PUT', FIRING);
+    // These hosts send no heartbeat, so they can be deleted.
+    const row = { timestampsMs: [Date.now()], columns: [{ metric: 'jobs', values: [1] }] };
+    await report(
+      address(1),
+      ['old-broker', 'old-dashboard', 'old'].map((hostId) => ({ hostId, ...row })),
+    );
+    for (const [server, call] of Object.entries(calls)) await routes.surveyChanges(call, server, webhook);
+    await up.until('two alerts fire', async () => (await alerts()).alerts.length >= 2 && names.has('webhook', 'id'));
+    await json(`${broker}/api/v1/alerts/rules/ends`, 'DELETE');
+    await up.until('an alert has ended', async () => (await alerts()).past.length > 0);
+
+    // This request starts the recording of messages, and the change after it causes some.
+    await json(`${dashboard}/api/v1/messages`);
+    await json(`${broker}/api/v1/recording-rules/total`, 'PUT', { promql: 'sum(up)' });
+    for (const call of Object.values(calls)) await routes.surveyQueries(call);
+    await routes.surveyPages(calls.dashboard);
+    for (const path of ['/metrics', '/healthz']) await routes.caller('agent', agent, names)(`GET ${path}`);
+    names.add('series of an agent', await routes.seriesNames(broker, HOST, EVERYWHERE));
+    await up.until('the broker reports itself', async () => {
+      names.add('series of a broker', await routes.seriesNames(broker, 'vedette/broker-1', '*'));
+      return true;
+    });
+    await surveyJsonOutput(client, names, await clientCommands(work, broker));
+    endWebSocket();
+
+    await calls.broker('PUT /api/v1/faults/{name=skew}', { clock: { skewMs: 1, jumpMs: 0, drift: 0 }, forMs: 60_000 });
+    await calls.broker('DELETE /api/v1/faults/{name=skew}');
+    await calls.dashboard('PUT /api/v1/faults/{id=broker-2}', { fault: 'heal' });
+    for (const [server, call] of Object.entries(calls)) await call(`DELETE /api/v1/hosts/{id=old-${server}}`);
+    for (const [at, call] of Object.values(calls).entries()) {
+      await routes.surveyTokens(call);
+      await routes.surveyMembers(call, `new-${at}`, address(3 + at), address(11 + at));
+    }
+    await surveyJsonOutput(client, names, {
+      'cluster add': ['new-2', '--grpc', address(5), '--zone', 'a'],
+      'cluster remove': ['new-2', '--no-wait'],
+    });
+    await calls.dashboard('POST /login', new URLSearchParams({ token: '' }));
+  } finally {
+    await up.stop();
+    await redis.stop();
+    receiver.close();
+    receiver.closeAllConnections();
+  }
+  await surveyJsonOutput(program, names, { 'cluster recover': ['--data', join(work, 'backup'), '--id', 'broker-1'] });
+  return names;
+}
+
+/** The arguments of each command. */
+type Commands = Record<string, string[]>;
+
+async function clientCommands(work: string, broker: string): Promise<Commands> {
+  writeFileSync(join(work, 'rules.yaml'), JSON.stringify({ rules: { filed: FIRING } }));
+  const silence = await json<{ id: string }>(`${broker}/api/v1/silences`, 'POST', { hosts: ['db-1'], for: '1h' });
+  const token = await json<{ id: string }>(`${broker}/api/v1/tokens`, 'POST', { role: 'viewer' });
+  const rules = join(work, 'rules.yaml');
+  return {
+    'cluster status': [],
+    'cluster nodes': [],
+    'cluster config get': [],
+    'cluster config set': ['frames.pastMaxMs=90000000'],
+    'cluster transfer': ['shard-0', 'broker-1'],
+    'cluster snapshot': ['control'],
+    hosts: [],
+    'hosts delete': ['old'],
+    query: [HOST, METRIC, '--since', '1m'],
+    top: [METRIC],
+    machines: [],
+    'machines broker-1/broker': [],
+    'alerts list': [],
+    'alerts rules': [],
+    'alerts test': [rules, '--since', '1m'],
+    'alerts delete': ['stays'],
+    'alerts silence': ['db-2', 'cpu-high', '--why', 'new disks'],
+    'alerts silences': [],
+    'alerts unsilence': [silence.id],
+    'tokens create': ['--role', 'agent', '--name', 'web', '--hosts', 'web-*'],
+    'tokens list': [],
+    'tokens revoke': [token.id],
+    audit: [],
+    'storage verify': [],
+    'storage repair': [],
+    doctor: ['--data', work],
+    backup: [join(work, 'backup'), '--data', join(work, 'data/broker-1')],
+  };
+}
+
+async function surveyJsonOutput(program: Program, names: Names, commands: Commands): Promise<void> {
+  const outcomes = await runAll(
+    program,
+    Object.entries(commands).map(([command, args]) => [...command.split(' '), ...args, '--json']),
+  );
+  Object.keys(commands).forEach((command, at) => {
+    const { stdout = '', stderr = '' } = outcomes[at] ?? {};
+    const subject = `vedette ${command} --json`;
+    try {
+      names.add(subject, fieldsOf(JSON.parse(stdout)));
+    } catch {
+      names.fail(subject, stdout + stderr);
+    }
+  });
+}

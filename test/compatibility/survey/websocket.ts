@@ -1,0 +1,38 @@
+// Sends every operation of the dashboard's WebSocket, and notes the fields of the messages that come back.
+import { once } from 'node:events';
+import { WebSocket } from 'ws';
+import { fieldsOf, type Names } from './names.ts';
+import { HOST, METRIC } from './routes.ts';
+
+const QUERY = { op: 'subscribe', metric: METRIC, fn: 'max', hosts: ['web-*'], windowMs: 60_000, everyMs: 1000 };
+const ROWS = { op: 'subscribe', hosts: [HOST], metrics: [METRIC], cursor: null, backfillMs: 60_000, events: true };
+
+/** The messages are noted until the function that it returns is called. */
+export async function surveyWebSocket(url: string, names: Names): Promise<() => void> {
+  const address = `${url.replace('http', 'ws')}/api/v1/stream`;
+  const [socket, binary] = [new WebSocket(address), new WebSocket(address, 'vedette.v1.proto')];
+  await Promise.all([once(socket, 'open'), once(binary, 'open')]);
+  binary.on('message', (_, isBinary) => names.add('websocket', isBinary ? [binary.protocol] : []));
+  binary.send(JSON.stringify({ ...ROWS, id: 'rows' }));
+
+  const send = (message: object) => socket.send(JSON.stringify(message));
+  socket.on('message', (text: Buffer) => {
+    const message = JSON.parse(text.toString()) as { op: string; id?: string; cursor?: string };
+    names.add(`websocket ${message.op}`, fieldsOf(message));
+    // An operation or a parameter that is no longer known would only add an error, so the absence of errors has a name, too.
+    if (message.op === 'error' && message.id !== 'wrong') names.fail('websocket', text.toString());
+    if (message.op === 'data' && message.id === 'every') send({ op: 'ack', id: 'every', cursor: message.cursor });
+  });
+  send({ ...ROWS, id: 'every', delivery: 'every', window: 100 });
+  send({ ...ROWS, id: 'latest', delivery: 'latest', maxRateHz: 1 });
+  send({ op: 'update', id: 'latest', metrics: ['system.uptime'] });
+  send({ op: 'unsubscribe', id: 'latest' });
+  send({ ...QUERY, id: 'top', kind: 'topk', k: 3, order: 'asc', other: true });
+  send({ ...QUERY, id: 'sum', kind: 'aggregate', by: 'region', stepMs: 10_000 });
+  send({ ...ROWS, id: 'wrong', delivery: 'never' });
+  send({ op: 'ping' });
+  return () => {
+    if (!names.problems.some((problem) => problem.startsWith('websocket:'))) names.add('websocket', ['(no errors)']);
+    for (const each of [socket, binary]) each.terminate();
+  };
+}
