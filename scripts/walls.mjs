@@ -21,10 +21,14 @@ const ACTORS = [
   ...['stores', 'processes', 'api', 'inspector', 'faults'],
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
-  ...['redis', 'history', 'compute', 'queries', 'subscriptions'],
+  ...['redis', 'history', 'compute', 'reader', 'queries', 'subscriptions'],
   ...['protocols', 'promql', 'alerts'],
   ...['broker', 'dashboard', 'transports'],
 ];
+/** These folders get their data from the reader, and do not know where it is kept. */
+const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/promql/', 'src/actors/alerts/'];
+const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|reader(?!\/reader\.ts))\//;
+const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
@@ -120,6 +124,8 @@ function checkFile(file, line, target, isTypes) {
   const [from, to] = [actorsFolderOf(file), actorsFolderOf(target)];
   if (ACTORS.includes(from) && ACTORS.indexOf(to) > ACTORS.indexOf(from))
     complain(file, line, `law 6: actors/${from} must not import actors/${to}, which is above it`);
+  if (isIn(file, QUERY_FOLDERS) && BEHIND_READER.test(target))
+    complain(file, line, `law 6: actors/${from} must read through actors/reader/reader.ts, not ${target}`);
   if (!isTypes && target.startsWith('src/actors/transports/') && !isIn(file, OUTSIDE_ADAPTERS))
     complain(file, line, `law 4: only cli and scenarios/engine/live may create ${target}`);
 }
@@ -144,6 +150,7 @@ function checkLines(file, text) {
   const rules = [
     [isTimeless, TIME_AND_RANDOM, (found) => `law 9: only port adapters may use ${found}; use a Clock or a Random`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
+    [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/reader/reader.ts instead of ${found}`],
     [isMachine, PROMISES, (found) => `law 1: machines must not use promises (${found})`],
     [isMachine, LIVE_ACTORS, (found) => `law 1: machines must not use ${found}`],
   ];

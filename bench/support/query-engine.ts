@@ -1,6 +1,6 @@
 // Measures the query engine of one broker alone, in this process.
 import { createInlinePool, type ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../src/actors/queries/reducer.ts';
+import { createReader } from '../../src/actors/reader/create-reader.ts';
 import { createThreadPool } from '../../src/actors/compute/thread-pool.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
@@ -80,7 +80,7 @@ export async function benchEngine(bench: QueryBench): Promise<void> {
     '   median       p99   in the loop',
   );
   for (const [name, pool, query] of QUERIES) {
-    const { reduce: run } = createReducer({ budget, pool });
+    const { reduce: run } = createReader({ budget, pool });
     const latencies: number[] = [];
     const inLoop: number[] = [];
     for (let began = now(), until = began + flags.seconds * 1_000, warm = began + 500; began < until; began = now()) {

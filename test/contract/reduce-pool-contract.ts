@@ -2,7 +2,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ReducePool } from '../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../src/actors/queries/reducer.ts';
+import { createReader } from '../../src/actors/reader/create-reader.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
@@ -52,7 +52,7 @@ export function reducePoolContract(name: string, create: () => ReducePool, faili
       stepMs: null,
       top: { k: 1, lowest: false, rest: true },
     };
-    const { reduce } = createReducer({ budget, pool });
+    const { reduce } = createReader({ budget, pool });
     const reducing = reduce([{ id: 0, window, hosts: new Map() }], request);
     // Emptying the window must not take the rows away from the running query.
     window.takeOver(createHotWindow(budget));

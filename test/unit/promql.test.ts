@@ -6,9 +6,13 @@ import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { promqlValues } from '../../src/actors/alerts/promql-values.ts';
-import { selectSeries } from '../../src/actors/promql/matching.ts';
+import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
 import { createReadShards } from '../../src/actors/promql/read-shards.ts';
-import { readStored } from '../../src/actors/promql/stored-samples.ts';
+import { createReader } from '../../src/actors/reader/create-reader.ts';
+import type { Files } from '../../src/actors/reader/sources.ts';
+import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
+import { reduce } from '../../src/core/compute/reduce.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
@@ -83,15 +87,37 @@ test('a query that would fill the memory is refused', () => {
     assert.throws(() => createPromqlStore().query(query, { startMs: 1e9, endMs: 1e9, stepMs: 0 }), message);
 });
 
+/** A shard with one host, which went offline at `now`. Its earlier rows have left memory. */
+function evictedShard(now: number): Shard {
+  const host = 'web-1' as HostId;
+  const record = { host, labels: { zone: 'eu' }, state: 'offline', firstSeenMs: 0, lastSeenMs: now, stateSinceMs: now };
+  const window = createHotWindow(budget);
+  window.begin(host, now, now - 1);
+  return { id: 0, hosts: new Map([[host, record]]), window } as unknown as Shard;
+}
+
+const budget = createWindowBudget(() => 0);
+
+function readShardsWith(reduceFiles: Files['reduce']) {
+  const reader = createReader({ budget, pool: createInlinePool(reduce), files: { reduce: reduceFiles } as Files });
+  return createReadShards({ clock: createVirtualClock(), reader });
+}
+
 test('a range of a hundred years is refused, and series can be listed over it', async () => {
   const matchers = [{ label: '__name__', op: '=', value: 'x' }] as const;
   const steps = { startMs: Date.UTC(2026), stepMs: 1, count: 1 };
   const rangeMs = 100 * 365 * 86_400_000;
-  const read = (fn: string) => {
-    const selection = { matchers, fn, parameters: [], rangeMs, offsetMs: 0, atMs: null, steps };
-    const reducer = { reduce: async () => ({ groups: [], groupsWithValue: 0, missingThroughMs: null }) };
-    return readStored(reducer, [], selection, selectSeries(matchers));
-  };
+  const readShards = readShardsWith(async () => ({ groups: [], groupsWithValue: 0, missingThroughMs: null }));
+  const read = (fn: string) =>
+    readShards([evictedShard(steps.startMs)], {
+      matchers,
+      fn,
+      parameters: [],
+      rangeMs,
+      offsetMs: 0,
+      atMs: null,
+      steps,
+    });
   assert.equal((await read('series')).series, []);
   const error: unknown = await read('max_over_time').catch((reason: unknown) => reason);
   assert.match(describeError(error), /use a shorter one/);
@@ -109,13 +135,8 @@ test('an alert rule sees a value of minus infinity', async () => {
 
 test('while the files cannot be read, the metric `up` comes from memory, and the answer says that rows are missing', async () => {
   const now = Date.UTC(2026);
-  const host = 'web-1' as HostId;
-  const record = { host, labels: { zone: 'eu' }, state: 'offline', firstSeenMs: 0, lastSeenMs: now, stateSinceMs: now };
-  const window = { hosts: new Map([[host, { floor: now - 1 }]]), newest: () => now, series: () => [] };
-  const shard = { id: 0, hosts: new Map([[host, record]]), window } as unknown as Shard;
-  const reducer = { reduce: () => Promise.reject(unavailable('the history process has ended')) };
-  const read = createReadShards({ clock: createVirtualClock(), reducer });
-  const { series, missingThroughMs } = await read([shard], {
+  const read = readShardsWith(() => Promise.reject(unavailable('the history process has ended')));
+  const { series, missingThroughMs } = await read([evictedShard(now)], {
     ...{ matchers: [{ label: '__name__', op: '=', value: 'up' }], fn: 'value', parameters: [], rangeMs: 300_000 },
     ...{ offsetMs: 0, atMs: null, steps: { startMs: now - 60_000, stepMs: 60_000, count: 2 } },
   });

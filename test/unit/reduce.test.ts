@@ -3,7 +3,7 @@
 import type { Arbitrary } from 'fast-check';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { plan } from '../../src/actors/compute/plan.ts';
+import { plan } from '../../src/actors/reader/plan.ts';
 import { nativeReduce } from '../../src/actors/stores/native-functions.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';

@@ -4,7 +4,7 @@ import { Subject } from 'rxjs';
 import { test } from 'uvu';
 import type { Directory } from '../../src/actors/shard/directory.ts';
 import { createRowWriters } from '../../src/actors/redis/row-writers.ts';
-import { createStoredRows } from '../../src/actors/redis/stored-rows.ts';
+import { createRedisReads } from '../../src/actors/redis/redis-reads.ts';
 import type { Redis } from '../../src/actors/redis/open-redis.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import type { HostState } from '../../src/core/frame.ts';
@@ -279,12 +279,12 @@ test('rows of a deleted host stay in the storage until they expire, but are not 
   const [shard] = replicas;
   if (rowWriters === undefined || shard === undefined) throw new Error('the first broker leads');
   const redis = { store, storage: { ttlMs: TTL_MS }, primary: { state: 'ready' } } as unknown as Redis;
-  const stored = createStoredRows({ redis, writers: rowWriters, clock });
+  const reads = createRedisReads({ redis, writers: rowWriters, clock });
   const host = 'a' as HostId;
   /** The number of rows in the result. Null if the brokers' own rows must be read instead. */
   async function read(): Promise<number | null> {
     const range = { startMs: 0, endMs: clock.now() };
-    const found = stored.read(shard as Shard, host, range, () => true, 100);
+    const found = reads.rows(shard as Shard, host, range, () => true, 100);
     for (let turn = 0; turn < 50; turn++) {
       clock.advance(1);
       await Promise.resolve();
@@ -332,7 +332,7 @@ test('after the storage has lost rows and refused a write, queries do not use it
   const [shard] = replicas;
   if (rowWriters === undefined || shard === undefined) throw new Error('the first broker leads');
   const redis = { store, storage: { ttlMs: TTL_MS }, primary: { state: 'ready' } } as unknown as Redis;
-  const stored = createStoredRows({ redis, writers: rowWriters, clock });
+  const reads = createRedisReads({ redis, writers: rowWriters, clock });
   report('a', 1);
   clock.advance(1_000);
   store.content.clear();
@@ -343,7 +343,7 @@ test('after the storage has lost rows and refused a write, queries do not use it
   report('a', 2);
   clock.advance(100);
   async function read(): Promise<number | null> {
-    const found = stored.read(shard as Shard, 'a' as HostId, { startMs: 0, endMs: clock.now() }, () => true, 100);
+    const found = reads.rows(shard as Shard, 'a' as HostId, { startMs: 0, endMs: clock.now() }, () => true, 100);
     for (let turn = 0; turn < 50; turn++) {
       clock.advance(limits.redis.catchUpMs / 20);
       await Promise.resolve();

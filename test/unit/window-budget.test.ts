@@ -1,7 +1,7 @@
 // Reads the rows in memory while others are added and evicted.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { plan } from '../../src/actors/compute/plan.ts';
+import { plan } from '../../src/actors/reader/plan.ts';
 import { createHotWindow, type WritableWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';

@@ -1,8 +1,8 @@
 // History in memory: the rows of all parts, reduced in TypeScript. A part has the rows of the entries `first` to `last` of a shard's log.
 import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
-import { createReducer } from '../../../src/actors/queries/reducer.ts';
+import { reduceMemory } from '../../../src/actors/reader/plan.ts';
 import type { HistoryLevel, HistoryStore, StoredHost } from '../../../src/actors/history/history-store.ts';
-import { placeSteps } from '../../../src/actors/history/long-reduce.ts';
+import { placeSteps } from '../../../src/actors/reader/reduce-files.ts';
 import { decodeProposal, encodeProposal } from '../../../src/actors/shard/row-proposal.ts';
 import { createSchemaCache } from '../../../src/actors/shard/schemas.ts';
 import { createHotWindow, type WritableWindow } from '../../../src/actors/shard/window/hot-window.ts';
@@ -24,7 +24,7 @@ export interface StoredPart {
 /** @param parts the stored parts. They outlive the store. */
 export function createMemoryHistory(parts: StoredPart[] = []): HistoryStore {
   const budget = createWindowBudget(() => Number.MAX_SAFE_INTEGER);
-  const reducer = createReducer({ budget, pool: createInlinePool(reduce) });
+  const memory = { budget, pool: createInlinePool(reduce) };
 
   const storedThrough = (shard: ShardId) =>
     Math.max(0, ...parts.filter((part) => part.shard === shard).map(({ last }) => last));
@@ -67,8 +67,8 @@ export function createMemoryHistory(parts: StoredPart[] = []): HistoryStore {
       withWindow(shards, recent, async (window) => {
         const endMs = Math.min(request.endMs, beforeMs - 1);
         const clipped = { ...request, endMs, top: null };
-        const all = await reducer.reduce([{ id: 0, window, hosts: recordsOf(hosts) }], clipped);
-        return placeSteps(all, 0, stepsOf(request));
+        const all = await reduceMemory(memory, [{ window, hosts: recordsOf(hosts) }], clipped);
+        return { ...all, groups: all.groups.map((group) => placeSteps(group, 0, stepsOf(request))) };
       }),
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>
       withWindow([shard], recent, (window) => window.read(host, startMs, endMs, matchSeries(metrics), maxRows)),

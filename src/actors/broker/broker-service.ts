@@ -6,7 +6,7 @@ import type { vedette } from '../../core/proto.ts';
 import type { Stops } from '../../streams/stops.ts';
 import type { CallContext, MonitorService } from '../api/monitor-service.ts';
 import { createAggregates } from '../queries/aggregates.ts';
-import { createReducer } from '../queries/reducer.ts';
+import { createReader } from '../reader/create-reader.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import { createBrokerHistory } from '../history/broker-history.ts';
@@ -72,16 +72,17 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       : createBrokerHistory({ ...common, readers, store: broker.history, random: random.fork('history') });
   stops.add(history);
   const storage = stops.add(createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers }));
-  const reducer = createReducer({ budget, pool: broker.compute, history, admit: guard.admit });
-  const aggregates = createAggregates({
-    directory,
-    clock,
-    reach,
-    reducer,
-    stored: broker.redis?.aggregates ?? null,
+  const reader = createReader({
+    budget,
+    pool: broker.compute,
+    files: history,
+    admit: guard.admit,
+    redis: storage.reads,
+    published: broker.redis?.aggregates ?? null,
   });
-  const queries = createQueries({ directory, clock, reach, stored: storage.reads, history });
-  const promql = createPromql({ directory, clock, reach, reducer: history === null ? null : reducer });
+  const aggregates = createAggregates({ directory, clock, reach, reader });
+  const queries = createQueries({ directory, clock, reach, reader });
+  const promql = createPromql({ directory, clock, reach, reader });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
   const subscriptions = createSubscriptions({
     directory,

@@ -6,27 +6,25 @@
 //                 programs, and Prometheus sends an `up` of its own.
 //
 // A host's record says when its current state began. Earlier states follow from the times of the host's rows.
-import { VedetteError } from '../../core/errors.ts';
 import type { HostRecord } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { NO_HOST } from '../../core/own-hosts.ts';
 import { promqlLabel } from '../../core/prometheus/names.ts';
+import { type SeriesSelector, selectSeries } from '../../core/prometheus/selector.ts';
 import { type Samples, timeOf } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
-import type { Reducer } from '../queries/reducer.ts';
-import type { Shard } from '../shard/shard.ts';
-import { type SeriesSelector, selectSeries } from './matching.ts';
+import type { Pace, ReadableShard, Reader } from '../reader/reader.ts';
 import type { Results } from './read-shards.ts';
-import { readStored } from './stored-samples.ts';
+import { rangeOf, thinningsFor } from './thinning.ts';
 
 export interface HostSeriesRequest {
-  readonly shards: readonly Shard[];
+  readonly shards: readonly ReadableShard[];
   readonly selection: Selection;
   readonly selector: SeriesSelector;
-  /** Null if this broker keeps no history. */
-  readonly reducer: Reducer | null;
+  readonly reader: Reader;
+  readonly pace: Pace;
 }
 
 const { staleAfterMs } = limits.shard;
@@ -38,27 +36,34 @@ const UP = { __name__: 'up' };
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
 export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<void> {
-  const { shards, selection, selector } = request;
+  const { shards, selection, selector, reader, pace } = request;
   const times = timesOf(selection);
   const records: HostRecord[] = [];
-  for (const { hosts, window } of shards)
-    for (const record of hosts.values()) {
+  for (const shard of shards)
+    for (const record of [...shard.hosts.values()]) {
       const { host, labels, state, lastSeenMs } = record;
       if (state === 'retired' || host === NO_HOST || !selector.hosts(host)) continue;
       records.push(record);
       const info: Record<string, string> = { __name__: 'target_info' };
       for (const [name, value] of Object.entries(labels)) info[promqlLabel(name)] = value;
       if (!selector.series(info)) continue;
-      const lastMs = state === 'offline' ? Math.max(lastSeenMs, window.newest(host) ?? 0) : Number.POSITIVE_INFINITY;
+      const lastMs =
+        state === 'offline' ? Math.max(lastSeenMs, reader.newest(shard, host) ?? 0) : Number.POSITIVE_INFINITY;
       const sampleTimes = times.filter((time) => time < lastMs + staleAfterMs);
       const values = new Float64Array(sampleTimes.length).fill(1);
       results.add(host, info, { times: sampleTimes, values, ends: Float64Array.of(lastMs + staleAfterMs) });
+      const wait = pace(times.length);
+      if (wait !== null) await wait;
     }
   if (!selector.series(UP)) return;
   const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
   const changed = agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
   const seen = changed.length === 0 || results.listsOnly ? new Map() : await rowTimes(request, changed);
-  for (const record of agents) results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? []));
+  for (const record of agents) {
+    results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? []));
+    const wait = pace(times.length);
+    if (wait !== null) await wait;
+  }
 }
 
 /** The times that need a sample: each step, or often enough for functions over a range. */
@@ -89,30 +94,17 @@ function upAt(times: Float64Array, record: HostRecord, rows: ArrayLike<Millis>):
   return { times: sampleTimes, values, ends: new Float64Array(0) };
 }
 
-/** The times at which these hosts had rows, from memory, or from disk if some have left memory. */
+/** The times at which these hosts had rows. If some are missing, the read of the selection itself reports it. */
 async function rowTimes(
-  { shards, selection, reducer }: HostSeriesRequest,
+  { shards, selection, reader, pace }: HostSeriesRequest,
   hosts: readonly HostRecord[],
 ): Promise<Map<HostId, ArrayLike<Millis>>> {
-  const { fromMs, toMs } = spanOf(selection);
+  const names = new Set<string>(hosts.map(({ host }) => host));
   const matchers = [IN_EVERY_ROW, ...selection.matchers.filter(({ label }) => label === 'instance')];
-  const selector = selectSeries(matchers);
-  const windows = hosts.flatMap(({ host }) =>
-    shards.flatMap(({ window }) => (window.hosts.has(host) ? [{ host, window }] : [])),
-  );
-  const isInMemory = windows.every(({ host, window }) => (window.hosts.get(host)?.floor ?? 0) < fromMs);
-  const inMemory = () =>
-    new Map(
-      windows.map(({ host, window }) => [host, window.series(host, fromMs, toMs, selector.columnsOf)[0]?.times ?? []]),
-    );
-  if (reducer === null || isInMemory) return inMemory();
-  const fn = isInstant(selection.fn) ? 'value' : 'last_over_time';
-  try {
-    const { series } = await readStored(reducer, shards, { ...selection, matchers, fn }, selector);
-    return new Map(series.map(({ host, samples }) => [host, samples.times]));
-  } catch (error) {
-    // Fall back to the rows in memory, as read-shards.ts does. That file also reports the missing range.
-    if (error instanceof VedetteError && error.code === 'UNAVAILABLE') return inMemory();
-    throw error;
-  }
+  const selector = { ...selectSeries(matchers), hosts: (host: string) => names.has(host) };
+  const thinnings = thinningsFor({ ...selection, fn: isInstant(selection.fn) ? 'value' : 'last_over_time' });
+  const { batches } = await reader.samples(shards, { selector, ...rangeOf(selection), thinnings }, pace);
+  const found = new Map<HostId, ArrayLike<Millis>>();
+  for await (const batch of batches) for (const { host, times } of batch) found.set(host, times);
+  return found;
 }

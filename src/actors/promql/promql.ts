@@ -3,6 +3,7 @@
 //   query ─▶ evaluate ─ selection ─▶ each shard's broker: reads its rows, one value per step and series ─▶ evaluate ─▶ … ─▶ result
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { hostsOf } from '../../core/prometheus/selector.ts';
 import {
   decodeFound,
   decodeSelection,
@@ -18,11 +19,10 @@ import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
 import { createGathering } from '../queries/gather.ts';
-import type { Reducer } from '../queries/reducer.ts';
 import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
-import { hostsOf } from './matching.ts';
+import type { Reader } from '../reader/reader.ts';
 import { createReadShards } from './read-shards.ts';
 import { createTimeSlicer } from './time-slicer.ts';
 
@@ -57,8 +57,7 @@ export interface PromqlPorts {
   readonly directory: Directory;
   readonly clock: Clock;
   readonly reach: ReachShard;
-  /** Null if this broker keeps no history. */
-  readonly reducer: Reducer | null;
+  readonly reader: Reader;
 }
 
 export function createPromql(ports: PromqlPorts): Promql {

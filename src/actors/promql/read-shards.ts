@@ -1,113 +1,71 @@
-// Evaluates a selector over the rows of this broker's shards: those in memory (a shard's `window`), and also those on disk if some of the
-// range has left memory.
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Schema } from '../../core/frame.ts';
+// Evaluates a selector over the samples of this broker's shards.
+import { invalidArgument, type VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { selectSeries } from '../../core/prometheus/selector.ts';
 import { instanceOf } from '../../core/prometheus/series.ts';
 import type { FoundSeries } from '../../core/promql/codec.ts';
 import type { SelectedSeries } from '../../core/promql/evaluate.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
-import { isInstant, type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
+import { isInstant, type Selection, selectSteps } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { missingThrough } from '../compute/plan.ts';
-import type { Reducer } from '../queries/reducer.ts';
-import type { Shard } from '../shard/shard.ts';
+import type { Pace, ReadableShard, Reader } from '../reader/reader.ts';
 import { addHostSeries } from './host-series.ts';
-import { labelsOf, type SeriesSelector, selectSeries } from './matching.ts';
-import { readStored, type Stored } from './stored-samples.ts';
-import { createTimeSlicer, type TimeSlicer } from './time-slicer.ts';
+import { type Computation, computationFor, rangeOf, thinningsFor } from './thinning.ts';
+import { createTimeSlicer } from './time-slicer.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;
-  /** Also reads from disk. Null if this broker keeps no history. */
-  readonly reducer: Reducer | null;
+  readonly reader: Reader;
 }
-
-type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts'>;
 
 /** @throws VedetteError INVALID_ARGUMENT if the selector matches too much. */
-export type ReadShards = (shards: readonly Shard[], selection: Selection) => Promise<FoundSeries>;
+export type ReadShards = (shards: readonly ReadableShard[], selection: Selection) => Promise<FoundSeries>;
 
-export function createReadShards({ clock, reducer }: ReadShardsPorts): ReadShards {
+export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards {
   return async (shards, selection) => {
-    const timeSlicer = createTimeSlicer(clock);
+    const pace: Pace = createTimeSlicer(clock);
     const selector = selectSeries(selection.matchers);
-    const results = createResults(selection, (host) => lastRowOf(shards, host));
-    const { fromMs, toMs } = spanOf(selection);
-    const startMs = Math.floor(fromMs) + 1;
-    await addHostSeries({ shards, selection, selector, reducer }, results);
-    const missing = missingThrough(shards, selector.hosts, { startMs, endMs: toMs });
-    // A list of series is read from memory alone, as long as part of the range is still in memory.
-    const needsDisk = missing !== null && !(results.listsOnly && missing < toMs);
-    if (needsDisk && reducer !== null) {
-      try {
-        const stored = await readStored(reducer, shards, selection, selector);
-        for (const { host, series, samples } of stored.series) {
-          results.add(host, labelsOf(series), samples, stored);
-          const wait = timeSlicer();
-          if (wait !== null) await wait;
-        }
-        return { series: results.found, missingThroughMs: stored.missingThroughMs, isThinned: stored.isThinned };
-      } catch (error) {
-        // The rows in memory are better than nothing. The answer names the missing range.
-        if (!(error instanceof VedetteError && error.code === 'UNAVAILABLE')) throw error;
+    const query = { selector, ...rangeOf(selection) };
+    const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
+    await addHostSeries({ shards, selection, selector, reader, pace }, results);
+    if (results.listsOnly) {
+      const listed = await reader.series(shards, query, pace);
+      for await (const batch of listed.batches) {
+        for (const { host, labels } of batch) results.add(host, labels, NOTHING);
+        const wait = pace(batch.length);
+        if (wait !== null) await wait;
       }
+      return { series: results.found, missingThroughMs: listed.missingThroughMs(), isThinned: false };
     }
-    await readMemory(shards, selector, results, { startMs, endMs: toMs }, timeSlicer);
-    return { series: results.found, missingThroughMs: needsDisk ? missing : null, isThinned: false };
+    const read = await reader.samples(shards, { ...query, thinnings: thinningsFor(selection) }, pace);
+    const computation = computationFor(selection, read.thinning);
+    for await (const batch of read.batches)
+      for (const series of batch) {
+        results.add(series.host, series.labels, series, computation);
+        const wait = pace(series.times.length + selection.steps.count);
+        if (wait !== null) await wait;
+      }
+    return { series: results.found, missingThroughMs: read.missingThroughMs(), isThinned: computation.isThinned };
   };
-}
-
-interface Range {
-  readonly startMs: Millis;
-  readonly endMs: Millis;
-}
-
-async function readMemory(
-  shards: readonly ReadableShard[],
-  selector: SeriesSelector,
-  results: Results,
-  { startMs, endMs }: Range,
-  timeSlicer: TimeSlicer,
-): Promise<void> {
-  for (const { window } of shards)
-    for (const host of [...window.hosts.keys()]) {
-      if (!selector.hosts(host)) continue;
-      if (results.listsOnly) listSeries(window.schemas(host, startMs, endMs), host, selector, results);
-      else
-        for (const { series, ...samples } of window.series(host, startMs, endMs, selector.columnsOf))
-          results.add(host, labelsOf(series), samples);
-      const wait = timeSlicer();
-      if (wait !== null) await wait;
-    }
-}
-
-function listSeries(schemas: ReadonlySet<Schema>, host: HostId, selector: SeriesSelector, results: Results): void {
-  const listed = new Set<string>();
-  for (const schema of schemas)
-    for (const column of selector.columnsOf(schema)) {
-      const [key = '', series] = [schema.keys[column], schema.series[column]];
-      if (listed.has(key) || series === undefined) continue;
-      listed.add(key);
-      results.add(host, labelsOf(series), NOTHING);
-    }
 }
 
 export interface Results {
   /** True if the request needs only labels. */
   readonly listsOnly: boolean;
   readonly found: readonly SelectedSeries[];
-  /** @param overrides replaces parts of the selection. @throws VedetteError INVALID_ARGUMENT at a limit. */
-  add(host: HostId, labels: Labels, samples: Samples, overrides?: Pick<Stored, 'fn' | 'rangeMs' | 'scale'>): void;
+  /** @throws VedetteError INVALID_ARGUMENT at a limit. */
+  add(host: HostId, labels: Labels, samples: Samples, computation?: Computation): void;
 }
 
 /** The time of the host's newest row. Infinity if the host is offline or has no rows, because then all its series have ended. */
-function lastRowOf(shards: readonly ReadableShard[], host: HostId): Millis {
-  const shard = shards.find(({ window }) => window.hosts.has(host));
-  if (shard?.hosts.get(host)?.state === 'offline') return Number.POSITIVE_INFINITY;
-  return shard?.window.newest(host) ?? Number.POSITIVE_INFINITY;
+function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostId): Millis {
+  for (const shard of shards) {
+    const newest = reader.newest(shard, host);
+    if (newest !== undefined && shard.hosts.get(host)?.state !== 'offline') return newest;
+  }
+  return Number.POSITIVE_INFINITY;
 }
 
 function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): Results {
@@ -117,7 +75,7 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
   return {
     listsOnly: selection.fn === 'series',
     found,
-    add(host, labels, all, { fn, rangeMs, scale } = { ...selection, scale: 1 }) {
+    add(host, labels, all, { fn, rangeMs, scale } = computationFor(selection, null)) {
       samples += all.times.length;
       const own = { ...labels, ...instanceOf(host) };
       if (fn === 'samples' || fn === 'series') {

@@ -7,11 +7,10 @@ import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
-import type { StoredAggregates } from '../redis/stored-aggregates.ts';
+import type { Reader } from '../reader/reader.ts';
 import type { ReachShard } from './reach-shard.ts';
 import { aggregateResponse, type Gaps, parseAggregate, parseTopK, topKResponse } from './aggregate-messages.ts';
 import { createGathering } from './gather.ts';
-import type { Reducer } from './reducer.ts';
 import { createSharedResults, type SharedFigures } from './shared-results.ts';
 
 export interface Aggregates extends Pick<MonitorService, 'aggregate' | 'topK' | 'reduce'> {
@@ -22,9 +21,7 @@ export interface AggregatesPorts {
   readonly directory: Directory;
   readonly clock: Clock;
   readonly reach: ReachShard;
-  readonly reducer: Reducer;
-  /** Copies results to Redis, for other programs; null if there is no Redis. */
-  readonly stored: StoredAggregates | null;
+  readonly reader: Reader;
 }
 
 export function createAggregates(ports: AggregatesPorts): Aggregates {
@@ -34,7 +31,7 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     timeoutFactor: 1,
     hostsOf: ({ hosts }) => hosts,
     startOf: ({ startMs }) => startMs,
-    read: (shards, request) => ports.reducer.reduce(shards, request),
+    read: (shards, request) => ports.reader.reduce(shards, request),
     ask: async (client, partRequest, options) =>
       decodePart(partRequest.request, await client.reduce(encodeRequest(partRequest), options)),
   });
@@ -46,7 +43,7 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
   async function compute(request: ReduceRequest, eventual: boolean): Promise<[ReduceResult, Gaps]> {
     const { partials, missing, unconfirmed } = await gathering.gather(request, eventual);
     const result = merge(request, partials);
-    if (missing.length === 0) ports.stored?.put(request, result);
+    if (missing.length === 0) ports.reader.publish(request, result);
     return [result, { missing, unconfirmed }];
   }
 

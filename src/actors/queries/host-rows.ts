@@ -1,13 +1,10 @@
 // The rows of one host in a range of time, page by page.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
 import { type HostId, type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import { readLong } from '../history/long-read.ts';
-import type { StoredRows } from '../redis/stored-rows.ts';
+import type { Reader } from '../reader/reader.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
@@ -16,7 +13,7 @@ import { ceilMillis, floorMillis, isAfter, parseInstant } from './timestamps.ts'
 export interface RowsQuery {
   readonly host: HostId;
   readonly metrics: readonly string[];
-  readonly matches: (series: SeriesDefinition) => boolean;
+  readonly ownRows: boolean;
   /** True if all series are selected. Then every row is returned. */
   readonly isAllSeries: boolean;
   /** Both inclusive. Null: the newest row. */
@@ -42,7 +39,7 @@ export function parseRowsQuery(request: vedette.v1.MetricsRequest, now: Millis):
       `start_time (${floorMillis(start)} ms) is after end_time (${floorMillis(end)} ms)`,
     );
   checkPatterns(request.metrics, 'metrics');
-  const matches = matchSeries(request.metrics);
+  matchSeries(request.metrics);
   if (request.maxRows > rowsMax)
     throw invalidArgument('max_rows', `max_rows is ${request.maxRows}; at most ${rowsMax}: use page_token for more`);
   const identity = JSON.stringify([host, request.metrics, start, end]);
@@ -52,7 +49,7 @@ export function parseRowsQuery(request: vedette.v1.MetricsRequest, now: Millis):
   return {
     host,
     metrics: request.metrics,
-    matches,
+    ownRows: request.ownRows,
     isAllSeries: request.metrics.length === 0,
     range: paged ?? (start === null && end === null ? null : { startMs, endMs }),
     maxRows: request.maxRows === 0 ? rowsMax : request.maxRows,
@@ -67,60 +64,17 @@ function parseNext(next: string): { startMs: Millis; endMs: Millis } {
   throw invalidArgument('page_token', 'the page token is malformed');
 }
 
-/**
- * The range with both ends; null if it is empty.
- * @throws VedetteError NOT_FOUND for a host that was never seen.
- */
-function rangeOf(shard: Shard, { host, range }: RowsQuery): { startMs: Millis; endMs: Millis } | null {
-  const newest = shard.window.newest(host);
+/** @throws VedetteError NOT_FOUND for a host that was never seen, and like `Reader.rows`. */
+export async function readPage(reader: Reader, shard: Shard, query: RowsQuery): Promise<vedette.v1.IMetricsResponse> {
+  const { host, metrics, maxRows, ownRows } = query;
+  const newest = reader.newest(shard, host);
   if (newest === undefined && !shard.hosts.has(host))
     throw new VedetteError('NOT_FOUND', `there is no host ${JSON.stringify(host)}`, { field: 'host_id' });
-  if (range === null && newest === undefined) return null;
-  const startMs = range?.startMs ?? newest ?? 0;
-  const endMs = range?.endMs ?? newest ?? 0;
-  return startMs > endMs ? null : { startMs, endMs };
-}
-
-/** Reads rows in memory. @throws VedetteError NOT_FOUND for an unknown host. */
-export function readRows(shard: Shard, query: RowsQuery): vedette.v1.IMetricsResponse {
-  const range = rangeOf(shard, query);
-  if (range === null) return answer(query, NO_ROWS, null);
-  const { host, matches, maxRows } = query;
-  return page(query, range.endMs, shard.window.read(host, range.startMs, range.endMs, matches, maxRows));
-}
-
-/** Reads rows in memory and on disk. Rows that cannot be read from disk are reported as missing. @throws VedetteError like `readRows`. */
-export async function readAllRows(
-  history: BrokerHistory,
-  shard: Shard,
-  query: RowsQuery,
-): Promise<vedette.v1.IMetricsResponse> {
-  const range = rangeOf(shard, query);
-  if (range === null) return readRows(shard, query);
-  try {
-    return page(query, range.endMs, await readLong(history, shard, query.host, range, query.metrics, query.maxRows));
-  } catch (error) {
-    if (error instanceof VedetteError && error.code === 'UNAVAILABLE') return readRows(shard, query);
-    throw error;
-  }
-}
-
-/** Reads rows from Redis if it can answer, and otherwise from memory. @throws VedetteError NOT_FOUND for an unknown host. */
-export async function readStoredRows(
-  stored: StoredRows,
-  shard: Shard,
-  query: RowsQuery,
-): Promise<vedette.v1.IMetricsResponse> {
-  const range = rangeOf(shard, query);
-  const { host, matches, maxRows } = query;
-  const read = range === null ? null : await stored.read(shard, host, range, matches, maxRows);
-  return range === null || read === null ? readRows(shard, query) : page(query, range.endMs, read);
-}
-
-function page(query: RowsQuery, endMs: Millis, whole: WindowRead): vedette.v1.IMetricsResponse {
-  const read = limitValues(whole);
+  const range = query.range ?? (newest === undefined ? null : { startMs: newest, endMs: newest });
+  if (range === null || range.startMs > range.endMs) return answer(query, NO_ROWS, null);
+  const read = limitValues(await reader.rows(shard, { host, ...range, metrics, maxRows, ownRows }));
   const last = read.timestamps.at(-1);
-  return answer(query, read, read.more && last !== undefined ? `${last + 1} ${endMs}` : null);
+  return answer(query, read, read.more && last !== undefined ? `${last + 1} ${range.endMs}` : null);
 }
 
 const NO_ROWS: WindowRead = { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };

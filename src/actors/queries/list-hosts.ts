@@ -1,10 +1,10 @@
 // Lists the hosts of all shards, sorted by id, page by page. Each broker gets one request for all shards that it leads. With eventual
-// consistency, Redis or any replica may answer instead. Shards that could not be read are tried again until the deadline, and then reported
+// consistency, the reader's copy or any replica may answer instead. Shards that could not be read are tried again until the deadline, and then reported
 // as missing.
 import { invalidArgument } from '../../core/errors.ts';
 import type { HostRecord, HostState } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
-import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
+import { type BrokerId, type HostId, parseHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -12,7 +12,7 @@ import { shortList } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
 import type { Directory } from '../shard/directory.ts';
-import type { StoredHost, StoredRows } from '../redis/stored-rows.ts';
+import type { Reader } from '../reader/reader.ts';
 import { lastSeenOf, type Shard } from '../shard/shard.ts';
 import { checkPatterns, isEventual } from './check-request.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
@@ -86,12 +86,7 @@ export interface ListHosts {
   list(request: vedette.v1.ListHostsRequest, forwarded: boolean): Promise<vedette.v1.IListHostsResponse>;
 }
 
-export function createListHosts(
-  directory: Directory,
-  clock: Clock,
-  reach: ReachShard,
-  stored: StoredRows | null,
-): ListHosts {
+export function createListHosts(directory: Directory, clock: Clock, reach: ReachShard, reader: Reader): ListHosts {
   /** The shards that can be read on this broker. */
   async function readable(shards: readonly ShardId[], eventual: boolean): Promise<Shard[]> {
     const replicas = shards.flatMap((shard) => directory.shards.get(shard) ?? []);
@@ -110,7 +105,7 @@ export function createListHosts(
     found.sort((a, b) => (a.record.host < b.record.host ? -1 : 1));
     const answered = new Set(read.map(({ id }) => id));
     return {
-      hosts: found.slice(0, listing.limit).map(({ record, shard }) => hostMessage(record, shard)),
+      hosts: found.slice(0, listing.limit).map(({ record, shard }) => replicaMessage(record, shard)),
       more: found.length > listing.limit,
       missing: shards.filter((shard) => !answered.has(shard)),
     };
@@ -180,47 +175,35 @@ export function createListHosts(
     return { hosts: hosts.slice(0, listing.limit), more, missing };
   }
 
-  function hostMessage(record: HostRecord, shard: Shard): vedette.v1.IHost {
-    const { host, state, labels, firstSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
+  function hostMessage(record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
+    const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
     return {
       hostId: host,
       state,
       labels: { ...labels },
       firstSeen: toTimestamp(firstSeenMs),
-      lastSeen: toTimestamp(lastSeenOf(shard, host, clock.now())),
-      shard: shard.id,
-      owner: shard.raft.status.leader ?? '',
+      lastSeen: toTimestamp(lastSeenMs),
+      shard: directory.shardOf(host),
+      owner: owner ?? '',
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }
 
-  function storedMessage({ host, fields }: StoredHost): vedette.v1.IHost {
-    const shard = directory.shardOf(host);
-    const ms = (field: string): Millis => Number(fields[field] ?? 0) * 1000;
-    return {
-      hostId: host,
-      state: fields['state'] ?? '',
-      labels: JSON.parse(fields['labels'] ?? '{}') as Record<string, string>,
-      firstSeen: toTimestamp(ms('first_seen')),
-      lastSeen: toTimestamp(ms('last_seen')),
-      shard,
-      owner: directory.leaderOf(shard) ?? '',
-      clockSkewMs: Number(fields['clock_skew_ms'] ?? 0),
-      duplicates: JSON.parse(fields['duplicates'] ?? '[]') as vedette.v1.IHostAgent[],
-      ...('state_since' in fields ? { stateSince: toTimestamp(ms('state_since')) } : {}),
-    };
-  }
+  const replicaMessage = (record: HostRecord, shard: Shard): vedette.v1.IHost =>
+    hostMessage({ ...record, lastSeenMs: lastSeenOf(shard, record.host, clock.now()) }, shard.raft.status.leader);
 
-  /** Reads the hosts from Redis. Null if there is none, or it cannot answer this request. */
-  async function fromStorage(listing: Listing): Promise<Part | null> {
-    const { eventual, matches, afterHost, limit } = listing;
-    const found = eventual ? await stored?.hosts((host) => host > afterHost && matches(host), limit + 1) : null;
-    if (found === null || found === undefined) return null;
+  /** Null if the replicas must be asked. */
+  async function fromReader(listing: Listing): Promise<Part | null> {
+    const { eventual, shards, matches, afterHost, limit } = listing;
+    const found = eventual ? await reader.hosts(shards, (host) => host > afterHost && matches(host), limit + 1) : null;
+    if (found === null) return null;
     const page = found.slice(0, limit);
-    const listed = page.filter(({ host, fields }) => shouldList(host, fields['state'] as HostState, listing));
-    return { hosts: listed.map(storedMessage), more: found.length > limit, through: page.at(-1)?.host, missing: [] };
+    const hosts = page
+      .filter(({ host, state }) => shouldList(host, state, listing))
+      .map((record) => hostMessage(record, directory.leaderOf(directory.shardOf(record.host))));
+    return { hosts, more: found.length > limit, through: page.at(-1)?.host, missing: [] };
   }
 
   return {
@@ -228,7 +211,7 @@ export function createListHosts(
       const listing = parseListing(request, directory);
       const { hosts, more, through, missing } = forwarded
         ? await listLocal(listing, listing.shards)
-        : ((await fromStorage(listing)) ?? (await gather(listing, request)));
+        : ((await fromReader(listing)) ?? (await gather(listing, request)));
       return {
         hosts: [...hosts],
         nextPageToken: more

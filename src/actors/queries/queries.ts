@@ -1,17 +1,15 @@
-// Queries for the rows of a host, and the lists of hosts and brokers. The rows come from memory, the history on disk, Redis, or another broker.
+// Queries for the rows of a host, and the lists of hosts and brokers. A replica on this broker answers, or another broker.
 import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
 import { createListHosts } from './list-hosts.ts';
-import { parseRowsQuery, readAllRows, readRows, readStoredRows } from './host-rows.ts';
+import { parseRowsQuery, readPage } from './host-rows.ts';
 import { batchGetMetrics, streamMetrics } from './many-metrics.ts';
 import type { ReachShard, ShardQuery } from './reach-shard.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
-import type { StoredRows } from '../redis/stored-rows.ts';
+import type { Reader } from '../reader/reader.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import type { vedette } from '../../core/proto.ts';
-import { isOwnHost } from '../../core/own-hosts.ts';
 
 export type Queries = Pick<
   MonitorService,
@@ -22,22 +20,16 @@ export interface QueriesPorts {
   readonly directory: Directory;
   readonly clock: Clock;
   readonly reach: ReachShard;
-  /** Redis, if queries are answered from it; otherwise null. */
-  readonly stored: StoredRows | null;
-  /** Older rows, on disk; null if they are not kept. */
-  readonly history: BrokerHistory | null;
+  readonly reader: Reader;
 }
 
-export function createQueries({ directory, clock, reach, stored, history }: QueriesPorts): Queries {
-  const hosts = createListHosts(directory, clock, reach, stored);
+export function createQueries({ directory, clock, reach, reader }: QueriesPorts): Queries {
+  const hosts = createListHosts(directory, clock, reach, reader);
 
   const getMetrics: Queries['getMetrics'] = async (request, { forwarded }) => {
     const query = parseRowsQuery(request, clock.now());
     const reading: ShardQuery<vedette.v1.IMetricsResponse> = {
-      readReplica(shard) {
-        if (stored !== null && !request.ownRows && !isOwnHost(query.host)) return readStoredRows(stored, shard, query);
-        return history === null ? readRows(shard, query) : readAllRows(history, shard, query);
-      },
+      readReplica: (shard) => readPage(reader, shard, query),
       askBroker: (client, options) => client.getMetrics(request, options),
       timeoutFactor: timeoutFactorFor(query.range?.startMs ?? null, clock.now()),
     };

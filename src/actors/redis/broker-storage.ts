@@ -10,7 +10,7 @@ import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Redis } from './open-redis.ts';
 import type { PoolFigures } from './pool.ts';
 import { createRowWriters } from './row-writers.ts';
-import { createStoredRows, type StoredRows } from './stored-rows.ts';
+import { createRedisReads, type RedisReads } from './redis-reads.ts';
 
 export interface BrokerStoragePorts {
   /** Null if there is no additional storage. */
@@ -39,7 +39,7 @@ export interface BrokerStorage {
   /** Null if there is no additional storage. */
   figures(): StorageFigures | null;
   /** Null if all queries are answered from the broker's own rows. */
-  readonly reads: StoredRows | null;
+  readonly reads: RedisReads | null;
   stop(): void;
 }
 
@@ -92,7 +92,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
       lagMs: writers.lagMs(),
       memoryShare: redis.memory.share,
     }),
-    reads: read === 'local' ? null : createStoredRows({ redis, writers, clock }),
+    reads: read === 'local' ? null : createRedisReads({ redis, writers, clock }),
     stop() {
       reportTimer.cancel();
       writers.stop();

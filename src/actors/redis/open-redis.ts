@@ -9,7 +9,7 @@ import { type MemoryWatch, watchMemory } from './memory-watch.ts';
 import { createPool, type RedisPool } from './pool.ts';
 import { createRedisStore } from './redis-store.ts';
 import type { RowStore } from './row-store.ts';
-import { createStoredAggregates, type StoredAggregates } from './stored-aggregates.ts';
+import { createPublishedAggregates, type PublishedAggregates } from './published-aggregates.ts';
 
 export interface RedisPorts {
   readonly storage: RedisStorage;
@@ -27,7 +27,7 @@ export interface RedisPorts {
 export interface Redis {
   readonly storage: RedisStorage;
   readonly store: RowStore;
-  readonly aggregates: StoredAggregates;
+  readonly aggregates: PublishedAggregates;
   readonly primary: Pick<RedisPool, 'state' | 'reason' | 'figures'>;
   /** Null if reads use the primary. */
   readonly replicas: Pick<RedisPool, 'state' | 'figures'> | null;
@@ -53,7 +53,11 @@ export function openRedis(ports: RedisPorts): Redis {
   return {
     storage,
     store: createRedisStore({ storage, primary, replicas, clock, warn }),
-    aggregates: createStoredAggregates(redisLayout(storage.prefix, storage.mode === 'cluster'), primary, storage.ttlMs),
+    aggregates: createPublishedAggregates(
+      redisLayout(storage.prefix, storage.mode === 'cluster'),
+      primary,
+      storage.ttlMs,
+    ),
     primary,
     replicas,
     memory,

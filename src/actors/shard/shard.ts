@@ -41,12 +41,13 @@ export interface HotWindow {
     wanted: (series: SeriesDefinition) => boolean,
     maxRows: number,
   ): WindowRead;
-  /** The samples of these columns in the same range, series by series. */
+  /** The samples of these columns in the same range, series by series. Columns with the same identity are one series. */
   series(
     host: HostId,
     startMs: Millis,
     endMs: Millis,
     columnsOf: (schema: Schema) => readonly number[],
+    identityOf: (series: SeriesDefinition) => string,
   ): readonly SampledSeries[];
   /** The schemas of rows in the same range. */
   schemas(host: HostId, startMs: Millis, endMs: Millis): ReadonlySet<Schema>;

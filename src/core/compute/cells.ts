@@ -65,6 +65,9 @@ export function addMoment(
   }
 }
 
+/** The time of the samples in a cell of `first` or `last`. */
+export const momentOf = (cells: Float64Array, at: number): number => cells[at + 4] ?? 0;
+
 /** Keeps the smallest or largest value. @param isEmpty true for the first value. */
 export function addExtreme(cells: Float64Array, at: number, largest: boolean, isEmpty: boolean, value: number): void {
   const extreme = cells[at] ?? 0;
@@ -79,7 +82,8 @@ export function mergeCell(
   fromAt: number,
 ): void {
   const samples = from[fromAt] ?? 0;
-  if (samples === 0) return;
+  // An increase may end at a sample that another cell counts.
+  if (samples === 0 && kind !== 'increase') return;
   const a = from[fromAt + 1] ?? 0;
   const b = from[fromAt + 2] ?? 0;
   const c = from[fromAt + 3] ?? 0;

@@ -6,6 +6,7 @@ import type { Millis } from '../ids.ts';
 import { CELL, mergeCell, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from './request.ts';
+import { groupIdentity } from './series-group.ts';
 import { mergeSketches, type Sketch } from './sketch.ts';
 
 export interface PartialGroup {
@@ -50,15 +51,7 @@ export function merge(request: ReduceRequest, partials: readonly PartialResult[]
   const first = firstStepOf(request);
   const parts = partials.flatMap(({ groups }) => groups);
   const rest = parts.filter(({ key }) => key === null);
-  const byKey = new Map<string, PartialGroup[]>();
-  for (const part of parts) {
-    if (part.key === null) continue;
-    const text = JSON.stringify(part.key);
-    const others = byKey.get(text);
-    if (others === undefined) byKey.set(text, [part]);
-    else others.push(part);
-  }
-  let groups = [...byKey.values()].map((same) => ({ parts: same, ...valuesOf(request, same) }));
+  let groups = groupsByKey(request, parts).map((same) => ({ parts: same, ...valuesOf(request, same) }));
   groups.sort((a, b) => compareKeys(a.key, b.key));
   if (top !== null) {
     const sign = top.lowest ? 1 : -1;
@@ -81,6 +74,20 @@ export function merge(request: ReduceRequest, partials: readonly PartialResult[]
   };
 }
 
+/** Collects the parts of each group. The group without a key is left out. */
+export function groupsByKey(request: ReduceRequest, parts: readonly PartialGroup[]): PartialGroup[][] {
+  const identityOf = groupIdentity(request);
+  const byKey = new Map<string, PartialGroup[]>();
+  for (const part of parts) {
+    if (part.key === null) continue;
+    const text = identityOf(part.key);
+    const others = byKey.get(text);
+    if (others === undefined) byKey.set(text, [part]);
+    else others.push(part);
+  }
+  return [...byKey.values()];
+}
+
 function valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): ReducedGroup {
   const { key, cells, sketches } = mergeGroups(fn, parts);
   const steps = cells.length / CELL;
@@ -93,14 +100,15 @@ function valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): Reduce
   return { key: key ?? [], values, samples };
 }
 
-function mergeGroups(fn: ReduceFunction, parts: readonly PartialGroup[]): PartialGroup {
+/** Merges the parts of one group. It gets the key of the last part, which has the newest unit if the parts are in order of time. */
+export function mergeGroups(fn: ReduceFunction, parts: readonly PartialGroup[]): PartialGroup {
   const [first, ...others] = parts;
   if (first === undefined) return { key: null, cells: new Float64Array(0), sketches: [] };
   if (others.length === 0) return first;
   const cells = first.cells.slice();
   for (const part of others) for (let at = 0; at < cells.length; at += CELL) mergeCell(fn, cells, at, part.cells, at);
   const sketches = first.sketches.map((_, step) => mergeSketches(parts.flatMap((part) => part.sketches[step] ?? [])));
-  return { key: first.key, cells, sketches };
+  return { key: first.key === null ? null : (others.at(-1)?.key ?? first.key), cells, sketches };
 }
 
 function compareKeys(a: readonly string[], b: readonly string[]): number {

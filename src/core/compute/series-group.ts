@@ -1,5 +1,7 @@
 // Grouping by `series` keeps every series apart. The key of such a group holds the whole definition of its series.
+import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
+import type { ReduceRequest } from './request.ts';
 
 /** The key of a counter ends with its kind; that of a gauge does not. */
 export const encodeSeries = ({ metric, labels, unit, kind }: SeriesDefinition): string =>
@@ -18,4 +20,16 @@ export function decodeSeries(key: string): SeriesDefinition {
   const labels: Record<string, string> = {};
   for (let at = 0; at + 1 < texts.length; at += 2) labels[texts[at] ?? ''] = texts[at + 1] ?? '';
   return { metric, labels, unit, kind };
+}
+
+/** Returns a function that gives equal texts for the keys of one group. Sources may disagree on the unit and kind of a series. */
+export function groupIdentity({ by, separatesUnits }: ReduceRequest): (key: readonly string[]) => string {
+  const at = by.indexOf('series');
+  if (at < 0 || separatesUnits) return (key) => JSON.stringify(key);
+  const identities = new Map<string, string>();
+  return (key) => {
+    const name = key[at] ?? '';
+    const identity = cached(identities, name, () => encodeSeries({ ...decodeSeries(name), unit: '', kind: 'gauge' }));
+    return JSON.stringify(key.with(at, identity));
+  };
 }

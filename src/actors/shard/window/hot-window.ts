@@ -134,8 +134,8 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
         return { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
       return readRows(window, startMs, endMs, wanted, maxRows);
     },
-    series: (host, startMs, endMs, columnsOf) =>
-      readSeries(contents.hosts.get(host)?.chunks ?? [], startMs, endMs, columnsOf),
+    series: (host, startMs, endMs, columnsOf, identityOf) =>
+      readSeries(contents.hosts.get(host)?.chunks ?? [], startMs, endMs, columnsOf, identityOf),
     schemas: (host, startMs, endMs) => schemasIn(contents.hosts.get(host)?.chunks ?? [], startMs, endMs),
     newest(host) {
       const newest = contents.hosts.get(host)?.newest;

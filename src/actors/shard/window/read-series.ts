@@ -23,6 +23,7 @@ export function readSeries(
   startMs: Millis,
   endMs: Millis,
   columnsOf: (schema: Schema) => readonly number[],
+  identityOf: (series: SeriesDefinition) => string,
 ): SampledSeries[] {
   const found = new Map<string, { readonly series: SeriesDefinition; readonly slices: Slice[] }>();
   for (const chunk of chunks) {
@@ -34,12 +35,13 @@ export function readSeries(
     let to = chunk.rows;
     while (to > from && chunk.time(to - 1) > endMs) to--;
     for (const column of columns) {
-      const key = chunk.schema.keys[column] ?? '';
+      const series = chunk.schema.series[column];
+      if (series === undefined) continue;
+      const key = identityOf(series);
       const existing = found.get(key);
       const slice = { chunk, column, from, to };
-      const series = chunk.schema.series[column];
       if (existing !== undefined) existing.slices.push(slice);
-      else if (series !== undefined) found.set(key, { series, slices: [slice] });
+      else found.set(key, { series, slices: [slice] });
     }
   }
   return [...found.values()].flatMap(({ series, slices }) => {

@@ -1,17 +1,23 @@
-// Aggregates over files and memory (history/long-reduce.ts), when one of the two fails.
+// Aggregates over files and memory (reader/reduce-files.ts), when one of the two fails.
 import { setImmediate } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerHistory } from '../../src/actors/history/broker-history.ts';
-import { type ReadableShard, reduceLong } from '../../src/actors/history/long-reduce.ts';
+import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
+import { createReader } from '../../src/actors/reader/create-reader.ts';
+import type { ReadableShard } from '../../src/actors/reader/reader.ts';
+import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
+import { reduce as reduceJob } from '../../src/core/compute/reduce.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import type { PartialResult } from '../../src/core/compute/partial.ts';
 import { invalidArgument, unavailable } from '../../src/core/errors.ts';
 
-const test = suite('long-reduce');
+const test = suite('reduce-files');
 
 const NOTHING: PartialResult = { groups: [], groupsWithValue: 0, missingThroughMs: null };
-const shard = { id: 0, hosts: new Map(), window: { hosts: new Map() } } as unknown as ReadableShard;
+const window = { hosts: new Map([['web-1', { number: 0, floor: 60_000 }]]) };
+const shard = { id: 0, hosts: new Map(), window } as unknown as ReadableShard;
+const budget = createWindowBudget(() => 0);
 
 /** A history that waits one turn of the event loop, as if it were reading the log, and then calls `reduce`. */
 const historyWith = (reduce: () => Promise<PartialResult>) =>
@@ -47,19 +53,23 @@ test('if the reduction in memory fails while the log is being read, the request 
     throw invalidArgument('by', 'too many values');
   };
   const unhandled = await unhandledDuring(() =>
-    refusal(reduceLong(history, [shard], request('avg'), MINUTE_MS, tooLarge), /too many values/),
+    refusal(
+      createReader({ budget, files: history, pool: { ...createInlinePool(reduceJob), run: tooLarge } }).reduce(
+        [shard],
+        request('avg'),
+      ),
+      /too many values/,
+    ),
   );
   assert.equal(unhandled, []);
 });
 
-test('if the files cannot be read, a rate fails without an unhandled rejection', async () => {
+test('if the files cannot be read, a rate comes from memory and says what is missing, without an unhandled rejection', async () => {
   const history = historyWith(() => Promise.reject(unavailable('the history process has ended')));
-  const unhandled = await unhandledDuring(() =>
-    refusal(
-      reduceLong(history, [shard], request('rate'), MINUTE_MS, async () => NOTHING),
-      /has ended/,
-    ),
-  );
+  const unhandled = await unhandledDuring(async () => {
+    const reader = createReader({ budget, files: history, pool: createInlinePool(reduceJob) });
+    assert.is((await reader.reduce([shard], request('rate'))).missingThroughMs, 60_000);
+  });
   assert.equal(unhandled, []);
 });
 

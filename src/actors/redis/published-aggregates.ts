@@ -10,18 +10,18 @@ import type { RedisLayout } from './layout.ts';
 import { redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';
 
-export interface StoredAggregates {
+export interface PublishedAggregates {
   /** Writes the groups of a result that belong to a single host. */
   put(request: ReduceRequest, result: ReduceResult): void;
 }
 
 const { aggregatesMax, aggregateFieldsMax } = limits.redis;
 
-export function createStoredAggregates(
+export function createPublishedAggregates(
   layout: Pick<RedisLayout, 'aggregation'>,
   pool: Pick<RedisPool, 'state' | 'send'>,
   ttlMs: Millis,
-): StoredAggregates {
+): PublishedAggregates {
   const ignore = () => {};
   return {
     put(request, { groups, timestamps }) {

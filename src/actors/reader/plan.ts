@@ -1,9 +1,8 @@
-// Turns a request into a job for `reduce` (core/compute/job.ts). This runs on the main thread, so it only looks at hosts and
-// schemas. `reduce` finds the chunks itself.
+// Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/compute/job.ts). It runs on the main thread, so it only
+// looks at hosts and schemas. `reduce` finds the chunks itself.
 import { cached } from '../../core/cached.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import type { Schema } from '../../core/frame.ts';
-import { type HostId, type Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchNames, matchSeries } from '../../core/names.ts';
 import { CELL } from '../../core/compute/cells.ts';
@@ -13,11 +12,27 @@ import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
+import { evictedThrough, type Sources } from './sources.ts';
 
 export interface Plan {
   readonly job: Job;
   /** Replaces group numbers with keys. */
   nameGroups(reduced: Reduced): PartialResult;
+}
+
+/** Takes the rows that are in memory at the time of the call. @throws VedetteError INVALID_ARGUMENT, and like `ReducePool.run`. */
+export async function reduceMemory(
+  { budget, pool }: Pick<Sources, 'budget' | 'pool'>,
+  shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
+  request: ReduceRequest,
+): Promise<PartialResult> {
+  const memory = budget.read(request.startMs, request.endMs);
+  try {
+    const { job, nameGroups } = plan(request, shards, memory, budget.numbers);
+    return nameGroups(await pool.run(job));
+  } finally {
+    memory.release();
+  }
 }
 
 /** @param hostNumbers all numbers of hosts are below this one (shard/window/window-budget.ts). */
@@ -47,7 +62,7 @@ function planGroups(
 ): Plan {
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
-  const missingThroughMs = missingThrough(shards, matchNames(request.hosts), request);
+  const missingThroughMs = evictedThrough(shards, matchNames(request.hosts), request);
   const { groups: seriesGroups, ...series } = describeSeries(request, memory.schemas);
   const steps = stepsOf(request);
   const cells = hostGroups.keys.length * seriesGroups.keys.length * steps;
@@ -94,21 +109,7 @@ function describeHosts(
   return { hosts, groups };
 }
 
-/** Returns the time up to which rows in the requested range have left memory (a host's `floor`); null if all of them are still in memory. */
-export function missingThrough(
-  shards: Iterable<Pick<Shard, 'window'>>,
-  isWanted: (host: HostId) => boolean,
-  { startMs, endMs }: Pick<ReduceRequest, 'startMs' | 'endMs'>,
-): Millis | null {
-  let missing: Millis | null = null;
-  for (const { window } of shards)
-    for (const [host, { floor }] of window.hosts)
-      if (floor !== null && startMs <= floor && isWanted(host))
-        missing = Math.max(missing ?? 0, Math.min(floor, endMs));
-  return missing;
-}
-
-function describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
+function describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
   const columnsOf = columnMatcher(metrics);
   const schemas = new Int32Array(3 * allSchemas.length);
   const columns: number[] = [];
@@ -120,9 +121,8 @@ function describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (Sc
     schemas[3 * at] = schema.series.length;
     schemas[3 * at + 1] = columns.length / 2;
     for (const column of columnsOf(schema)) {
-      const key = schema.keys[column] ?? '';
-      const number = cached(numbers, key, () => {
-        const series = schema.series[column];
+      const [key = '', series] = [schema.keys[column], schema.series[column]];
+      const number = cached(numbers, separatesUnits ? `${series?.kind} ${series?.unit}\0${key}` : key, () => {
         return groupOfSeries.push(groups.numberOf(series === undefined ? [] : seriesGroupKey(by, series))) - 1;
       });
       columns.push(column, number);

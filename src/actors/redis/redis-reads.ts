@@ -1,7 +1,9 @@
 // Answers queries from the additional storage (`?read=redis`). If it fails, or is found to lack rows, the result is null, and the query
 // uses the brokers' own rows instead.
 import { cached } from '../../core/cached.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
+import type { HostRecord, HostState, SeriesDefinition } from '../../core/frame.ts';
+import { agentsFromProto } from '../../core/host-codec.ts';
+import type { vedette } from '../../core/proto.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -12,14 +14,9 @@ import type { Done, StoredRow } from './row-store.ts';
 import type { RowWriters } from './row-writers.ts';
 import { type Descriptions, parseDescriptions, parseSeriesName } from './series-names.ts';
 
-export interface StoredHost {
-  readonly host: HostId;
-  readonly fields: Readonly<Record<string, string>>;
-}
-
-export interface StoredRows {
+export interface RedisReads {
   /** Like `HotWindow.read`, with fewer rows at once. On the leader of the shard, it includes everything applied before the call. */
-  read(
+  rows(
     shard: Shard,
     host: HostId,
     range: { readonly startMs: Millis; readonly endMs: Millis },
@@ -27,18 +24,20 @@ export interface StoredRows {
     maxRows: number,
   ): Promise<WindowRead | null>;
   /** The selected hosts that were seen recently, sorted by name, at most `limit`. */
-  hosts(wanted: (host: HostId) => boolean, limit: number): Promise<readonly StoredHost[] | null>;
+  hosts(wanted: (host: HostId) => boolean, limit: number): Promise<readonly HostRecord[] | null>;
 }
 
-export interface StoredRowsPorts {
+export interface RedisReadsPorts {
   readonly redis: Pick<Redis, 'store' | 'storage' | 'primary'>;
   readonly writers: Pick<RowWriters, 'writerOf'>;
   readonly clock: Clock;
 }
 
+type HostFields = Readonly<Record<string, string>>;
+
 const { readMs, readSecondsMax } = limits.redis;
 
-export function createStoredRows({ redis, writers, clock }: StoredRowsPorts): StoredRows {
+export function createRedisReads({ redis, writers, clock }: RedisReadsPorts): RedisReads {
   const { store, storage, primary } = redis;
 
   /** Null after an error or a timeout. */
@@ -75,14 +74,14 @@ export function createStoredRows({ redis, writers, clock }: StoredRowsPorts): St
   }
 
   return {
-    async read(shard, host, { startMs, endMs }, wanted, maxRows) {
+    async rows(shard, host, { startMs, endMs }, wanted, maxRows) {
       if (primary.state !== 'ready' || hasRowsToHide(shard, host) || !(await isWritten(shard))) return null;
       const expected = writers.writerOf(shard.id)?.indexOf(host) ?? 0;
       const now = clock.now();
       const [from, to] = [Math.max(0, Math.floor(startMs / 1000)), Math.floor(endMs / 1000)];
       const [rows, hostFields] = await Promise.all([
         rowsOf(host, from, to),
-        withTimeout<Readonly<Record<string, string>> | null>((done) => store.host(host, done)),
+        withTimeout<HostFields | null>((done) => store.host(host, done)),
       ]);
       // The store may have lost data, or a replica may be behind.
       if (rows === null || Number(hostFields?.['index'] ?? 0) < expected) return null;
@@ -102,12 +101,28 @@ export function createStoredRows({ redis, writers, clock }: StoredRowsPorts): St
           .filter(wanted)
           .slice(0, limit)
           .map(async (host) => {
-            const fields = await withTimeout<StoredHost['fields'] | null>((done) => store.host(host, done));
+            const fields = await withTimeout<HostFields | null>((done) => store.host(host, done));
             return { host, fields: fields ?? {} };
           }),
       );
-      return found.every(({ fields }) => 'last_seen' in fields) ? found : null;
+      return found.every(({ fields }) => 'last_seen' in fields)
+        ? found.map(({ host, fields }) => recordOf(host, fields))
+        : null;
     },
+  };
+}
+
+function recordOf(host: HostId, fields: HostFields): HostRecord {
+  const ms = (field: string): Millis => Number(fields[field] ?? 0) * 1000;
+  return {
+    host,
+    state: fields['state'] as HostState,
+    labels: JSON.parse(fields['labels'] ?? '{}') as Record<string, string>,
+    firstSeenMs: ms('first_seen'),
+    lastSeenMs: ms('last_seen'),
+    clockSkewMs: Number(fields['clock_skew_ms'] ?? 0),
+    duplicates: agentsFromProto(JSON.parse(fields['duplicates'] ?? '[]') as vedette.v1.IHostAgent[]),
+    ...('state_since' in fields ? { stateSinceMs: ms('state_since') } : {}),
   };
 }
 

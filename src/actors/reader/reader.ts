@@ -1,0 +1,103 @@
+// The reader gives the data of this broker's replicas to all kinds of queries. Only it knows where the data is. This file is all that queries
+// may import of it (scripts/walls.mjs).
+//
+//   host pages ─ rows ───────────────────┐           ┌─ memory: the windows of the shards
+//   PromQL ─ samples, series, labels ────┼─ reader ──┼─ files, and the log for rows that are in no file yet
+//   aggregates, top k ─ reduce ──────────┘           └─ Redis, with `?read=redis`
+//
+// Invariants
+//   1. A series is in a result once, and so is each of its samples, wherever they are kept.
+//   2. If a source fails, the others answer. `missingThroughMs` then says which rows the result may lack.
+import type { PartialResult, ReduceResult } from '../../core/compute/partial.ts';
+import type { ReduceRequest } from '../../core/compute/request.ts';
+import type { HostRecord } from '../../core/frame.ts';
+import type { HostId, Millis, ShardId } from '../../core/ids.ts';
+import type { SeriesSelector } from '../../core/prometheus/selector.ts';
+import type { Labels, Samples } from '../../core/promql/samples.ts';
+import type { Shard, WindowRead } from '../shard/shard.ts';
+
+export type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts'>;
+
+/** Both ends are included. */
+export interface TimeRange {
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+}
+
+/**
+ * The reader calls this in its long loops, with the number of values or series that it has handled since the last call. The function returns
+ * null to go on, or a promise to wait for. It throws to cancel the read.
+ */
+export type Pace = (work: number) => Promise<void> | null;
+
+export interface RowQuery extends TimeRange {
+  readonly host: HostId;
+  /** Series selectors (core/names.ts). Empty selects all. */
+  readonly metrics: readonly string[];
+  readonly maxRows: number;
+  /** True if Redis must not answer, because the caller compares the result with it. */
+  readonly ownRows: boolean;
+}
+
+export interface SeriesQuery extends TimeRange {
+  readonly selector: SeriesSelector;
+}
+
+/** A way to leave out samples: one value for each interval. Intervals begin at multiples of their length since 1970. */
+export interface Thinning {
+  readonly intervalMs: Millis;
+  /** `last` keeps the newest sample with its time. The others give a value at the end of the interval. */
+  readonly keep: 'last' | 'min' | 'max' | 'avg' | 'sum' | 'count';
+  /** The read begins this long before the range. */
+  readonly leadMs: Millis;
+}
+
+export interface SampleQuery extends SeriesQuery {
+  /** The thinnings that the caller accepts if the reader cannot give all samples, the most exact one first. */
+  readonly thinnings: readonly Thinning[];
+}
+
+export interface HostSeries {
+  readonly host: HostId;
+  /** As PromQL names them, without `instance`. */
+  readonly labels: Labels;
+}
+
+export type HostSamples = HostSeries & Pick<Samples, 'times' | 'values'>;
+
+/** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
+export interface SeriesSet<Series> {
+  /** Can be iterated once. */
+  readonly batches: AsyncIterable<readonly Series[]> | Iterable<readonly Series[]>;
+  /** Rows up to this time may be missing; null if none are. Call it after the last batch. */
+  missingThroughMs(): Millis | null;
+}
+
+export interface SampleSet extends SeriesSet<HostSamples> {
+  /** Null if the set has all samples. */
+  readonly thinning: Thinning | null;
+}
+
+export interface Reader {
+  /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
+  rows(shard: Shard, query: RowQuery): Promise<WindowRead>;
+  /** The time of the host's newest row. */
+  newest(shard: ReadableShard, host: HostId): Millis | undefined;
+  /** The series that have samples in the range, or shortly before or after it. */
+  series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;
+  /** @throws VedetteError INVALID_ARGUMENT if there are too many samples for every thinning; RESOURCE_EXHAUSTED like `reduce`. */
+  samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
+  /**
+   * Reduces the rows that these shards have applied so far. `merge` (core/compute/partial.ts) makes a result of it.
+   * @throws VedetteError INVALID_ARGUMENT naming the field; RESOURCE_EXHAUSTED if memory is short, or too many queries are waiting.
+   */
+  reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace?: Pace): Promise<PartialResult>;
+  /** Offers a result to other programs, if there is a Redis. */
+  publish(request: ReduceRequest, result: ReduceResult): void;
+  /** The first hosts by name, which may be some seconds old. Null if the replicas of the shards must be asked. */
+  hosts(
+    shards: readonly ShardId[],
+    wanted: (host: HostId) => boolean,
+    limit: number,
+  ): Promise<readonly HostRecord[] | null>;
+}

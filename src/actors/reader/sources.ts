@@ -1,0 +1,79 @@
+// The places that the reader reads from, and the border between memory and files.
+//
+//   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
+import { VedetteError } from '../../core/errors.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
+import { matchNames } from '../../core/names.ts';
+import { MINUTE_MS } from '../../core/units.ts';
+import type { ReducePool } from '../compute/reduce-pool.ts';
+import type { BrokerHistory } from '../history/broker-history.ts';
+import type { StoredHost } from '../history/history-store.ts';
+import type { Shard } from '../shard/shard.ts';
+import type { WindowBudget } from '../shard/window/window-budget.ts';
+import type { ReadableShard, TimeRange } from './reader.ts';
+
+export type Files = Pick<BrokerHistory, 'read' | 'reduce'>;
+
+export interface Sources {
+  /** The memory for recent rows, which all shards share. */
+  readonly budget: WindowBudget;
+  readonly pool: ReducePool;
+  /** The rows that have left memory. Null if they are not kept. */
+  readonly files: Files | null;
+  /** Throws if this broker does not reduce such a range now. */
+  readonly admit: (range: TimeRange) => void;
+}
+
+/** Returns the time up to which rows in the range have left memory (a host's `floor`); null if all of them are still in memory. */
+export function evictedThrough(
+  shards: Iterable<Pick<Shard, 'window'>>,
+  isWanted: (host: HostId) => boolean,
+  { startMs, endMs }: TimeRange,
+): Millis | null {
+  let evicted: Millis | null = null;
+  for (const { window } of shards)
+    for (const [host, { floor }] of window.hosts)
+      if (floor !== null && startMs <= floor && isWanted(host))
+        evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
+  return evicted;
+}
+
+/** The cut is the first minute boundary after all requested rows that have left memory. */
+export const cutAfter = (evictedMs: Millis): Millis => Math.ceil((evictedMs + 1) / MINUTE_MS) * MINUTE_MS;
+
+/**
+ * Reads with the files if rows have left memory. Without files, or while they cannot be read, the rows in memory are better than nothing.
+ * @param fromMemory must report the rows that have left memory as missing.
+ */
+export async function filesOrMemory<Result>(
+  files: Files | null,
+  evictedMs: Millis | null,
+  withFiles: (files: Files, evictedMs: Millis) => Promise<Result>,
+  fromMemory: () => Result | Promise<Result>,
+): Promise<Result> {
+  if (files === null || evictedMs === null) return fromMemory();
+  try {
+    return await withFiles(files, evictedMs);
+  } catch (error) {
+    if (error instanceof VedetteError && error.code === 'UNAVAILABLE') return fromMemory();
+    throw error;
+  }
+}
+
+/** True for the error of a reduction that would have more than `limits.compute.cellsMax` values. */
+export const hasTooManyValues = (error: unknown): boolean =>
+  error instanceof VedetteError && error.code === 'INVALID_ARGUMENT' && error.field === 'by';
+
+/** The matching hosts, without deleted ones. */
+export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
+  const isWanted = matchNames(patterns);
+  return shards.flatMap(({ hosts }) =>
+    [...hosts.values()]
+      .filter(({ host, state }) => state !== 'retired' && isWanted(host))
+      .map(({ host, labels, forgottenIndex, firstSeenMs }) => ({
+        host,
+        labels,
+        sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
+      })),
+  );
+}
