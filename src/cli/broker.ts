@@ -6,7 +6,7 @@ import { brokerMetrics, prometheusText } from '../actors/broker/broker-metrics.t
 import { reportOwnRows } from '../actors/broker/own-rows.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { openQueue } from '../actors/stores/queue.ts';
-import { type Route, route } from '../actors/api/http-route.ts';
+import type { Route } from '../actors/api/http-route.ts';
 import { brokerRoutes } from '../actors/broker/broker-routes.ts';
 import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
 import { checkRaftOptions } from '../actors/raft/options.ts';
@@ -47,6 +47,8 @@ import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
 import { checkNames, warnOfMissingNames } from './common/check-names.ts';
 import { protectData } from './common/protect-data.ts';
+import { route } from '../actors/api/route.ts';
+import { withOpenApi } from '../actors/api/served-routes.ts';
 
 export const brokerCommand: Command = {
   name: 'broker',
@@ -268,7 +270,11 @@ async function runBroker(values: Values): Promise<number> {
     diskFreeBytes: disk.free(directory),
   });
   const metrics = () => prometheusText(broker, figures());
-  const routes = [...brokerRoutes(broker, clock, inspector, metrics), ...(faults?.routes ?? []), versionRoute(clock)];
+  const routes = withOpenApi('broker', programVersion(), [
+    ...brokerRoutes(broker, clock, inspector, metrics),
+    ...(faults?.routes ?? []),
+    versionRoute(clock),
+  ]);
   const http = await startHttpServer({ address: httpAddress, routes, publicHosts, certificates, gate, audit });
   const ownRowsDirectory = `${directory}/own-rows`;
   const ownRows = reportOwnRows({
@@ -304,4 +310,4 @@ async function runBroker(values: Values): Promise<number> {
 
 /** The route from which `vedette doctor` reads the version and the clock of this broker. */
 const versionRoute = (clock: Clock): Route =>
-  route('GET', '/api/v1/version', 'any-token', () => ({ version: programVersion(), nowMs: clock.now() }));
+  route('GET /api/v1/version', () => ({ version: programVersion(), nowMs: clock.now() }));

@@ -48,6 +48,7 @@ import {
   stopSignal,
   supervisorChannel,
 } from './common/process.ts';
+import { withOpenApi } from '../actors/api/served-routes.ts';
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
@@ -131,14 +132,14 @@ async function runDashboard(values: Values): Promise<number> {
   });
   const http = await startHttpServer({
     address,
-    routes: [
+    routes: withOpenApi('dashboard', programVersion(), [
       ...dashboard.routes,
       ...faults.routes,
       ...protocolRoutes(samples),
       ...installRoutes({ pool: dashboard.pool, archives: openProgramArchives(), certificates }),
       webTransportRoute(sessions),
       ...login,
-    ],
+    ]),
     files,
     publicHosts,
     certificates,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { type Route, route } from '../actors/api/http-route.ts';
+import type { Route } from '../actors/api/http-route.ts';
 import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
 import type { Recording } from '../actors/inspector/recording.ts';
 import { decodeRecording } from '../actors/inspector/recording-file.ts';
@@ -13,6 +13,7 @@ import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import type { Command, Values } from './common/flags.ts';
 import { announce, stopSignal } from './common/process.ts';
+import { dashboardRoute } from '../actors/api/route.ts';
 
 export const inspectCommand: Command = {
   name: 'inspect',
@@ -56,11 +57,11 @@ function readRecording(file: string): Uint8Array {
 
 function recordingRoutes({ charts, ...recording }: Recording): Route[] {
   return [
-    route('GET', '/api/v1/recording', 'viewer', () => recording),
-    route('GET', '/api/v1/charts/{name}', 'viewer', async ({ params }) => {
-      const chart = charts.find(({ machine }) => machine === params['name']);
+    dashboardRoute('GET /api/v1/recording', () => recording),
+    dashboardRoute('GET /api/v1/charts/{name}', async ({ params }) => {
+      const chart = charts.find(({ machine }) => machine === params.name);
       if (chart === undefined)
-        throw new VedetteError('NOT_FOUND', `the recording has no chart ${params['name']}`, { field: 'name' });
+        throw new VedetteError('NOT_FOUND', `the recording has no chart ${params.name}`, { field: 'name' });
       return { ...chart, svg: await drawInThread(chart) };
     }),
   ];

@@ -1,20 +1,22 @@
 // The error type for everything that is reported to a user or another program. `code` is the name of a gRPC status. HTTP responses and
 // WebSocket messages use the same codes.
 
-export type ErrorCode =
-  | 'INVALID_ARGUMENT' // the request is wrong in any state; `field` says where
-  | 'NOT_FOUND'
-  | 'ALREADY_EXISTS'
-  | 'FAILED_PRECONDITION' // the request does not fit the current state, and retrying does not help
-  | 'UNAUTHENTICATED' // the token is missing or wrong
-  | 'PERMISSION_DENIED' // this caller is not allowed to do it
-  | 'RESOURCE_EXHAUSTED' // a limit or backpressure
-  | 'UNAVAILABLE' // temporary: retry, after `retryAfterMs` if given
-  | 'DEADLINE_EXCEEDED' // the outcome is unknown
-  | 'ABORTED'
-  | 'UNIMPLEMENTED'
-  | 'DATA_LOSS' // stored data is damaged or missing
-  | 'INTERNAL';
+export const ERROR_CODES = [
+  'INVALID_ARGUMENT', // the request is wrong in any state; `field` says where
+  'NOT_FOUND',
+  'ALREADY_EXISTS',
+  'FAILED_PRECONDITION', // the request does not fit the current state, and retrying does not help
+  'UNAUTHENTICATED', // the token is missing or wrong
+  'PERMISSION_DENIED', // this caller is not allowed to do it
+  'RESOURCE_EXHAUSTED', // a limit or backpressure
+  'UNAVAILABLE', // temporary: retry, after `retryAfterMs` if given
+  'DEADLINE_EXCEEDED', // the outcome is unknown
+  'ABORTED',
+  'UNIMPLEMENTED',
+  'DATA_LOSS', // stored data is damaged or missing
+  'INTERNAL',
+] as const;
+export type ErrorCode = (typeof ERROR_CODES)[number];
 
 export interface ErrorDetails {
   readonly field?: string;

@@ -6,11 +6,11 @@ import type { QuicConnection } from '../../src/actors/transports/quic/quic-conne
 import { ticketIn } from '../../src/actors/transports/quic/tickets.ts';
 import { serveSession } from '../../src/actors/transports/quic/webtransport-session.ts';
 import { tokenIn } from '../../src/actors/access/token-header.ts';
-import { findToken, hashOf, parseToken, parseTokenRequest } from '../../src/actors/access/tokens.ts';
+import { findToken, hashOf, parseToken } from '../../src/actors/access/tokens.ts';
 import { parseAggregate, parseTopK } from '../../src/actors/queries/aggregate-messages.ts';
 import { checkConfig } from '../../src/actors/control/cluster-config.ts';
 import { idOf, parseBrowserMessage } from '../../src/actors/dashboard/browser-messages.ts';
-import { parseFault } from '../../src/actors/faults/fault-body.ts';
+import { checkBody } from '../../src/actors/api/check-body.ts';
 import { createAgentQuestions } from '../../src/actors/ingest/agent-questions.ts';
 import { gatherMachines, type MachineList } from '../../src/actors/inspector/machine-questions.ts';
 import { createOriginCheck } from '../../src/actors/transports/access.ts';
@@ -322,7 +322,9 @@ export const networkParsers: readonly Parser[] = [
   ofValues('recording rules', [{ promql: 'sum by (host) (a)', every: '30s', labels: { b: 'c' } }], (rule) =>
     parseRecordingRule('job:load:avg', rule),
   ),
-  ofValues('requests for tokens', [{ role: 'agent', name: 'a', hosts: ['web-*', 'db-1'] }], parseTokenRequest),
+  ofValues('requests for tokens', [{ role: 'agent', name: 'a', hosts: ['web-*', 'db-1'] }], (body) =>
+    checkBody('NewToken', body),
+  ),
   ofText('tokens in headers', [`Bearer ${TOKEN}`, `a=b; vedette-session=${TOKEN}; c=d`], (header) => {
     const written = tokenIn({ authorization: header, cookie: header }) ?? header;
     if (findToken(knownTokens, written) !== null && written !== TOKEN) throw new Error('a wrong token was accepted');
@@ -338,7 +340,7 @@ export const networkParsers: readonly Parser[] = [
       { forMs: 10, links: [['a', 'b']], fault: { loss: 0.5, delayMs: 3 }, reset: true },
       { forMs: 10, disk: { kind: 'slow', delayMs: 3 } },
     ],
-    parseFault,
+    (body) => checkBody('BrokerFault', body),
   ),
   ofValues('settings of the cluster', [{ 'agents.heartbeatMs': 2_000 }], checkConfig),
   ofBytes(

@@ -48,7 +48,13 @@ const ROUTES: Route[] = [
     access: 'viewer',
     handle: () => reply({ status: 200, contentType: 'text/plain', body: 'up 1\n' }),
   },
-  { method: 'GET', path: '/readyz', access: 'anyone', handle: () => reply({ status: 503, body: { ready: false } }) },
+  {
+    method: 'GET',
+    path: '/readyz',
+    access: 'anyone',
+    whyOpen: 'A probe.',
+    handle: () => reply({ status: 503, body: { ready: false } }),
+  },
   ...protocolRoutes({ store: () => Promise.reject(unavailable('no quorum', 1_500)), stop() {} }),
 ];
 

@@ -147,7 +147,7 @@ test('a broker that is crashed from the dashboard stays down until it is healed'
   assert.is((await inject('broker-1', 'heal')).status, 200);
   await until('it is back', stateIs('ready'), 60_000);
   assert.is((await inject('agent', 'crash')).status, 404, 'only brokers');
-  assert.match((await inject('broker-1', 'tease')).text, 'fault must be one of crash, halt, freeze, heal');
+  assert.match((await inject('broker-1', 'tease')).text, 'it must be one of crash, halt, freeze, heal');
 });
 
 test('if vedette up is killed, all its children end, even a frozen one', async () => {

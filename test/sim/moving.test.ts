@@ -183,7 +183,7 @@ test('after a fourth broker has joined, shards move to it, and later it leads it
       shardCounts.every((count) => count > 0 && count <= 7),
       `each has its share: ${shardCounts.join(' ')}`,
     );
-    const { shards: layout } = cluster.broker(id(1)).view.ring() as { shards: { replicas: BrokerId[] }[] };
+    const { shards: layout } = cluster.broker(id(1)).view.ring();
     const firsts = layout.map(({ replicas }) => replicas[0]);
     for (const broker of [...cluster.ids, id(4)])
       assert.equal(firsts.filter((first) => first === broker).length, 2, 'each should lead as many as the others');

@@ -43,14 +43,14 @@ test('every WebSocket operation has a rule', () => {
 });
 
 test('a server refuses to start with a route that is too open', async () => {
-  const refused = async (route: Pick<Route, 'method' | 'path' | 'access' | 'body'>) => {
+  const refused = async (route: Pick<Route, 'method' | 'path' | 'access' | 'body' | 'whyOpen'>) => {
     const routes = [{ ...route, handle: () => 'secret' }];
     const server = await startHttpServer({ address: '127.0.0.1:0', routes }).catch((error: Error) => error.message);
     if (typeof server === 'string') return server;
     await new Promise<void>((done) => server.stop(done));
     return '';
   };
-  assert.is(await refused({ method: 'GET', path: '/healthz', access: 'anyone' }), '');
+  assert.is(await refused({ method: 'GET', path: '/x', access: 'anyone', whyOpen: 'It tells nothing.' }), '');
   assert.is(await refused({ method: 'GET', path: '/x', access: 'viewer' }), '');
   assert.match(await refused({ method: 'GET', path: '/x', access: 'anyone' }), 'GET /x has the access "anyone"');
   assert.match(await refused({ method: 'DELETE', path: '/x', access: 'viewer' }), 'DELETE /x has the access "viewer"');

@@ -11,7 +11,7 @@ import { Subject } from 'rxjs';
 import type { NodeStatus } from '../../../src/actors/api/admin-service.ts';
 import { faultyClient } from '../../../src/actors/faults/faulty-client.ts';
 import { createLinkFaults, injectOnLinks } from '../../../src/actors/faults/link-faults.ts';
-import type { FaultBody } from '../../../src/actors/faults/fault-body.ts';
+import type { Json } from '../../../src/actors/api/table/json.ts';
 import type { Fault } from '../../../src/actors/processes/supervisor.ts';
 import { createNodeDisk } from '../../../src/actors/stores/node-disk.ts';
 import { createMonitorClients } from '../../../src/actors/transports/grpc/grpc-client.ts';
@@ -89,12 +89,12 @@ export async function createLiveStage(
   const listed = await listNodes(clock, dashboard);
   let brokers: readonly StageBroker[] = listed.nodes.map(({ id, grpc, http }) => ({ id, grpc, http }));
   /** Active faults in brokers, by name. A broker that restarts gets them again. */
-  const active = new Map<string, { readonly body: FaultBody; readonly brokers: readonly string[] }>();
+  const active = new Map<string, { readonly body: Json<'BrokerFault'>; readonly brokers: readonly string[] }>();
   let faults = 0;
   let following: (() => void)[] = [];
 
   const httpOf = (id: string): string => brokers.find((broker) => broker.id === id)?.http ?? '';
-  const inject = (id: string, name: string, body: FaultBody) =>
+  const inject = (id: string, name: string, body: Json<'BrokerFault'>) =>
     askJson(httpOf(id), `/api/v1/faults/${name}`, { method: 'PUT', body });
 
   /** Crashes, stops, freezes or heals a process. Retries for a while, because this fails while the process is starting. */
@@ -143,7 +143,11 @@ export async function createLiveStage(
     );
 
   /** Starts a fault in the brokers themselves. @param local the same fault for connections of this process. */
-  async function applyInBrokers(ids: readonly string[], body: FaultBody, local: Effect | null = null): Promise<Effect> {
+  async function applyInBrokers(
+    ids: readonly string[],
+    body: Json<'BrokerFault'>,
+    local: Effect | null = null,
+  ): Promise<Effect> {
     const name = `scenario-${process.pid}-${++faults}`;
     active.set(name, { body, brokers: ids });
     // A broker that is down gets the fault when it returns.

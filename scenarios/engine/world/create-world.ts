@@ -18,6 +18,10 @@ import { memoryRedis } from './memory-redis.ts';
 import { createCables } from './cables.ts';
 import { settlePromises } from './promises.ts';
 import type { Party, StartChange, World, WorldOptions } from './world.ts';
+import { loadSchemas } from '../../../src/actors/api/check-body.ts';
+
+// A broker loads the schemas for its first request with a body. That takes real time, so a run could not be repeated.
+await loadSchemas();
 
 /** The others disconnect from a process that has not answered keepalives for this long. */
 const KEEPALIVE_MS = 3_500;

@@ -3,44 +3,32 @@ import { firstValueFrom, race, Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
-import { changed, type Route, route } from '../api/http-route.ts';
+import { changed, type Route } from '../api/http-route.ts';
 import type { ClusterAccess, ClusterTokens } from './cluster-access.ts';
-import { hashOf, type Token, type Tokens } from './tokens.ts';
-
-/** A route for dashboards, which need to know all tokens, too (dashboard/known-tokens.ts). */
-export const KNOWN_TOKENS_PATH = '/api/v1/tokens/known';
-
-export interface KnownTokens {
-  /** A new value whenever the tokens change. '' if the broker does not know them yet. */
-  readonly version: string;
-  /** Empty if the dashboard already has this version. */
-  readonly tokens: readonly Token[];
-  /** False if the broker is cut off from the others, so that it may not have heard of the latest changes. */
-  readonly isCurrent: boolean;
-}
+import { hashOf, type Tokens } from './tokens.ts';
+import { route } from '../api/route.ts';
 
 export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | 'audit'>, clock: Clock): Route[] {
   return [
-    route('GET', '/api/v1/tokens', 'admin', () => ({
+    route('GET /api/v1/tokens', () => ({
       tokens: tokens.all.map(({ id, role, name, hosts, createdMs }) => ({ id, role, name, hosts, createdMs })),
     })),
-    route('POST', '/api/v1/tokens', 'admin', async ({ body }) => {
+    route('POST /api/v1/tokens', async ({ body }) => {
       const token = await tokens.create(body);
       return changed(token, `created the token ${token.id}: ${JSON.stringify(body)}`);
     }),
-    route('DELETE', '/api/v1/tokens/{id}', 'admin', async ({ params }) => {
-      const id = params['id'] ?? '';
+    route('DELETE /api/v1/tokens/{id}', async ({ params: { id } }) => {
       await tokens.revoke(id);
       return changed({ id }, `revoked the token ${id}`);
     }),
-    route('GET', KNOWN_TOKENS_PATH, 'dashboard', async ({ query }): Promise<KnownTokens> => {
+    route('GET /api/v1/tokens/known', async ({ query }) => {
       const callerVersion = query.get('version');
       if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock);
       const isCurrent = await hasCaughtUp(tokens, clock);
       const version = versionOf(tokens);
       return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent };
     }),
-    route('GET', '/api/v1/audit', 'admin', () => ({ changes: audit() })),
+    route('GET /api/v1/audit', () => ({ changes: audit() })),
   ];
 }
 

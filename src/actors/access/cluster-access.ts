@@ -5,13 +5,14 @@ import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createStoredDocuments, type StoredDocumentsPorts } from '../control/stored-documents.ts';
-import { hashOf, parseToken, parseTokenRequest, type Token, type Tokens } from './tokens.ts';
+import { hashOf, parseToken, type Token, type Tokens } from './tokens.ts';
+import type { Json } from '../api/table/json.ts';
 
 export interface ClusterTokens extends Tokens {
   /** Resolves when this broker has applied all changes that were committed before the call. Rejects without a majority. */
   caughtUp(): Promise<void>;
-  /** @param body the role, name and hosts. @returns the new token. Only its hash is stored, so it cannot be shown again. */
-  create(body: unknown): Promise<{ readonly id: string; readonly token: string }>;
+  /** @returns the new token. Only its hash is stored, so it cannot be shown again. */
+  create(request: Json<'NewToken'>): Promise<Json<'CreatedToken'>>;
   /** @throws VedetteError NOT_FOUND */
   revoke(id: string): Promise<void>;
 }
@@ -61,11 +62,10 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
         // Shared, because every open stream subscribes to this.
         share(),
       ),
-      async create(body) {
-        const request = parseTokenRequest(body);
+      async create({ role, name = '', hosts = [] }) {
         const id = hashOf(newSecret()).slice(0, ID_LENGTH);
         const token = `vedette_${id}_${newSecret()}`;
-        await documents.put('token', id, { ...request, hash: hashOf(token), createdMs: clock.now() }, 0);
+        await documents.put('token', id, { role, name, hosts, hash: hashOf(token), createdMs: clock.now() }, 0);
         return { id, token };
       },
       revoke: (id) => documents.remove('token', id),

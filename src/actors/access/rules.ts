@@ -1,4 +1,4 @@
-// The access rules. HTTP routes have their rule in `access` (api/http-route.ts); the tables below have those of all gRPC methods and WebSocket
+// The access rules. HTTP routes have their rule in api/table; the tables below have those of all gRPC methods and WebSocket
 // operations. transports/access.ts enforces them.
 import type { Access } from '../api/caller.ts';
 import type { Route } from '../api/http-route.ts';
@@ -41,28 +41,9 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.AdminService/TakeSnapshot': 'admin',
 };
 
-/** Exceptions: routes that need no token, and POST routes that are not only for admins. */
-const UNUSUAL_ROUTES: Readonly<Record<string, Access>> = {
-  'GET /healthz': 'anyone',
-  'GET /readyz': 'anyone',
-  'POST /login': 'anyone',
-  'POST /logout': 'anyone',
-  'POST /api/v1/query/batch': 'viewer',
-  'POST /prometheus/api/v1/query': 'viewer',
-  'POST /prometheus/api/v1/query_range': 'viewer',
-  'POST /prometheus/api/v1/query_exemplars': 'viewer',
-  'POST /prometheus/api/v1/format_query': 'viewer',
-  'POST /prometheus/api/v1/series': 'viewer',
-  'POST /prometheus/api/v1/labels': 'viewer',
-  'POST /prometheus/api/v1/write': 'agent',
-  'POST /otlp/v1/metrics': 'agent',
-};
-
-/** GET routes must need a token, and other routes must be for admins, except as listed above. Servers do not start with an unsafe route. */
-export function hasSafeAccess({ method, path, access }: Omit<Route, 'handle'>): boolean {
-  const unusual = UNUSUAL_ROUTES[`${method} ${path}`];
-  if (unusual !== undefined) return access === unusual;
-  return method === 'GET' ? access !== 'anyone' : access === 'admin';
+/** GET routes must need a token, and other routes must be for admins, unless they say why not. Servers do not start with an unsafe route. */
+export function hasSafeAccess({ method, access, whyOpen }: Omit<Route, 'handle'>): boolean {
+  return whyOpen !== undefined || (method === 'GET' ? access !== 'anyone' : access === 'admin');
 }
 
 type BrowserOperation = 'subscribe' | 'update' | 'unsubscribe' | 'ack' | 'ping';

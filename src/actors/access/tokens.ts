@@ -1,23 +1,13 @@
 // Tokens identify callers. A token is `vedette_ID_SECRET`; the cluster stores only its hash.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
-import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
-import { type Role, TOKEN_ROLES } from '../api/caller.ts';
+import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
+import type { Json } from '../api/table/json.ts';
 
-export interface Token {
-  readonly id: string;
-  readonly role: Role;
-  /** Says who has the token; may be empty. */
-  readonly name: string;
-  /** The hosts that an agent may report for: names and globs. Empty: all but the brokers' own. */
-  readonly hosts: readonly string[];
-  /** SHA-256 of the whole token, in hex. */
-  readonly hash: string;
-  readonly createdMs: number;
-}
+export type Token = Json<'KnownTokens'>['tokens'][number];
 
 /** The tokens that a process knows. */
 export interface Tokens {
@@ -43,13 +33,12 @@ export function findToken({ all }: Pick<Tokens, 'all'>, text: string): Token | n
   return timingSafeEqual(Buffer.from(token.hash, 'hex'), Buffer.from(hashOf(text), 'hex')) ? token : null;
 }
 
-const HOSTS_MAX = 200;
-const NAME_MAX = 100;
 const HASH = /^[0-9a-f]{64}$/;
 const isRole = (value: unknown): value is Role => TOKEN_ROLES.some((role) => role === value);
-const isName = (value: unknown): value is string => typeof value === 'string' && value.length <= NAME_MAX;
+const isName = (value: unknown): value is string => typeof value === 'string' && value.length <= TOKEN_NAME_LENGTH_MAX;
 const areHosts = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.every((name) => typeof name === 'string' && name !== '' && name.length <= 128);
+  Array.isArray(value) &&
+  value.every((name) => typeof name === 'string' && name !== '' && name.length <= TOKEN_HOST_LENGTH_MAX);
 
 /** Parses a token as the control group stores it. @throws VedetteError INVALID_ARGUMENT */
 export function parseToken(id: string, document: unknown): Token {
@@ -58,20 +47,6 @@ export function parseToken(id: string, document: unknown): Token {
   if (isRole(role) && isName(name) && areHosts(hosts) && isHash && typeof createdMs === 'number')
     return { id, role, name, hosts, hash, createdMs };
   throw invalidArgument('token', `${id} is not a token`);
-}
-
-/** Parses a request for a new token. @throws VedetteError INVALID_ARGUMENT that names the field. */
-export function parseTokenRequest(body: unknown): Pick<Token, 'role' | 'name' | 'hosts'> {
-  const { role, name = '', hosts = [], ...others } = fieldsOf(body);
-  for (const field of Object.keys(others))
-    throw invalidArgument(field, `${field} is not a known field${didYouMean(field, ['role', 'name', 'hosts'])}`);
-  if (!isName(name)) throw invalidArgument('name', `name must be a text of at most ${NAME_MAX} characters`);
-  if (!isRole(role)) throw invalidArgument('role', `role must be one of ${TOKEN_ROLES.join(', ')}`);
-  if (!areHosts(hosts) || hosts.length > HOSTS_MAX)
-    throw invalidArgument('hosts', `hosts must be a list of at most ${HOSTS_MAX} names or globs`);
-  if (hosts.length > 0 && role !== 'agent')
-    throw invalidArgument('hosts', `only tokens of agents can name hosts; a token with the role ${role} reads all`);
-  return { role, name, hosts };
 }
 
 /** An agent's token that names no hosts is valid for all hosts but the brokers' own (core/own-hosts.ts). */

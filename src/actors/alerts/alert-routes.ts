@@ -2,17 +2,11 @@
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { changed, fieldsOf, type HttpRequest, type Route, versionOf } from '../api/http-route.ts';
+import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import type { Alerts } from './alerts.ts';
+import { route } from '../api/route.ts';
 
 export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
-  const route = (method: Route['method'], path: string, handle: Route['handle']): Route => ({
-    method,
-    path: `/api/v1/${path}`,
-    access: method === 'GET' ? 'viewer' : 'admin',
-    handle,
-  });
-
   function findRule(name: string) {
     const rule = alerts.rules().find((each) => each.name === name);
     if (rule === undefined)
@@ -20,59 +14,60 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     return rule;
   }
 
-  const putRule = (request: HttpRequest) => {
-    const { version, ...rule } = fieldsOf(request.body);
-    return alerts.putRule(nameOf(request, 'name'), rule, optionalVersion(version));
+  const putRule = (name: string, body: unknown) => {
+    const { version, ...rule } = fieldsOf(body);
+    return alerts.putRule(name, rule, optionalVersion(version));
   };
-  const putSilence = ({ params, body }: HttpRequest) => {
+  const putSilence = (pathId: string | null, body: unknown) => {
     const { id = null, version, ...silence } = fieldsOf(body);
     if (id !== null && typeof id !== 'string')
       throw invalidArgument('id', `id is ${JSON.stringify(id)}; it must be a string`);
-    return alerts.putSilence(params['name'] ?? id, silence, optionalVersion(version));
-  };
-  const remove = async (request: HttpRequest, field: string, deleteByName: (name: string) => Promise<void>) => {
-    const name = nameOf(request, field);
-    await deleteByName(name);
-    return { [field]: name };
+    return alerts.putSilence(pathId ?? id, silence, optionalVersion(version));
   };
 
   return [
-    route('GET', 'alerts', () => alerts.list()),
-    route('POST', 'alerts/test', async ({ body }) => {
+    route('GET /api/v1/alerts', () => alerts.list()),
+    route('POST /api/v1/alerts/test', async ({ body }) => {
       const { since = '1d', ...rule } = fieldsOf(body);
       const span = typeof since === 'string' ? durationOf(since) : null;
       if (span === null) throw invalidArgument('since', `since is ${JSON.stringify(since)}; write 6h or 1d`);
       return changed(await alerts.test(rule, clock.now() - span), null);
     }),
-    route('GET', 'alerts/rules', () => ({ rules: alerts.rules() })),
-    route('PUT', 'alerts/rules', putRule),
-    route('GET', 'alerts/rules/{name}', (request) => findRule(nameOf(request, 'name'))),
-    route('PUT', 'alerts/rules/{name}', putRule),
-    route('DELETE', 'alerts/rules/{name}', (request) => remove(request, 'name', alerts.deleteRule)),
-    route('GET', 'alerts/receivers', () => ({ receivers: alerts.receivers() })),
-    route('PUT', 'alerts/receivers/{name}', (request) =>
-      alerts.putReceiver(nameOf(request, 'name'), fieldsOf(request.body)),
+    route('GET /api/v1/alerts/rules', () => ({ rules: alerts.rules() })),
+    route('PUT /api/v1/alerts/rules', ({ body }) => putRule(nameIn(body), body)),
+    route('GET /api/v1/alerts/rules/{name}', ({ params }) => findRule(params.name)),
+    route('PUT /api/v1/alerts/rules/{name}', ({ params, body }) => putRule(params.name, body)),
+    route('DELETE /api/v1/alerts/rules/{name}', ({ params: { name } }) =>
+      alerts.deleteRule(name).then(() => ({ name })),
     ),
-    route('DELETE', 'alerts/receivers/{name}', (request) => remove(request, 'name', alerts.deleteReceiver)),
-    route('POST', 'alerts/receivers/{name}/test', async (request) => {
-      const name = nameOf(request, 'name');
+    route('GET /api/v1/alerts/receivers', () => ({ receivers: alerts.receivers() })),
+    route('PUT /api/v1/alerts/receivers/{name}', ({ params, body }) => alerts.putReceiver(params.name, fieldsOf(body))),
+    route('DELETE /api/v1/alerts/receivers/{name}', ({ params: { name } }) =>
+      alerts.deleteReceiver(name).then(() => ({ name })),
+    ),
+    route('POST /api/v1/alerts/receivers/{name}/test', async ({ params: { name } }) => {
       await alerts.testReceiver(name);
       return changed({ name, sent: true }, `sent a test message to the receiver ${name}`);
     }),
-    route('GET', 'silences', () => ({ silences: alerts.silences() })),
-    route('POST', 'silences', putSilence),
-    route('PUT', 'silences/{name}', putSilence),
-    route('DELETE', 'silences/{name}', (request) => remove(request, 'id', alerts.deleteSilence)),
+    route('GET /api/v1/silences', () => ({ silences: alerts.silences() })),
+    route('POST /api/v1/silences', ({ body }) => putSilence(null, body)),
+    route('PUT /api/v1/silences/{name}', ({ params, body }) => putSilence(params.name, body)),
+    route('DELETE /api/v1/silences/{name}', ({ params: { name: id } }) =>
+      alerts.deleteSilence(id).then(() => ({ id })),
+    ),
   ];
 }
 
-/** Returns the name from the path, or else from the body. */
-function nameOf({ params, body }: HttpRequest, field: string): string {
-  const name = params['name'] ?? fieldsOf(body)[field];
-  if (name === undefined || name === '') throw invalidArgument(field, `${field} is missing`);
-  if (typeof name !== 'string')
-    throw invalidArgument(field, `${field} is ${JSON.stringify(name)}; it must be a string`);
+function nameIn(body: unknown): string {
+  const { name } = fieldsOf(body);
+  if (name === undefined || name === '') throw invalidArgument('name', 'name is missing');
+  if (typeof name !== 'string') throw invalidArgument('name', `name is ${JSON.stringify(name)}; it must be a string`);
   return name;
 }
 
-const optionalVersion = (version: unknown) => (version === undefined ? undefined : versionOf(version));
+/** With a version, the change is made only if this is still the newest one. */
+function optionalVersion(version: unknown): number | undefined {
+  if (version === undefined || (typeof version === 'number' && Number.isSafeInteger(version) && version >= 0))
+    return version;
+  throw invalidArgument('version', `version is ${JSON.stringify(version)}; it must be the number that GET returned`);
+}

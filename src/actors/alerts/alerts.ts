@@ -1,57 +1,20 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
-import type { AgreedAlert } from '../../core/alerts/alert-log.ts';
-import type { ReceiverKind } from '../../core/alerts/receiver.ts';
-import type { RuleJson } from '../../core/alerts/rule.ts';
-import type { Silence } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
+import type { Json } from '../api/table/json.ts';
 
-export interface AlertJson extends Omit<AgreedAlert, 'subject' | 'firedIndex' | 'endedIndex'> {
-  readonly id: string;
-  /** The subject of the alert: a host, a broker, a receiver, a set of labels, or `cluster`. */
-  readonly hostId: string;
-  readonly why: string;
-  /** The rule as it is now; null if it was deleted. */
-  readonly ruleNow: RuleJson | null;
-}
-
-export interface RuleAnswer {
-  readonly name: string;
-  /** 0 for a built-in rule that has not been replaced. */
-  readonly version: number;
-  readonly builtIn: boolean;
-  readonly rule: RuleJson;
-  readonly warnings: readonly string[];
-}
-
-export interface ReceiverAnswer {
-  readonly name: string;
-  readonly version: number;
-  readonly kind: ReceiverKind;
-  /** The URL, with its secret part masked. */
-  readonly url: string;
-  readonly dashboard: string;
-}
-
-export interface SilenceAnswer extends Silence {
-  readonly id: string;
-  readonly version: number;
-}
-
-export interface StoredSilence extends SilenceAnswer {
-  /** Warnings about hosts and rules that do not exist. */
-  readonly warnings: readonly string[];
-}
+/** Only JSON turns an infinite value into null. */
+export type AlertJson = Json<'Alert'> & { readonly value: number };
+export type RuleAnswer = Json<'RuleAnswer'>;
+export type ReceiverAnswer = Json<'Receiver'>;
+export type SilenceAnswer = Json<'Silence'>;
+export type StoredSilence = Json<'SavedSilence'>;
+export type RuleTest = Json<'RuleTest'>;
 
 /** Promises reject only with a VedetteError. */
 export interface Alerts {
   /** Active alerts, and the latest past ones, newest first. */
-  list(): {
-    readonly alerts: readonly AlertJson[];
-    readonly past: readonly AlertJson[];
-    /** False while this broker knows no leader. Then the lists may be out of date. */
-    readonly complete: boolean;
-  };
+  list(): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
   rules(): readonly RuleAnswer[];
   /** The latest evaluation of each rule; empty if another broker evaluates the rules. */
   readonly runs: RuleRuns;
@@ -72,12 +35,4 @@ export interface Alerts {
   /** Finds when a rule would have fired. */
   test(rule: unknown, sinceMs: Millis): Promise<RuleTest>;
   stop(): void;
-}
-
-export interface RuleTest {
-  readonly fired: readonly { readonly hostId: string; readonly firedMs: Millis; readonly endedMs: Millis | null }[];
-  /** The number of hosts, or other subjects, for which there were values. */
-  readonly hosts: number;
-  readonly complete: boolean;
-  readonly warnings: readonly string[];
 }

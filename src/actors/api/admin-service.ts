@@ -1,4 +1,5 @@
 // Shows and manages the cluster. Independent of the transport: called by the gRPC server, the HTTP routes and tests.
+import type { Json } from './table/json.ts';
 
 /** A call of a session that the caller opened itself. */
 export interface SessionCall {
@@ -6,99 +7,13 @@ export interface SessionCall {
   readonly sequence: number;
 }
 
-export interface BrokerStatus {
-  readonly id: string;
-  /** The state of the link to the broker. */
-  readonly state: string;
-  readonly grpc: string;
-  readonly http: string;
-  /** The role in the control group. */
-  readonly role: string;
-  readonly zone: string;
-  /** `joining`: it has not announced itself yet. `away`: it was unreachable for so long that its shards are placed elsewhere. */
-  readonly membership: 'joining' | 'member' | 'away' | 'leaving';
-  /** The groups in which the broker may have lost acknowledged data, and does not vote until it is repaired. */
-  readonly storageUncertain: readonly string[];
-}
-
-/** The storage of the broker that responds. */
-export interface StorageStatus {
-  /** `embedded`, or `redis` if rows are also written there. */
-  readonly kind: string;
-  readonly state: 'ready' | 'degraded';
-  /** The reason why the storage is degraded; '' if it is not. */
-  readonly reason: string;
-  /** The URL of the Redis that it writes to, without user and password. */
-  readonly url?: string;
-}
-
-export interface NodeStatus extends BrokerStatus {
-  /** The shards that it leads, and those that it has replicas of. */
-  readonly leads: readonly number[];
-  readonly replicas: readonly number[];
-}
-
-/** One broker's link to another. */
-export interface LinkStatus {
-  readonly from: string;
-  readonly to: string;
-  readonly state: string;
-  readonly since: number;
-  /** The round-trip time; null if unknown. */
-  readonly latencyMs: number | null;
-}
-
-export interface ShardMove {
-  /** The brokers that will get a replica. */
-  readonly to: readonly string[];
-  /** The brokers whose replica will be removed. */
-  readonly from: readonly string[];
-  /** The brokers in `to` that are fetching the data. */
-  readonly fetching: readonly string[];
-}
-
-export interface ClusterStatus {
-  readonly clusterId: string | null;
-  /** The term and the leader of the control group. */
-  readonly term: number;
-  readonly leader: string | null;
-  readonly brokers: readonly BrokerStatus[];
-  readonly shards: readonly {
-    readonly id: number;
-    readonly leader: string | null;
-    readonly replicas: readonly string[];
-    readonly state: 'active' | 'leaderless';
-    /** Averaged over the last few seconds. */
-    readonly samplesPerSecond: number;
-    /** Set while replicas of the shard have to move. */
-    readonly moving?: ShardMove;
-  }[];
-  readonly storage: StorageStatus;
-  /** Recent events of the brokers, oldest first. */
-  readonly events: readonly {
-    readonly atMs: number;
-    readonly subject: string;
-    readonly state: string;
-    readonly message: string;
-  }[];
-  /** The version of the layout: which broker has which shards. */
-  readonly ringVersion: number;
-  /** How long the responding broker keeps samples and one-minute rollups. Missing if it has no limit, or no history. */
-  readonly retention?: {
-    readonly samplesMs: number;
-    readonly minutesMs: number;
-    /** The disk space for both; 0 if there is no limit. */
-    readonly bytesMax: number;
-  };
-  /** The time at which the certificate of the responding broker expires. Missing if it has none. */
-  readonly certificateExpiresMs?: number;
-}
-
-export interface ConfigAnswer {
-  readonly version: number;
-  /** The values of all keys. */
-  readonly config: Readonly<Record<string, number>>;
-}
+export type BrokerStatus = Json<'BrokerStatus'>;
+export type NodeStatus = Json<'NodeStatus'>;
+export type StorageStatus = Json<'StorageStatus'>;
+export type LinkStatus = Json<'LinkStatus'>;
+export type ShardMove = Json<'ShardMove'>;
+export type ClusterStatus = Json<'ClusterStatus'>;
+export type ConfigAnswer = Json<'Config'>;
 
 /** A broker to add to the cluster. */
 export interface NewBroker {

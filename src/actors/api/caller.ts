@@ -4,6 +4,13 @@ import { VedetteError } from '../../core/errors.ts';
 export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
 
+export const TOKEN_NAME_LENGTH_MAX = 100;
+export const TOKEN_HOSTS_MAX = 200;
+export const TOKEN_HOST_LENGTH_MAX = 128;
+
+/** The cookie in which a browser keeps its token. */
+export const SESSION_COOKIE = 'vedette-session';
+
 /**
  * - `anyone`: no token is needed. Only for health checks and logging in.
  * - `any-token`: viewers, agents and admins.

@@ -1,4 +1,4 @@
-// Matches request paths against the patterns of routes.
+// Matches request paths against the patterns of routes, and makes paths from them.
 import { invalidArgument } from '../../core/errors.ts';
 
 /** Compiles a pattern such as `/a/{id}/b`. The result returns the decoded parameters of a path, or null if it does not match. */
@@ -16,6 +16,17 @@ export function compilePath(pattern: string): (path: string) => Record<string, s
     if (match === null) return null;
     return Object.fromEntries(names.map((name, at) => [name, decode(match[at + 1] ?? '', name)]));
   };
+}
+
+/** Puts values in the place of the names in braces, and adds a query. */
+export function fillPath(
+  pattern: string,
+  params: Readonly<Record<string, string>> = {},
+  query: Readonly<Record<string, string>> | URLSearchParams = {},
+): string {
+  const path = pattern.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ''));
+  const search = new URLSearchParams(query).toString();
+  return search === '' ? path : `${path}?${search}`;
 }
 
 function decode(text: string, field: string): string {

@@ -1,4 +1,4 @@
-// A route of the HTTP API. Independent of the server, so that tests can call routes directly.
+// A route of the HTTP API, as a server needs it; route.ts creates one from the table. Independent of the server, so that tests can call routes directly.
 import { invalidArgument } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import type { Access, Caller } from './caller.ts';
@@ -16,12 +16,12 @@ export interface HttpRequest {
 }
 
 /** A response that needs more than a JSON body with status 200. Create it with `reply`. */
-export interface HttpReply {
+export interface HttpReply<Body = unknown> {
   readonly status: number;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** Strings, bytes and streams are sent unchanged, other values as JSON. */
-  readonly body: unknown;
+  readonly body: Body;
   /** What the request changed, for the audit log; null for nothing. By default, the method, path and body describe it. */
   readonly change?: string | null;
 }
@@ -40,6 +40,8 @@ export interface Route {
   readonly path: string;
   /** The access rule (access/rules.ts). */
   readonly access: Access;
+  /** The reason why the route needs no token, or is not a GET and not only for admins. */
+  readonly whyOpen?: string;
   /** The body of POST and PUT; by default `json`. */
   readonly body?: BodyKind;
   /** @returns the value to send as JSON with status 200, or a `reply`. @throws VedetteError */
@@ -51,21 +53,14 @@ export interface Route {
   ) => Pick<HttpReply, 'body' | 'contentType'>;
 }
 
-/** Creates a route without a body, or with a JSON body. */
-export function route(method: Route['method'], path: string, access: Access, handle: Route['handle']): Route {
-  return { method, path, access, handle };
-}
-
 const REPLY: unique symbol = Symbol('reply');
-type MarkedReply = HttpReply & { readonly [REPLY]: true };
+export type Reply<Body = unknown> = HttpReply<Body> & { readonly [REPLY]: true };
 
-export function reply(answer: HttpReply): HttpReply {
-  const marked: MarkedReply = { ...answer, [REPLY]: true };
-  return marked;
-}
+export const reply = <const Body>(answer: HttpReply<Body>): Reply<Body> => ({ ...answer, [REPLY]: true });
 
 /** A response with a description for the audit log (`HttpReply.change`). */
-export const changed = (body: unknown, change: string | null): HttpReply => reply({ status: 200, body, change });
+export const changed = <const Body>(body: Body, change: string | null): Reply<Body> =>
+  reply({ status: 200, body, change });
 
 export function isReply(value: unknown): value is HttpReply {
   return typeof value === 'object' && value !== null && REPLY in value;
@@ -75,10 +70,4 @@ export function isReply(value: unknown): value is HttpReply {
 export function fieldsOf(body: unknown): Readonly<Record<string, unknown>> {
   if (isObject(body)) return { ...body };
   throw invalidArgument('body', 'the body must be a JSON object');
-}
-
-/** Checks the `version` in a body. The change is made only if this is still the newest version. */
-export function versionOf(version: unknown): number {
-  if (typeof version === 'number' && Number.isSafeInteger(version) && version >= 0) return version;
-  throw invalidArgument('version', 'version must be the number that GET returned');
 }

@@ -1,6 +1,5 @@
 // Defines the metrics of a process, and formats them as Prometheus text (version 0.0.4). A broker also reports them as rows.
 import { BOUNDS, type Histogram } from '../../core/histogram.ts';
-import { reply, type Route, route } from './http-route.ts';
 
 export interface ProcessFigures {
   readonly residentBytes: number;
@@ -78,8 +77,3 @@ export function histogramText(name: string, help: string, { counts, count, sum }
   });
   return `${head(name, 'histogram', help)}${buckets.join('')}${name}_sum ${sum}\n${name}_count ${count}\n`;
 }
-
-export const metricsRoute = (text: () => string): Route =>
-  route('GET', '/metrics', 'viewer', () =>
-    reply({ status: 200, contentType: 'text/plain; version=0.0.4; charset=utf-8', body: text() }),
-  );

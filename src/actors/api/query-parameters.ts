@@ -4,14 +4,16 @@ import { invalidArgument } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { splitSelectors } from '../../core/names.ts';
 import { durationOf, parseDate } from '../../core/units.ts';
+import { entryOf, type RouteKey } from './table/routes.ts';
 
 /** Times in this range are refused, because they look like seconds: 2000 to 2100. As milliseconds they would all be in early 1970. */
 const [SECONDS_MIN, SECONDS_MAX] = [946_684_800, 4_102_444_800];
 /** Agents report at most ten rows per second, so a shorter step is refused: it was probably meant as seconds. */
 const STEP_MIN_MS = 100;
 
-/** @throws VedetteError INVALID_ARGUMENT for an unknown parameter. */
-export function checkParameters(query: URLSearchParams, allowed: readonly string[]): void {
+/** @throws VedetteError INVALID_ARGUMENT for a parameter that the route does not have in the table. */
+export function checkParameters(query: URLSearchParams, key: RouteKey): void {
+  const allowed = Object.keys(entryOf(key).query ?? {});
   for (const name of query.keys()) {
     if (allowed.includes(name)) continue;
     throw invalidArgument(name, `there is no parameter ${JSON.stringify(name)}${didYouMean(name, allowed)}`);

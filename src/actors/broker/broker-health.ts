@@ -11,12 +11,9 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import { oncePerTurn } from '../../streams/repeat.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { Shard } from '../shard/shard.ts';
+import type { Json } from '../api/table/json.ts';
 
-export interface Health {
-  readonly ready: boolean;
-  /** The reasons why the broker is not ready; empty if it is. */
-  readonly reasons: readonly string[];
-}
+export type Health = Json<'Health'>;
 
 export interface HealthPorts {
   /** The state of the broker's statechart. */

@@ -9,13 +9,14 @@ import type { ControlGroup } from './control-group.ts';
 import type { LostDisks } from './lost-disks.ts';
 import type { Layouts } from '../shard/placement/layout.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
+import type { Json } from '../api/table/json.ts';
 
 export interface ClusterView {
   status(): ClusterStatus;
   nodes(): NodeStatus[];
   node(id: string): NodeStatus | undefined;
   /** The layout: which brokers should hold each shard. */
-  ring(): object;
+  ring(): Json<'Ring'>;
   /** The links of this broker to the others. */
   links(): LinkStatus[];
 }

@@ -2,10 +2,14 @@
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { type HttpReply, reply, type Route, route } from '../api/http-route.ts';
+import { type HttpReply, reply, type Route } from '../api/http-route.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
+import { dashboardRoute, relayRoute } from '../api/route.ts';
+import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
+import { fillPath } from '../api/http-path.ts';
+import type { Json } from '../api/table/json.ts';
 
 /** A change that a browser or command requests. */
 export interface ChangeRequest {
@@ -26,42 +30,6 @@ export type FetchJson = (
 ) => Promise<{ readonly status: number; readonly body: unknown }>;
 
 const FORBIDDEN = 403;
-
-const BROKER_PATHS = [
-  ['GET', 'cluster/status'],
-  ['GET', 'cluster/nodes'],
-  ['POST', 'cluster/nodes'],
-  ['GET', 'cluster/nodes/{id}'],
-  ['DELETE', 'cluster/nodes/{id}'],
-  ['GET', 'cluster/ring'],
-  ['GET', 'cluster/metrics'],
-  ['GET', 'cluster/health'],
-  ['GET', 'cluster/config'],
-  ['PUT', 'cluster/config'],
-  ['POST', 'cluster/snapshot'],
-  ['POST', 'cluster/transfer'],
-  ['DELETE', 'hosts/{id}'],
-  ['POST', 'tokens'],
-  ['GET', 'recording-rules'],
-  ['GET', 'recording-rules/{name}'],
-  ['PUT', 'recording-rules/{name}'],
-  ['DELETE', 'recording-rules/{name}'],
-  ['GET', 'alerts'],
-  ['POST', 'alerts/test'],
-  ['GET', 'alerts/rules'],
-  ['PUT', 'alerts/rules'],
-  ['GET', 'alerts/rules/{name}'],
-  ['PUT', 'alerts/rules/{name}'],
-  ['DELETE', 'alerts/rules/{name}'],
-  ['GET', 'alerts/receivers'],
-  ['PUT', 'alerts/receivers/{name}'],
-  ['DELETE', 'alerts/receivers/{name}'],
-  ['POST', 'alerts/receivers/{name}/test'],
-  ['GET', 'silences'],
-  ['POST', 'silences'],
-  ['PUT', 'silences/{name}'],
-  ['DELETE', 'silences/{name}'],
-] as const satisfies readonly (readonly [method: Route['method'], path: string])[];
 
 export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJson): Route[] {
   /**
@@ -94,43 +62,32 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
     return reply(answer);
   }
 
-  return BROKER_PATHS.map(([method, name]) => ({
-    method,
-    path: `/api/v1/${name}`,
-    access: method === 'GET' ? 'viewer' : 'admin',
-    handle: ({ params, caller, body }) =>
+  const forwarded = routeKeys.filter((key) => entryOf(key).at === 'forwarded');
+  return forwarded.map((key) => {
+    const [method, path] = splitKey(key);
+    return relayRoute(key, ({ params, query, caller, body }) =>
       ask(
-        `/api/v1/${name.replace(/\{(\w+)\}/, (_, field: string) => encodeURIComponent(params[field] ?? ''))}`,
+        fillPath(path, params, entryOf(key).query === undefined ? {} : query),
         // For a change, the brokers check the rights of the user, never those of the dashboard.
         method === 'GET' ? undefined : { method, body, token: caller?.tokenText ?? null },
       ),
-  }));
-}
-
-/** Asks all brokers for `path`, and joins the lists that their responses have in `field`. The result is incomplete if a broker does not respond. */
-async function joinLists(
-  pool: BrokerPool,
-  fetchJson: FetchJson,
-  path: string,
-  field: string,
-): Promise<{ readonly list: unknown[]; readonly complete: boolean }> {
-  const answers = await Promise.allSettled(
-    pool.brokers.filter(({ httpAddress }) => httpAddress !== '').map(({ httpAddress }) => fetchJson(httpAddress, path)),
-  );
-  const lists = answers.flatMap((answer): unknown[][] => {
-    const body: unknown = answer.status === 'fulfilled' ? answer.value.body : null;
-    const list: unknown = typeof body === 'object' && body !== null ? Reflect.get(body, field) : null;
-    return Array.isArray(list) ? [list] : [];
+    );
   });
-  return { list: lists.flat(), complete: lists.length === pool.brokers.length };
 }
 
+/** Joins the links of all brokers. The result is incomplete if a broker does not respond. */
 export function linkRoutes(pool: BrokerPool, fetchJson: FetchJson): Route[] {
-  const path = '/api/v1/cluster/links';
   return [
-    route('GET', path, 'viewer', async () => {
-      const { list, complete } = await joinLists(pool, fetchJson, path, 'links');
-      return { links: list, complete };
+    dashboardRoute('GET /api/v1/cluster/links', async () => {
+      const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
+      const answers = await Promise.allSettled(
+        brokers.map(({ httpAddress }) => fetchJson(httpAddress, '/api/v1/cluster/links')),
+      );
+      const lists = answers.flatMap((answer) => {
+        const body = (answer.status === 'fulfilled' ? answer.value.body : null) as Partial<Json<'LinkList'>> | null;
+        return body?.links === undefined ? [] : [body.links];
+      });
+      return { links: lists.flat(), complete: lists.length === pool.brokers.length };
     }),
   ];
 }

@@ -3,19 +3,18 @@
 //   page ──PUT /api/v1/faults/{id}──▶ dashboard ──channel to its parent──▶ vedette up ──SIGKILL, SIGTERM, SIGSTOP, SIGCONT──▶ broker
 //
 // Without `vedette up` there is no such channel, and no such route. Like all changes, faults need the role admin (transports/access.ts).
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type Route, route } from '../api/http-route.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { Route } from '../api/http-route.ts';
 import type { Fault, Supervisor } from '../processes/supervisor.ts';
-
-const FAULTS: readonly Fault[] = ['crash', 'halt', 'freeze', 'heal'];
+import { dashboardRoute } from '../api/route.ts';
+import type { Json } from '../api/table/json.ts';
 
 interface Question {
   readonly broker: string;
   readonly fault: Fault;
 }
 
-interface Answer {
-  readonly brokers: readonly { readonly id: string; readonly state: string; readonly pid: number | null }[];
+interface Answer extends Json<'BreakableBrokers'> {
   /** False if the fault was not injected. */
   readonly isDone: boolean;
 }
@@ -33,14 +32,6 @@ export function answerFaults(
   return { brokers: children.map(({ name, state, pid }) => ({ id: name, state, pid })), isDone };
 }
 
-function parseFault(body: unknown): Fault {
-  const fault = typeof body === 'object' && body !== null && 'fault' in body ? body.fault : undefined;
-  const found = FAULTS.find((candidate) => candidate === fault);
-  if (found === undefined)
-    throw invalidArgument('fault', `fault must be one of ${FAULTS.join(', ')}, not ${JSON.stringify(fault)}`);
-  return found;
-}
-
 /** The routes of the dashboard. @param askSupervisor null if the dashboard was not started by `vedette up`. */
 export function createFaults(askSupervisor: ((question: Question | null) => Promise<unknown>) | null) {
   let frozenPids: readonly number[] = [];
@@ -52,9 +43,9 @@ export function createFaults(askSupervisor: ((question: Question | null) => Prom
     return answer;
   }
 
-  const change: Route = route('PUT', '/api/v1/faults/{id}', 'admin', async ({ params, body }) => {
-    const broker = params['id'] ?? '';
-    const { brokers, isDone } = await ask({ broker, fault: parseFault(body) });
+  const change: Route = dashboardRoute('PUT /api/v1/faults/{id}', async ({ params, body }) => {
+    const broker = params.id;
+    const { brokers, isDone } = await ask({ broker, fault: body.fault });
     const found = brokers.find(({ id }) => id === broker);
     if (found === undefined)
       throw new VedetteError('NOT_FOUND', `there is no broker ${JSON.stringify(broker)} on this host`, {
@@ -64,7 +55,7 @@ export function createFaults(askSupervisor: ((question: Question | null) => Prom
     return { brokers };
   });
   const routes: readonly Route[] = [
-    route('GET', '/api/v1/faults', 'viewer', async () => ({ brokers: (await ask(null)).brokers })),
+    dashboardRoute('GET /api/v1/faults', async () => ({ brokers: (await ask(null)).brokers })),
     ...(askSupervisor === null ? [] : [change]),
   ];
   return { routes, /** Process ids of brokers that are frozen. */ frozen: () => frozenPids };

@@ -1,8 +1,9 @@
 // Routes for people who add a host: the values for the dialog "Add a host", and the archive to download.
 import { createReadStream } from 'node:fs';
-import { reply, type Route, route } from '../api/http-route.ts';
+import { reply, type Route } from '../api/http-route.ts';
 import type { ProgramArchives } from '../stores/program-archive.ts';
 import type { BrokerPool } from './broker-pool.ts';
+import { route } from '../api/route.ts';
 
 export interface InstallPorts {
   readonly pool: Pick<BrokerPool, 'brokers'>;
@@ -11,18 +12,9 @@ export interface InstallPorts {
   readonly certificates: { readonly current: { readonly ca: Buffer } } | null;
 }
 
-export interface InstallAnswer {
-  /** gRPC addresses, for agents. */
-  readonly brokers: readonly string[];
-  /** The processor architectures for which /download has an archive. */
-  readonly processors: readonly string[];
-  /** The certificate of the authority, which agents need; null if connections are not encrypted. */
-  readonly authority: string | null;
-}
-
 export function installRoutes({ pool, archives, certificates }: InstallPorts): Route[] {
   return [
-    route('GET', '/api/v1/install', 'viewer', (): InstallAnswer => {
+    route('GET /api/v1/install', () => {
       // A download is likely to follow, and packing takes a while. The download reports any error.
       archives.pathFor(process.arch).catch(() => {});
       const authority = certificates?.current.ca.toString('utf8') ?? null;
@@ -32,8 +24,8 @@ export function installRoutes({ pool, archives, certificates }: InstallPorts): R
         authority,
       };
     }),
-    route('GET', '/download/{processor}', 'any-token', async ({ params }) => {
-      const path = await archives.pathFor(params['processor'] ?? '');
+    route('GET /download/{processor}', async ({ params }) => {
+      const path = await archives.pathFor(params.processor);
       return reply({ status: 200, contentType: 'application/gzip', body: createReadStream(path) });
     }),
   ];

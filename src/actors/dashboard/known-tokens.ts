@@ -4,7 +4,7 @@
 import { Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
-import { KNOWN_TOKENS_PATH, type KnownTokens } from '../access/access-routes.ts';
+import type { Json } from '../api/table/json.ts';
 import type { Token, Tokens } from '../access/tokens.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
@@ -21,7 +21,7 @@ const REFUSALS = new Set([401, 403]);
 
 export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensPorts): Tokens & { stop(): void } {
   const changes = new Subject<void>();
-  let latest: KnownTokens | null = null;
+  let latest: Json<'KnownTokens'> | null = null;
   let turn = 0;
   let timer: Timer | null = null;
   let stopped = false;
@@ -31,13 +31,13 @@ export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensP
     const broker = brokers[turn % brokers.length];
     if (broker === undefined) return false;
     const query = latest === null ? '' : `?version=${latest.version}`;
-    const { status, body } = await fetchJson(broker.httpAddress, `${KNOWN_TOKENS_PATH}${query}`);
+    const { status, body } = await fetchJson(broker.httpAddress, `/api/v1/tokens/known${query}`);
     if (REFUSALS.has(status))
       warn(
         'logins cannot be checked: this dashboard needs its certificate from "vedette certs init", or a token with the role dashboard',
       );
     if (status !== OK) return false;
-    const answer = body as KnownTokens;
+    const answer = body as Json<'KnownTokens'>;
     if (!answer.isCurrent && latest !== null) return false;
     if (answer.version === '') return false;
     if (answer.version === latest?.version) return true;

@@ -4,7 +4,8 @@ import { VedetteError } from '../../core/errors.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
 import { sessionCookie } from '../access/token-header.ts';
 import type { Token } from '../access/tokens.ts';
-import { type HttpReply, reply, type Route, route } from '../api/http-route.ts';
+import { type Reply, reply, type Route } from '../api/http-route.ts';
+import { route } from '../api/route.ts';
 
 export interface LoginPorts {
   /** Finds the token. A wrong token is rejected only after a delay. Rejects with UNAUTHENTICATED. */
@@ -16,7 +17,7 @@ export interface LoginPorts {
 const SEE_OTHER = 303;
 
 export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
-  const goTo = (place: string, cookie?: string): HttpReply =>
+  const goTo = (place: string, cookie?: string): Reply =>
     reply({
       status: SEE_OTHER,
       contentType: 'text/plain',
@@ -25,34 +26,22 @@ export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
     });
 
   return [
-    {
-      method: 'POST',
-      path: '/login',
-      access: 'anyone',
-      body: 'form',
-      async handle({ body, query, caller = localCaller }) {
-        const written = body instanceof URLSearchParams ? (body.get('token') ?? '').trim() : '';
-        const backToLogin = (problem: string) => goTo(`/login?${query.toString()}#${problem}`);
-        try {
-          const { role } = await check(written, caller.name);
-          if (!mayCall(role, 'viewer')) return backToLogin('agent');
-        } catch (error) {
-          if (error instanceof VedetteError && error.code === 'UNAUTHENTICATED') return backToLogin('wrong');
-          if (error instanceof VedetteError) return backToLogin('later');
-          throw error;
-        }
-        // Without a fragment here, browsers keep that of the login page, which names the problem of an earlier attempt.
-        return goTo(`${ownPath(query.get('next'))}#`, sessionCookie(written, isEncrypted));
-      },
-    },
-    {
-      method: 'POST',
-      path: '/logout',
-      access: 'anyone',
-      body: 'form',
-      handle: () => goTo('/login', sessionCookie(null, isEncrypted)),
-    },
-    route('GET', '/api/v1/session', 'viewer', ({ caller = localCaller }) => ({
+    route('POST /login', async ({ body, query, caller = localCaller }) => {
+      const written = body instanceof URLSearchParams ? (body.get('token') ?? '').trim() : '';
+      const backToLogin = (problem: string) => goTo(`/login?${query.toString()}#${problem}`);
+      try {
+        const { role } = await check(written, caller.name);
+        if (!mayCall(role, 'viewer')) return backToLogin('agent');
+      } catch (error) {
+        if (error instanceof VedetteError && error.code === 'UNAUTHENTICATED') return backToLogin('wrong');
+        if (error instanceof VedetteError) return backToLogin('later');
+        throw error;
+      }
+      // Without a fragment here, browsers keep that of the login page, which names the problem of an earlier attempt.
+      return goTo(`${ownPath(query.get('next'))}#`, sessionCookie(written, isEncrypted));
+    }),
+    route('POST /logout', () => goTo('/login', sessionCookie(null, isEncrypted))),
+    route('GET /api/v1/session', ({ caller = localCaller }) => ({
       token: caller.tokenId === null ? null : { id: caller.tokenId, role: caller.role },
     })),
   ];

@@ -3,7 +3,6 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
-import type { SeenMessage } from '../../streams/message-log.ts';
 import type { Chart } from '../inspector/chart.ts';
 import {
   type AskMachines,
@@ -16,6 +15,7 @@ import { pairMessages } from '../inspector/pair-messages.ts';
 import { machinesOf } from './broker-machines.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
+import type { Json } from '../api/table/json.ts';
 
 /** A message that arrived in the requested time may have been sent this long before it. */
 const TRANSIT_MS: Millis = 1_000;
@@ -57,9 +57,9 @@ export function askAllProcesses({
   }
 
   /** Recent messages. They are cached because a dead broker cannot report which ones it received, so they would look lost. */
-  let cached: ReadonlyMap<string, SeenMessage> = new Map();
+  let cached: ReadonlyMap<string, SeenMessages['seen'][number]> = new Map();
 
-  async function askMessages(withinMs: Millis) {
+  async function askMessages(withinMs: Millis): Promise<Json<'MessageList'>> {
     const from = clock.now() - withinMs;
     const extendedMs = Math.min(withinMs + TRANSIT_MS, limits.inspector.withinMaxMs);
     const { seen, complete } = (await ask({ about: 'messages', withinMs: extendedMs })) as SeenMessages;
@@ -72,6 +72,8 @@ export function askAllProcesses({
   return async (question) => {
     if (question.about === 'messages') return askMessages(question.withinMs);
     const answer = await ask(question);
-    return question.about === 'chart' ? { ...(answer as Chart), svg: await draw(answer as Chart) } : answer;
+    return question.about === 'chart'
+      ? ({ ...(answer as Chart), svg: await draw(answer as Chart) } satisfies Json<'DrawnChart'>)
+      : answer;
   };
 }

@@ -1,17 +1,12 @@
 // The routes for the dashboard's own metrics and readiness.
 import { describeError } from '../../core/errors.ts';
-import type { Health } from '../broker/broker-health.ts';
-import { reply, type Route, route } from '../api/http-route.ts';
-import {
-  histogramText,
-  type Metric,
-  metricsRoute,
-  metricsText,
-  type ProcessFigures,
-  processMetrics,
-} from '../api/metrics-text.ts';
+import { reply, type Route } from '../api/http-route.ts';
+import { histogramText, type Metric, metricsText, type ProcessFigures, processMetrics } from '../api/metrics-text.ts';
 import type { BrokerPool, KnownBroker } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
+import { dashboardRoute } from '../api/route.ts';
+import { commonRoutes } from '../api/common-routes.ts';
+import type { Json } from '../api/table/json.ts';
 
 export interface ProcessRoutesPorts {
   readonly pool: Pick<BrokerPool, 'brokers' | 'durations'>;
@@ -38,13 +33,12 @@ export function processRoutes({ pool, fetchJson, processFigures, viewers }: Proc
     ];
   };
   return [
-    metricsRoute(
+    ...commonRoutes(
       () =>
         metricsText(metrics()) +
         histogramText('vedette_dashboard_query_duration_seconds', 'Time until brokers answered.', pool.durations),
     ),
-    route('GET', '/healthz', 'anyone', () => ({ status: 'alive' })),
-    route('GET', '/readyz', 'anyone', async () => {
+    dashboardRoute('GET /readyz', async () => {
       const reasons = await whyNotReady(pool.brokers, fetchJson);
       return reply({ status: reasons.length === 0 ? 200 : 503, body: { ready: reasons.length === 0, reasons } });
     }),
@@ -59,7 +53,7 @@ async function whyNotReady(brokers: readonly KnownBroker[], fetchJson: FetchJson
     const { body } = await fetchJson(httpAddress, '/readyz').catch(() => {
       throw new Error(`${id} does not answer`);
     });
-    const { ready = false, reasons, error } = body as Partial<Health> & { readonly error?: { message: string } };
+    const { ready = false, reasons, error } = body as Partial<Json<'Health'> & Json<'Failure'>>;
     if (!ready) throw new Error(`${id}: ${reasons?.join(', ') ?? error?.message}`);
   });
   return Promise.any(checks).then(

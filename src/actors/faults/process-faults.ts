@@ -9,15 +9,16 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import { type ClockView, createClockView } from '../../streams/clock-view.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Wire } from '../../streams/wire.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { Disk } from '../stores/disk.ts';
 import { createDiskFaults } from './disk-faults.ts';
-import { type ParsedFault, parseFault } from './fault-body.ts';
 import { faultyClient } from './faulty-client.ts';
 import { faultyWire } from './faulty-wire.ts';
-import { createLinkFaults, type ActiveFault, injectOnLinks, type LinksFault } from './link-faults.ts';
+import { createLinkFaults, type ActiveFault, injectOnLinks } from './link-faults.ts';
 import { createMemoryFaults } from './memory-faults.ts';
+import { route } from '../api/route.ts';
+import type { Json } from '../api/table/json.ts';
 
 export interface ProcessFaults {
   readonly clock: ClockView;
@@ -46,12 +47,11 @@ export function createProcessFaults(ports: {
   const memory = createMemoryFaults();
   const active = new Map<string, { readonly fault: ActiveFault; readonly timer: Timer }>();
 
-  function begin(body: ParsedFault): ActiveFault {
+  function begin(body: Json<'BrokerFault'>): ActiveFault {
     if ('disk' in body) return disks.inject(body.disk);
     if ('clock' in body) return setClock(body.clock);
     if ('memoryBytes' in body) return memory.inject(body.memoryBytes);
-    // zod leaves out what is undefined, but its types do not say so.
-    return injectOnLinks(links, body as LinksFault);
+    return injectOnLinks(links, body);
   }
 
   function setClock({ skewMs, jumpMs, drift }: { skewMs: Millis; jumpMs: Millis; drift: number }): ActiveFault {
@@ -76,7 +76,6 @@ export function createProcessFaults(ports: {
     return found.fault;
   }
 
-  const path = '/api/v1/faults/{name}';
   return {
     clock,
     disk: disks.wrap(ports.disk, clock, ports.die),
@@ -84,20 +83,17 @@ export function createProcessFaults(ports: {
     wrapDial: (dial) => (to) => faultyWire(links, [address, to], dial(to)),
     wrapClients: (get) => (to) => faultyClient(links, clock, address, get(to)),
     routes: [
-      route('GET', '/api/v1/faults', 'viewer', () => ({ faults: [...active.keys()] })),
-      route('PUT', path, 'admin', ({ params, body }) => {
-        const name = params['name'] ?? '';
-        const parsed = parseFault(body);
+      route('GET /api/v1/faults', () => ({ faults: [...active.keys()] })),
+      route('PUT /api/v1/faults/{name}', ({ params: { name }, body }) => {
         end(name);
-        const fault = begin(parsed);
+        const fault = begin(body);
         // Uses the real clock, because a fault of the broker's clock must not change its own duration.
-        const timer = ports.clock.after(parsed.forMs, () => void end(name));
+        const timer = ports.clock.after(body.forMs, () => void end(name));
         active.set(name, { fault, timer });
         say(`the fault ${name} begins: ${JSON.stringify(body)}`);
         return { name };
       }),
-      route('DELETE', path, 'admin', ({ params }) => {
-        const name = params['name'] ?? '';
+      route('DELETE /api/v1/faults/{name}', ({ params: { name } }) => {
         const fault = end(name);
         if (fault === null) throw new VedetteError('NOT_FOUND', `there is no fault ${JSON.stringify(name)}`);
         return { name, touched: fault.touched };

@@ -6,9 +6,9 @@
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import type { Inspector, MachineFilter, MachineSummary, RecordedTransition } from '../../streams/inspector.ts';
-import type { SeenMessage } from '../../streams/message-log.ts';
+import type { Inspector, MachineFilter } from '../../streams/inspector.ts';
 import { describeChart } from './describe-chart.ts';
+import type { Json } from '../api/table/json.ts';
 
 export type MachineQuestion =
   | { readonly about: 'machines'; readonly filter: MachineFilter }
@@ -23,21 +23,11 @@ export type MachineQuestion =
 /** Rejects with NOT_FOUND if there is no such statechart. */
 export type AskMachines = (question: MachineQuestion) => Promise<unknown>;
 
-export interface MachineList {
-  readonly machines: readonly MachineSummary[];
-  /** False if a process did not answer, or there were too many to ask. */
-  readonly complete: boolean;
-}
-export interface TransitionList {
-  readonly transitions: readonly RecordedTransition[];
-  readonly complete: boolean;
-}
+export type MachineList = Json<'MachineList'>;
+export type TransitionList = Json<'TransitionList'>;
 
 /** The messages that one process has sent and received. The dashboard joins the two ends of each message. */
-export interface SeenMessages {
-  readonly seen: readonly SeenMessage[];
-  readonly complete: boolean;
-}
+export type SeenMessages = Json<'SeenMessages'>;
 
 const unknownMachine = (id: string): VedetteError =>
   new VedetteError(
@@ -63,12 +53,12 @@ export function answerMachines(inspector: Inspector, clock: Clock, question: Mac
     case 'machine': {
       const machine = inspector.machine(question.id);
       if (machine === undefined) throw unknownMachine(question.id);
-      return machine;
+      return machine satisfies Json<'MachineDetail'>;
     }
     case 'chart': {
       const machine = inspector.definition(question.name);
       if (machine === undefined) throw unknownChart(question.name);
-      return describeChart(machine);
+      return describeChart(machine) satisfies Json<'Chart'>;
     }
     default:
       throw invalidArgument('about', `unknown question ${JSON.stringify(question)}`);

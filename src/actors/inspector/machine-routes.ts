@@ -3,19 +3,20 @@ import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { durationOf } from '../../core/units.ts';
 import type { MachineFilter } from '../../streams/inspector.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import type { AskMachines, MachineQuestion } from './machine-questions.ts';
+import { relayRoute } from '../api/route.ts';
 
 const FILTERS = ['kind', 'state', 'q'] as const;
 
+/** The answers come from several processes. machine-questions.ts and dashboard/machines.ts give them their types. */
 export function machineRoutes(ask: AskMachines): Route[] {
-  const get = (path: string, handle: Route['handle']): Route => route('GET', path, 'viewer', handle);
   return [
-    get('/api/v1/machines', ({ query }) => ask({ about: 'machines', filter: filterOf(query) })),
-    get('/api/v1/machines/{id}', ({ params }) => ask({ about: 'machine', id: params['id'] ?? '' })),
-    get('/api/v1/transitions', ({ query }) => ask({ about: 'transitions', withinMs: withinOf(query) })),
-    get('/api/v1/messages', ({ query }) => ask({ about: 'messages', withinMs: withinOf(query) })),
-    get('/api/v1/charts/{name}', ({ params }) => ask({ about: 'chart', name: params['name'] ?? '' })),
+    relayRoute('GET /api/v1/machines', ({ query }) => ask({ about: 'machines', filter: filterOf(query) })),
+    relayRoute('GET /api/v1/machines/{id}', ({ params }) => ask({ about: 'machine', id: params['id'] ?? '' })),
+    relayRoute('GET /api/v1/transitions', ({ query }) => ask({ about: 'transitions', withinMs: withinOf(query) })),
+    relayRoute('GET /api/v1/messages', ({ query }) => ask({ about: 'messages', withinMs: withinOf(query) })),
+    relayRoute('GET /api/v1/charts/{name}', ({ params }) => ask({ about: 'chart', name: params['name'] ?? '' })),
   ];
 }
 

@@ -1,6 +1,8 @@
 // Pairs the sender's record of each message with the receiver's.
-import type { SeenMessage } from '../../streams/message-log.ts';
 import type { RecordedMessage } from './recording.ts';
+import type { Json } from '../api/table/json.ts';
+
+type SeenMessage = Json<'SeenMessages'>['seen'][number];
 
 /**
  * If no arrival was seen, `arrivedAt` is null. If only the receiver is known, because the sender has died, the message counts as

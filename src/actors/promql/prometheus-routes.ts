@@ -1,23 +1,14 @@
 // The routes below /prometheus/api/v1, on the dashboard and on every broker.
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
-import { reply, type Route, route } from '../api/http-route.ts';
+import { reply, type Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { errorJson } from './prometheus-api.ts';
+import { relayRoute } from '../api/route.ts';
+import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
+import { fillPath } from '../api/http-path.ts';
 
-const PATHS = [
-  ...['query', 'query_range', 'query_exemplars', 'format_query', 'series', 'labels', 'label/{name}/values', 'metadata'],
-  ...['status/buildinfo', 'rules', 'alerts'],
-] as const;
-/** Grafana sends long queries as forms. */
-const FORMS: ReadonlySet<string> = new Set([
-  'query',
-  'query_range',
-  'query_exemplars',
-  'format_query',
-  'series',
-  'labels',
-]);
+const PREFIX = '/prometheus/api/v1/';
 
 export function prometheusRoutes(pool: QueryPool): Route[] {
   async function ask(path: string, parameters: URLSearchParams): Promise<unknown> {
@@ -33,17 +24,14 @@ export function prometheusRoutes(pool: QueryPool): Route[] {
     }
   }
 
-  return PATHS.flatMap((path): Route[] => {
-    const get = route('GET', `/prometheus/api/v1/${path}`, 'viewer', ({ params, query }) =>
-      ask(path.replace('{name}', encodeURIComponent(params['name'] ?? '')), query),
+  return routeKeys
+    .filter((key) => entryOf(key).protocol === 'prometheus')
+    .map((key) =>
+      relayRoute(key, ({ params, query, body }) =>
+        ask(
+          fillPath(splitKey(key)[1].slice(PREFIX.length), params),
+          body instanceof URLSearchParams ? new URLSearchParams([...query, ...body]) : query,
+        ),
+      ),
     );
-    const form: Route = {
-      ...get,
-      method: 'POST',
-      body: 'form',
-      handle: ({ query, body }) =>
-        ask(path, new URLSearchParams([...query, ...(body instanceof URLSearchParams ? body : [])])),
-    };
-    return FORMS.has(path) ? [get, form] : [get];
-  });
 }

@@ -15,11 +15,12 @@ import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-s
 import { durationText } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
 import type { SampleForwarder } from '../protocols/sample-forwarder.ts';
 import type { Promql } from './promql.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
+import { route } from '../api/route.ts';
 
 export interface RecordingRules {
   all(): readonly RecordingRule[];
@@ -114,21 +115,19 @@ const ruleJson = ({ promql, everyMs, labels }: RecordingRule) => ({
 });
 
 export function recordingRoutes(rules: RecordingRules): Route[] {
-  const path = '/api/v1/recording-rules';
   const json = (rule: RecordingRule) => ({ name: rule.name, ...ruleJson(rule) });
   return [
-    route('GET', path, 'viewer', () => ({ rules: rules.all().map(json) })),
-    route('GET', `${path}/{name}`, 'viewer', ({ params }) => {
-      const rule = rules.all().find(({ name }) => name === params['name']);
-      if (rule === undefined) throw missingDocument('recording rule', params['name'] ?? '');
+    route('GET /api/v1/recording-rules', () => ({ rules: rules.all().map(json) })),
+    route('GET /api/v1/recording-rules/{name}', ({ params }) => {
+      const rule = rules.all().find(({ name }) => name === params.name);
+      if (rule === undefined) throw missingDocument('recording rule', params.name);
       return json(rule);
     }),
-    route('PUT', `${path}/{name}`, 'admin', async ({ params, body }) => {
-      const { warnings, ...rule } = await rules.put(params['name'] ?? '', body);
+    route('PUT /api/v1/recording-rules/{name}', async ({ params, body }) => {
+      const { warnings, ...rule } = await rules.put(params.name, body);
       return { ...json(rule), warnings };
     }),
-    route('DELETE', `${path}/{name}`, 'admin', async ({ params }) => {
-      const name = params['name'] ?? '';
+    route('DELETE /api/v1/recording-rules/{name}', async ({ params: { name } }) => {
       await rules.remove(name);
       return { name };
     }),

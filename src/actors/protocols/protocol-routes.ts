@@ -9,6 +9,7 @@ import type { Report } from '../../core/protocols/reported-series.ts';
 import { hostCheck } from '../access/tokens.ts';
 import { type HttpRequest, reply, type Route } from '../api/http-route.ts';
 import type { SampleForwarder } from './sample-forwarder.ts';
+import { route } from '../api/route.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse, Status } = opentelemetry.proto.collector.metrics.v1;
 export type OtlpRequest = InstanceType<typeof ExportMetricsServiceRequest>;
@@ -20,36 +21,26 @@ const isJson = (headers: HttpRequest['headers']): boolean =>
 
 export function protocolRoutes(forwarder: SampleForwarder): Route[] {
   return [
+    route('POST /prometheus/api/v1/write', async ({ body, headers, caller }) => {
+      if (/io\.prometheus\.write\.v2/.test(String(headers['content-type'])))
+        throw invalidArgument(
+          'Content-Type',
+          'remote write 2.0 is not supported; set protobuf_message: prometheus.WriteRequest',
+        );
+      const report = readRemoteWrite(bytesOf(body));
+      checkHosts(report, caller?.hosts);
+      const { rejected, problem } = await storeReport(forwarder, report);
+      // The sender does not repeat a request after this error. It logs the message.
+      if (rejected > 0) throw invalidArgument('timeseries', problem);
+      return {};
+    }),
     {
-      method: 'POST',
-      path: '/prometheus/api/v1/write',
-      access: 'agent',
-      body: 'bytes',
-      async handle({ body, headers, caller }) {
-        if (/io\.prometheus\.write\.v2/.test(String(headers['content-type'])))
-          throw invalidArgument(
-            'Content-Type',
-            'remote write 2.0 is not supported; set protobuf_message: prometheus.WriteRequest',
-          );
-        const report = readRemoteWrite(bytesOf(body));
-        checkHosts(report, caller?.hosts);
-        const { rejected, problem } = await storeReport(forwarder, report);
-        // The sender does not repeat a request after this error. It logs the message.
-        if (rejected > 0) throw invalidArgument('timeseries', problem);
-        return {};
-      },
-    },
-    {
-      method: 'POST',
-      path: '/otlp/v1/metrics',
-      access: 'agent',
-      body: 'bytes',
-      async handle({ body, headers, caller }) {
+      ...route('POST /otlp/v1/metrics', async ({ body, headers, caller }) => {
         const answer = await storeOtlp(forwarder, readOtlp(bytesOf(body), isJson(headers)), caller?.hosts);
         if (isJson(headers)) return ExportMetricsServiceResponse.toObject(answer);
         const bytes = ExportMetricsServiceResponse.encode(answer).finish();
         return reply({ status: 200, contentType: PROTOBUF, body: bytes });
-      },
+      }),
       // OTLP expects errors as a Status. An OpenTelemetry Collector logs the message.
       describeError: (message, headers) =>
         isJson(headers) ? { body: { message } } : { contentType: PROTOBUF, body: Status.encode({ message }).finish() },

@@ -6,12 +6,12 @@ import { labelsFrom } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { toTimestamp } from './timestamps.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import { nameWarnings } from './name-warnings.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, choiceOf, listOf, stepOf, timeOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
 
-const COMMON = ['metric', 'fn', 'hosts', 'labels', 'start', 'end'] as const;
 const DEFAULT_K = 10;
 
 /** The URL parameter for each field of the messages. */
@@ -21,8 +21,8 @@ const TOP_K_FIELDS = { ...FIELDS, by: 'fn' };
 
 export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
   return [
-    route('GET', '/api/v1/aggregate', 'viewer', async ({ query }) => {
-      checkParameters(query, [...COMMON, 'by', 'step']);
+    route('GET /api/v1/aggregate', async ({ query }) => {
+      checkParameters(query, 'GET /api/v1/aggregate');
       const by = listOf(query, 'by');
       const answer = aggregateJson(
         await askAggregate(pool, clock.now(), {
@@ -38,8 +38,8 @@ export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
       );
       return { ...answer, ...(await warningsJson(pool, clock.now(), query, isEmpty, unused)) };
     }),
-    route('GET', '/api/v1/topk', 'viewer', async ({ query }) => {
-      checkParameters(query, [...COMMON, 'k', 'order', 'other']);
+    route('GET /api/v1/topk', async ({ query }) => {
+      checkParameters(query, 'GET /api/v1/topk');
       const answer = topKJson(
         await askTopK(pool, clock.now(), {
           ...commonOf(query, clock.now()),

@@ -4,26 +4,19 @@ import { vedette } from '../../core/proto.ts';
 import { countText } from '../../core/units.ts';
 import { fromTimestamp } from './timestamps.ts';
 import type { QueryPool } from '../api/query-client.ts';
+import type { Json } from '../api/table/json.ts';
 
 const PAGE_HOSTS = 1_000;
 const { LINEARIZABLE, EVENTUAL } = vedette.v1.Consistency;
 
-export interface HostsAnswer {
-  readonly hosts: readonly HostAnswer[];
-  /** False if some hosts are missing or out of date. */
-  readonly complete: boolean;
-  /** The reason why the list is incomplete; '' if it is complete. */
-  readonly reason: string;
-}
+export type HostsAnswer = Json<'HostList'>;
+export type HostAnswer = Json<'Host'>;
 
-export type HostAnswer = ReturnType<typeof hostJson>;
-
-function hostJson(host: vedette.v1.IHost, current: boolean) {
+function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
   return {
     hostId: host.hostId ?? '',
     state: host.state ?? '',
     stateSince: fromTimestamp(host.stateSince),
-    /** False if this is the last known state. */
     current,
     labels: host.labels ?? {},
     firstSeen: fromTimestamp(host.firstSeen),
@@ -31,7 +24,10 @@ function hostJson(host: vedette.v1.IHost, current: boolean) {
     shard: host.shard ?? 0,
     owner: host.owner ?? '',
     clockSkewMs: host.clockSkewMs ?? 0,
-    duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({ agentId, address })),
+    duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
+      agentId: agentId ?? '',
+      address: address ?? '',
+    })),
   };
 }
 

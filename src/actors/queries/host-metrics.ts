@@ -1,7 +1,6 @@
 // The metrics of one host: its rows, or aggregated values if `step` or `fn` is given. Also handles batches of such requests.
 import { cached } from '../../core/cached.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { SeriesKind } from '../../core/frame.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
@@ -9,37 +8,27 @@ import { vedette } from '../../core/proto.ts';
 import { seriesFromProto } from '../../core/series-codec.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runBatch } from './many-metrics.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import { askAggregate, completeJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, listOf, stepOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
+import type { Json } from '../api/table/json.ts';
 
 const PAGE_ROWS = 10_000;
-const PARAMETERS = ['metrics', 'start', 'end', 'step', 'fn'];
 
-interface HostMetrics {
-  readonly hostId: string;
-  readonly complete: boolean;
-  readonly incompleteReason?: string;
-  readonly timestamps: readonly number[];
-  readonly columns: readonly Column[];
-}
+type HostMetrics = Json<'HostMetrics'>;
 
-interface Column {
-  readonly metric: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly unit: string;
-  /** The kind of the series, even if the values are aggregated. */
-  readonly kind: SeriesKind;
+interface Column extends Json<'Column'> {
   /** One value per timestamp; NaN if there is none. */
   readonly values: number[];
 }
 
 export function hostMetricsRoutes(pool: QueryPool, clock: Clock): Route[] {
   return [
-    route('GET', '/api/v1/hosts/{id}/metrics', 'viewer', async ({ params, query }) => {
-      const answer = await hostMetrics(pool, clock, params['id'] ?? '', query, limits.dashboard.answerValuesMax);
+    route('GET /api/v1/hosts/{id}/metrics', async ({ params, query }) => {
+      const answer = await hostMetrics(pool, clock, params.id, query, limits.dashboard.answerValuesMax);
       const missing = listOf(query, 'metrics').filter((selector) => {
         const isWanted = matchSeries([selector]);
         return !answer.columns.some((column) => isWanted(column));
@@ -47,7 +36,7 @@ export function hostMetricsRoutes(pool: QueryPool, clock: Clock): Route[] {
       const warnings = await nameWarnings(pool, clock.now(), { metrics: missing, hosts: [answer.hostId], by: [] });
       return warnings.length === 0 ? answer : { ...answer, warnings };
     }),
-    route('POST', '/api/v1/query/batch', 'viewer', ({ body }) => batch(pool, clock, body)),
+    route('POST /api/v1/query/batch', ({ body }) => batch(pool, clock, body)),
   ];
 }
 
@@ -59,7 +48,7 @@ async function hostMetrics(
   valuesMax: number,
 ): Promise<HostMetrics> {
   const hostId = parseHostId(id, 'id');
-  checkParameters(query, PARAMETERS);
+  checkParameters(query, 'GET /api/v1/hosts/{id}/metrics');
   const request = { hostId, metrics: listOf(query, 'metrics'), ...rangeOf(query, clock.now()) };
   if (query.has('step') || query.has('fn')) return readAggregated(pool, clock.now(), request, query);
   try {
@@ -162,7 +151,7 @@ function createMerge() {
   };
 }
 
-async function batch(pool: QueryPool, clock: Clock, body: unknown): Promise<{ results: readonly object[] }> {
+async function batch(pool: QueryPool, clock: Clock, body: unknown): Promise<Json<'BatchResults'>> {
   const results = await runBatch(requestsOf(body), limits.dashboard.answerValuesMax, async (request, valuesMax) => {
     const { hostId, query } = batchedRequest(request);
     return hostMetrics(pool, clock, hostId, query, valuesMax);

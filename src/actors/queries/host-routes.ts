@@ -1,9 +1,10 @@
 // GET /api/v1/hosts. docs/protocol.md describes the responses.
 import { VedetteError } from '../../core/errors.ts';
 import { parseHostId } from '../../core/ids.ts';
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
 import type { QueryPool } from '../api/query-client.ts';
+import { route } from '../api/route.ts';
 
 export function hostRoutes(pool: QueryPool): Route[] {
   const listHosts = createFetchHosts(pool);
@@ -17,7 +18,7 @@ export function hostRoutes(pool: QueryPool): Route[] {
   }
 
   return [
-    route('GET', '/api/v1/hosts', 'viewer', () => listHosts([])),
-    route('GET', '/api/v1/hosts/{id}', 'viewer', ({ params }) => oneHost(params['id'] ?? '')),
+    route('GET /api/v1/hosts', () => listHosts([])),
+    route('GET /api/v1/hosts/{id}', ({ params }) => oneHost(params.id)),
   ];
 }

@@ -85,7 +85,7 @@ export async function startHttpServer({
   for (const route of routes)
     assert(
       hasSafeAccess(route),
-      `${route.method} ${route.path} has the access "${route.access}"; add it to UNUSUAL_ROUTES if that is intended`,
+      `${route.method} ${route.path} has the access "${route.access}"; give its entry a whyOpen if that is intended`,
     );
   const { host, port } = splitAddress(address);
   const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);

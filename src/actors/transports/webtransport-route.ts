@@ -1,6 +1,7 @@
 // Tells pages how to connect with WebTransport.
-import { type Route, route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import type { WebTransportServer } from './quic/webtransport-server.ts';
+import { route } from '../api/route.ts';
 
 export const webTransportRoute = ({ offer }: Pick<WebTransportServer, 'offer'>): Route =>
-  route('GET', '/api/v1/webtransport', 'viewer', ({ headers, caller }) => offer(headers, caller));
+  route('GET /api/v1/webtransport', ({ headers, caller }) => offer(headers, caller));

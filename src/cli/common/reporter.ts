@@ -1,7 +1,6 @@
 import { agentMetrics, type ReporterStatus } from '../../actors/agent/agent-metrics.ts';
 import type { ReporterPorts } from '../../actors/agent/broker-link.ts';
-import { route } from '../../actors/api/http-route.ts';
-import { metricsRoute, metricsText } from '../../actors/api/metrics-text.ts';
+import { metricsText } from '../../actors/api/metrics-text.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import type { HttpServer } from '../../actors/transports/http-server.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -81,12 +80,10 @@ function checkAddress(values: Values, address: string): void {
 
 /** Returns null if the server cannot start, because a port that is in use must not keep an agent from sampling. */
 async function serveMetrics(address: string, reporter: Reporter): Promise<HttpServer | null> {
-  const routes = [
-    metricsRoute(() => metricsText(agentMetrics(reporter.status, processFigures()))),
-    route('GET', '/healthz', 'anyone', () => ({ status: 'alive' })),
-  ];
   // Loaded on demand: most agents serve nothing, and save 10 MB.
   const { startHttpServer } = await import('../../actors/transports/http-server.ts');
+  const { commonRoutes } = await import('../../actors/api/common-routes.ts');
+  const routes = commonRoutes(() => metricsText(agentMetrics(reporter.status, processFigures())));
   return startHttpServer({ address, routes }).catch((error: unknown) => {
     warn(`there is no /metrics: ${describeError(error)}`);
     return null;

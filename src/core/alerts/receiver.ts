@@ -10,7 +10,7 @@ import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { checkFields, textOf } from './rule.ts';
 
-const KINDS = [
+export const RECEIVER_KINDS = [
   'webhook',
   'slack',
   'telegram',
@@ -22,7 +22,7 @@ const KINDS = [
   'alertmanager',
   'email',
 ] as const;
-export type ReceiverKind = (typeof KINDS)[number];
+export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 
 export interface Receiver {
   readonly kind: ReceiverKind;
@@ -69,11 +69,11 @@ export function parseReceiver(written: unknown): Receiver {
   const url = new URL(text);
   if (decoded(`${url.username}:${url.password}`) === null)
     throw invalidArgument('url', 'the user or the password in url has a %: write it as %25');
-  const kind = KINDS.find((each) => each === textOf(json, 'kind', kindOf(url)));
+  const kind = RECEIVER_KINDS.find((each) => each === textOf(json, 'kind', kindOf(url)));
   if (kind === undefined) {
     throw invalidArgument(
       'kind',
-      `there is no kind ${JSON.stringify(json['kind'])}${didYouMean(String(json['kind']), KINDS)}`,
+      `there is no kind ${JSON.stringify(json['kind'])}${didYouMean(String(json['kind']), RECEIVER_KINDS)}`,
     );
   }
   if (kind === 'email' ? !/^smtps?:$/.test(url.protocol) : !isHttp(text))

@@ -173,7 +173,7 @@ export const isSentTo = (rule: Rule | undefined, receiver: string): boolean =>
   rule !== undefined && (rule.to.length === 0 || rule.to.includes(receiver));
 
 /** Returns the rule with all fields, in the form that `parseRule` reads. */
-export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, recover, ...rule }: Rule): RuleJson {
+export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, recover, ...rule }: Rule) {
   return {
     ...rule,
     ...(threshold === THRESHOLD_NONE ? {} : { when, threshold, recover }),

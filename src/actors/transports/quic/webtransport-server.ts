@@ -20,18 +20,10 @@ import { type QuicServer, startQuicServer } from './quic-server.ts';
 import { loadQuiche } from './quiche.ts';
 import { createTickets, ticketIn } from './tickets.ts';
 import { serveSession } from './webtransport-session.ts';
+import type { Json } from '../../api/table/json.ts';
 
 /** The data that a client needs to open a session, or the reason why there are no sessions. */
-export type WebTransportOffer =
-  | {
-      readonly available: true;
-      readonly port: number;
-      /** The path for one session. It includes a ticket. */
-      readonly path: string;
-      /** The SHA-256 of the server's certificate, in hexadecimal. */
-      readonly certificateHash: string;
-    }
-  | { readonly available: false; readonly reason: string };
+export type WebTransportOffer = Json<'WebTransportOffer'>;
 
 export interface WebTransportServer {
   readonly connections: Observable<BrowserConnection>;

@@ -1,7 +1,7 @@
-// The body of a request for a fault (process-faults.ts).
+// The bodies and answers of faults.ts.
 import { z } from 'zod';
-import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { count, text, texts } from './common-schemas.ts';
 
 const DURATION_MAX_MS: Millis = 60 * 60_000;
 
@@ -9,19 +9,19 @@ const chance = z.number().min(0).max(1);
 const ms = z.number().min(0).max(DURATION_MAX_MS);
 const lasting = { forMs: ms };
 
-const faultBody = z.union([
+const BrokerFault = z.union([
   z.strictObject({
     ...lasting,
     links: z.array(z.tuple([z.string(), z.string()])).max(1_000),
     fault: z.strictObject({
-      cut: z.boolean().optional(),
-      refuse: z.boolean().optional(),
-      loss: chance.optional(),
-      duplicate: chance.optional(),
-      reorder: chance.optional(),
-      delayMs: ms.optional(),
-      jitterMs: ms.optional(),
-      bandwidth: z.number().min(0).optional(),
+      cut: z.boolean().exactOptional(),
+      refuse: z.boolean().exactOptional(),
+      loss: chance.exactOptional(),
+      duplicate: chance.exactOptional(),
+      reorder: chance.exactOptional(),
+      delayMs: ms.exactOptional(),
+      jitterMs: ms.exactOptional(),
+      bandwidth: z.number().min(0).exactOptional(),
     }),
     reset: z.boolean(),
   }),
@@ -41,12 +41,11 @@ const faultBody = z.union([
   z.strictObject({ ...lasting, memoryBytes: z.number().min(0) }),
 ]);
 
-export type FaultBody = z.input<typeof faultBody>;
-export type ParsedFault = z.output<typeof faultBody>;
-
-/** @throws VedetteError INVALID_ARGUMENT */
-export function parseFault(body: unknown): ParsedFault {
-  const parsed = faultBody.safeParse(body);
-  if (parsed.success) return parsed.data;
-  throw invalidArgument('body', `this is not a fault: ${z.prettifyError(parsed.error)}`);
-}
+export const faultSchemas = {
+  BrokerFault,
+  FaultList: z.object({ faults: texts }),
+  BegunFault: z.object({ name: text }),
+  HealedFault: z.object({ name: text, touched: count.describe('The number of operations that the fault affected.') }),
+  ProcessFault: z.object({ fault: z.enum(['crash', 'halt', 'freeze', 'heal']) }),
+  BreakableBrokers: z.object({ brokers: z.array(z.object({ id: text, state: text, pid: count.nullable() })) }),
+};

@@ -1,0 +1,51 @@
+// The bodies and answers of access.ts.
+import { z } from 'zod';
+import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../caller.ts';
+import { count, text, texts, time } from './common-schemas.ts';
+
+const role = z.enum(TOKEN_ROLES);
+
+/** Counts UTF-16 units, as `parseToken` does for a stored token. zod's `max` counts code points. */
+const shortText = (maxLength: number) =>
+  text.refine(({ length }) => length <= maxLength, `a text of at most ${maxLength} characters`).meta({ maxLength });
+
+const Token = z.object({
+  id: text,
+  role,
+  name: text.describe('Says who has the token; may be empty.'),
+  hosts: texts.describe("The hosts that an agent may report for: names and globs. Empty: all but the brokers' own."),
+  createdMs: time,
+});
+
+const NewToken = z
+  .strictObject({
+    role,
+    name: shortText(TOKEN_NAME_LENGTH_MAX).exactOptional(),
+    hosts: z.array(shortText(TOKEN_HOST_LENGTH_MAX).min(1)).max(TOKEN_HOSTS_MAX).exactOptional(),
+  })
+  .refine(({ role, hosts = [] }) => role === 'agent' || hosts.length === 0, {
+    path: ['hosts'],
+    error: 'left out, because only tokens of agents can name hosts',
+  });
+
+const KnownTokens = z.object({
+  version: text.describe('A new value whenever the tokens change. Empty if the broker does not know them yet.'),
+  tokens: z
+    .array(Token.extend({ hash: text.describe('SHA-256 of the whole token, in hex.') }))
+    .describe('Empty if the dashboard already has this version.'),
+  isCurrent: z
+    .boolean()
+    .describe('False if the broker is cut off from the others, so that it may not have heard of the latest changes.'),
+});
+
+export const accessSchemas = {
+  Token,
+  TokenList: z.object({ tokens: z.array(Token) }),
+  NewToken,
+  CreatedToken: z.object({ id: text, token: text }),
+  KnownTokens,
+  AuditLog: z.object({ changes: z.array(z.object({ index: count, atMs: time, who: text, what: text })) }),
+  Session: z.object({
+    token: z.object({ id: text, role: text }).nullable().describe('Null if the caller needs no token.'),
+  }),
+};

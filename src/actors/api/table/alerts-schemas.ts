@@ -1,0 +1,127 @@
+// The bodies and answers of alerts.ts. The parsers in src/core check the bodies, because they also read the stored documents.
+import { z } from 'zod';
+import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
+import { count, labels, text, texts, time, value, version } from './common-schemas.ts';
+
+const duration = text.describe('A duration such as 30s, 2m or 6h.');
+const replaced = version.exactOptional().describe('The version to replace. Without it, any version is replaced.');
+
+const Rule = z.object({
+  name: text,
+  promql: text.exactOptional().describe('A query that takes the place of `metric` and `fn`.'),
+  metric: text,
+  fn: text.describe('The function that reduces the samples in the window to one value.'),
+  window: duration,
+  hosts: texts.describe('Names or globs. Empty selects all.'),
+  labels,
+  together: z.boolean().describe('True to compute one value for all hosts, instead of one for each.'),
+  when: z.enum(['above', 'below']).exactOptional(),
+  threshold: z.number().exactOptional().describe('Without it, there is an alert for whatever `promql` returns.'),
+  recover: z.number().exactOptional().describe('The alert ends when the value returns to this level.'),
+  for: duration,
+  ahead: duration.exactOptional().describe('Compares the value that the trend predicts this far ahead.'),
+  message: text,
+  why: text,
+  to: texts.describe('The receivers to notify. Empty notifies all.'),
+  off: z.boolean(),
+});
+
+const level = z.union([z.number(), text]).describe('A number, a share such as "90 %", or a size such as "4 GiB".');
+const writtenRule = z.strictObject({ ...Rule.shape, threshold: level, recover: level }).partial();
+
+const RuleAnswer = z.object({
+  name: text,
+  version: version.describe('0 for a built-in rule that has not been replaced.'),
+  builtIn: z.boolean(),
+  rule: Rule,
+  warnings: texts,
+});
+
+const RuleTest = z.object({
+  fired: z.array(z.object({ hostId: text, firedMs: time, endedMs: time.nullable() })),
+  hosts: count.describe('The number of hosts, or other subjects, for which there were values.'),
+  complete: z.boolean(),
+  warnings: texts,
+});
+
+const Alert = z.object({
+  id: text,
+  hostId: text.describe('The subject of the alert: a host, a broker, a receiver, a set of labels, or `cluster`.'),
+  rule: text,
+  state: z.enum(['pending', 'firing', 'recovering', 'silenced', 'ended']),
+  beganMs: time.describe('The time at which the condition was first met.'),
+  sinceMs: time.describe('The time at which the alert entered its current state.'),
+  firedMs: time.describe('The time at which the alert fired; 0 if it has not.'),
+  value,
+  text,
+  labels: labels.describe('The labels of the series, if the rule is a PromQL query.'),
+  to: texts.describe('The receivers that must be notified.'),
+  notified: texts,
+  notifiedOfEnd: texts,
+  why: text,
+  ruleNow: Rule.nullable().describe('The rule as it is now; null if it was deleted.'),
+});
+
+const AlertList = z.object({
+  alerts: z.array(Alert).describe('Newest first.'),
+  past: z.array(Alert),
+  complete: z.boolean().describe('False while the broker knows no leader. Then the lists may be out of date.'),
+});
+
+const Receiver = z.object({
+  name: text,
+  version,
+  kind: z.enum(RECEIVER_KINDS),
+  url: text.describe('The URL, with its secret part masked.'),
+  dashboard: text,
+});
+
+const NewReceiver = z.strictObject({
+  url: text,
+  kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
+  secret: text.exactOptional().describe('The key for signing messages, if DingTalk or Feishu require it.'),
+  dashboard: text.exactOptional().describe('The address of the dashboard, for links in messages.'),
+  name: text.exactOptional().describe('Ignored: the path names the receiver.'),
+});
+
+const Silence = z.object({ id: text, version, hosts: texts, rules: texts, until: time, why: text });
+
+const NewSilence = z
+  .strictObject({
+    id: text,
+    version: replaced,
+    hosts: texts.describe('Names or globs. A silence needs `hosts` or `rules`.'),
+    rules: texts,
+    for: duration,
+    until: z.union([z.number(), text]).describe('Instead of `for`: milliseconds since 1970, or an RFC 3339 time.'),
+    why: text,
+  })
+  .partial();
+
+const RecordingRule = z.object({ name: text, promql: text, every: duration, labels: labels.exactOptional() });
+
+export const alertSchemas = {
+  Rule,
+  NewRule: writtenRule.extend({ version: replaced }),
+  RuleAnswer,
+  RuleList: z.object({ rules: z.array(RuleAnswer) }),
+  RuleToTest: writtenRule.extend({ since: duration.exactOptional().describe('The time to look back; 1d by default.') }),
+  RuleTest,
+  Alert,
+  AlertList,
+  Receiver,
+  NewReceiver,
+  ReceiverList: z.object({ receivers: z.array(Receiver) }),
+  ReceiverTest: z.object({ name: text, sent: z.literal(true) }),
+  Silence,
+  NewSilence,
+  SavedSilence: Silence.extend({ warnings: texts.describe('Points out hosts and rules that do not exist.') }),
+  SilenceList: z.object({ silences: z.array(Silence) }),
+  RecordingRule,
+  NewRecordingRule: z.strictObject({ promql: text, every: duration.exactOptional(), labels: labels.exactOptional() }),
+  SavedRecordingRule: RecordingRule.extend({ warnings: texts }),
+  RecordingRuleList: z.object({ rules: z.array(RecordingRule) }),
+  DeletedName: z.object({ name: text }),
+  DeletedId: z.object({ id: text }),
+  Empty: z.object({}),
+};

@@ -1,0 +1,154 @@
+// The bodies and answers of cluster.ts.
+import { z } from 'zod';
+import { count, text, texts, time, version } from './common-schemas.ts';
+
+const BrokerStatus = z.object({
+  id: text,
+  state: text.describe('The state of the link to the broker.'),
+  grpc: text,
+  http: text,
+  role: text.describe('The role in the control group: leader, follower, learner, storageUncertain, none …'),
+  zone: text,
+  membership: z
+    .enum(['joining', 'member', 'away', 'leaving'])
+    .describe(
+      '`joining`: it has not announced itself yet. `away`: it was unreachable for so long that its shards are placed elsewhere.',
+    ),
+  storageUncertain: texts.describe(
+    'The groups in which the broker may have lost acknowledged data, and does not vote until it is repaired.',
+  ),
+});
+
+const NodeStatus = BrokerStatus.extend({
+  leads: z.array(count).describe('The shards that it leads.'),
+  replicas: z.array(count).describe('The shards that it has replicas of.'),
+});
+
+const StorageStatus = z.object({
+  kind: text.describe('`embedded`, or `redis` if rows are also written there.'),
+  state: z.enum(['ready', 'degraded']),
+  reason: text.describe('The reason why the storage is degraded; empty if it is not.'),
+  url: text.exactOptional().describe('The URL of the Redis that it writes to, without user and password.'),
+});
+
+const ShardMove = z.object({
+  to: texts.describe('The brokers that will get a replica.'),
+  from: texts.describe('The brokers whose replica will be removed.'),
+  fetching: texts.describe('The brokers in `to` that are fetching the data.'),
+});
+
+const ShardStatus = z.object({
+  id: count,
+  leader: text.nullable(),
+  replicas: texts,
+  state: z.enum(['active', 'leaderless']),
+  samplesPerSecond: z.number().describe('Averaged over the last few seconds.'),
+  moving: ShardMove.exactOptional().describe('Set while replicas of the shard have to move.'),
+});
+
+const Retention = z.object({
+  samplesMs: z.number(),
+  minutesMs: z.number(),
+  bytesMax: z.number().describe('The disk space for both; 0 if there is no limit.'),
+});
+
+const ClusterStatus = z.object({
+  clusterId: text.nullable(),
+  term: count.describe('The term of the control group.'),
+  leader: text.nullable().describe('The leader of the control group.'),
+  brokers: z.array(BrokerStatus),
+  shards: z.array(ShardStatus),
+  storage: StorageStatus.describe('The storage of the broker that responds.'),
+  events: z
+    .array(z.object({ atMs: time, subject: text, state: text, message: text }))
+    .describe('Recent events of the brokers, oldest first.'),
+  ringVersion: count.describe('The version of the layout: which broker has which shards.'),
+  retention: Retention.exactOptional().describe(
+    'Says how long the responding broker keeps samples and one-minute rollups. Missing if it has no limit, or no history.',
+  ),
+  certificateExpiresMs: time
+    .exactOptional()
+    .describe('The time at which the certificate of the responding broker expires. Missing if it has none.'),
+});
+
+const LinkStatus = z.object({
+  from: text,
+  to: text,
+  state: text,
+  since: time,
+  latencyMs: z.number().nullable().describe('The round-trip time; null if unknown.'),
+});
+const LinkList = z.object({ links: z.array(LinkStatus) });
+
+const BrokerFigures = z.object({
+  sessions: count,
+  subscriptions: count,
+  ackedRows: count,
+  rowsApplied: count,
+  samplesApplied: count,
+  duplicates: count,
+  conflicts: count,
+  hosts: count,
+  windowBytes: z.number(),
+  compute: z.object({
+    threads: count,
+    running: count,
+    done: count,
+    failed: count,
+    refused: count,
+    seconds: z.number(),
+  }),
+  sharedResults: z.object({ hits: count, misses: count }),
+  logPendingBytes: z.number(),
+  groups: count,
+  groupsLed: count,
+  peersUp: count,
+  peersLost: count,
+  history: z.object({ isFailing: z.boolean(), waitingParts: count, damagedFiles: count }),
+  queriesFailed: count,
+  raftDropped: count,
+});
+
+const Health = z.object({
+  ready: z.boolean(),
+  reasons: texts.describe('The reasons why the process is not ready; empty if it is.'),
+});
+
+const name = text.min(1);
+const group = name.describe('`control`, or `shard-N`.');
+
+export const clusterSchemas = {
+  BrokerStatus,
+  NodeStatus,
+  StorageStatus,
+  ShardMove,
+  ShardStatus,
+  Retention,
+  ClusterStatus,
+  NodeList: z.object({ nodes: z.array(NodeStatus) }),
+  NewNode: z.object({ id: name, grpc: name, http: text.exactOptional(), zone: text.exactOptional() }),
+  ChangedNode: z
+    .union([NodeStatus, z.object({ id: text })])
+    .describe('Has only the id if the responding broker does not list that broker.'),
+  LinkStatus,
+  LinkList,
+  AllLinks: LinkList.extend({ complete: z.boolean().describe('False if a broker did not answer.') }),
+  Ring: z.object({ version: count, shards: z.array(z.object({ id: count, replicas: texts })) }),
+  BrokerFigures,
+  Health,
+  BrokerHealth: Health.extend({ storage: StorageStatus.describe('Its state does not affect `ready`.') }),
+  Config: z.object({ version, config: z.record(text, z.number()).describe('The values of all keys.') }),
+  NewConfig: z.object({
+    version,
+    // The keys are checked by the code that checks them for gRPC.
+    config: z.unknown().meta({
+      type: 'object',
+      additionalProperties: { type: 'number' },
+      description: 'Missing keys get their defaults.',
+    }),
+  }),
+  SnapshotRequest: z.object({ group }),
+  Snapshot: z.object({ group: text, index: count.describe('The last entry in the snapshot.') }),
+  TransferRequest: z.object({ group, to: name }),
+  Transfer: z.object({ group: text, leader: text }),
+};

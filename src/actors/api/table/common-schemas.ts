@@ -1,0 +1,26 @@
+// The parts that the schemas of several features have.
+import { z } from 'zod';
+import { ERROR_CODES } from '../../../core/errors.ts';
+
+export const text = z.string();
+export const texts = z.array(text);
+export const count = z.int();
+export const labels = z.record(text, text);
+export const time = z.number().describe('Milliseconds since 1970.');
+export const version = z.int({ error: 'the number that GET returned' }).min(0);
+
+/** A measured value. JSON has no NaN and no infinity. */
+export const value = z.number().nullable().describe('Null if there is no value, or it is not finite.');
+
+export const completeness = {
+  complete: z.boolean().describe('False if some data is missing.'),
+  incompleteReason: text.exactOptional().describe('Says what is missing, if `complete` is false.'),
+};
+
+export const error = z.object({
+  code: z.enum(ERROR_CODES).describe('The name of a gRPC status.'),
+  message: text,
+  field: text.exactOptional().describe('The field, parameter or header that is wrong.'),
+});
+
+export const Failure = z.object({ error });

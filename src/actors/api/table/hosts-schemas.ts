@@ -1,0 +1,97 @@
+// The bodies and answers of hosts.ts.
+import { z } from 'zod';
+import { completeness, count, error, labels, text, texts, time, value } from './common-schemas.ts';
+
+const Host = z.object({
+  hostId: text,
+  state: text.describe('unseen, online, stale, suspect, offline or retired.'),
+  stateSince: time.nullable(),
+  current: z.boolean().describe('False if this is the last known state.'),
+  labels,
+  firstSeen: time.nullable(),
+  lastSeen: time.nullable(),
+  shard: count,
+  owner: text.describe("The broker that leads the host's shard."),
+  clockSkewMs: z.number(),
+  duplicates: z
+    .array(z.object({ agentId: text, address: text }))
+    .describe('The agents that report under this name, if there are several.'),
+});
+
+const HostList = z.object({
+  hosts: z.array(Host),
+  complete: z.boolean().describe('False if some hosts are missing or out of date.'),
+  reason: text.describe('The reason why the list is incomplete; empty if it is complete.'),
+});
+
+const warnings = texts.exactOptional().describe('Points out names in the query that nobody reports.');
+
+const Column = z.object({
+  metric: text,
+  labels,
+  unit: text,
+  kind: z.enum(['gauge', 'counter']).describe('The kind of the series, even if the values are aggregated.'),
+  values: z.array(value).describe('One for each timestamp.'),
+});
+
+const HostMetrics = z.object({
+  hostId: text,
+  ...completeness,
+  timestamps: z.array(time),
+  columns: z.array(Column),
+  warnings,
+});
+
+const textOrMs = z.union([text, z.number()]).exactOptional();
+
+const Batch = z.object({
+  requests: z.array(
+    z
+      .strictObject({
+        hostId: text,
+        metrics: z.union([texts, text]).exactOptional(),
+        start: textOrMs,
+        end: textOrMs,
+        step: textOrMs,
+        fn: text.exactOptional(),
+      })
+      .describe('The parameters of GET /api/v1/hosts/{id}/metrics.'),
+  ),
+});
+
+const BatchResults = z.object({
+  results: z
+    .array(z.union([z.object({ response: HostMetrics }), z.object({ error })]))
+    .describe('In the order of the requests.'),
+});
+
+const Aggregate = z.object({
+  series: z.array(
+    z.object({
+      group: labels,
+      timestamps: z.array(time),
+      values: z.array(value),
+      counts: z.array(count).describe('The number of samples behind each value.'),
+    }),
+  ),
+  ...completeness,
+  warnings,
+});
+
+const TopK = z.object({
+  rows: z.array(
+    z.object({
+      hostId: text,
+      value,
+      samples: count,
+      other: z.boolean().describe('True in the row for all other hosts.'),
+    }),
+  ),
+  hostsConsidered: count,
+  ...completeness,
+  warnings,
+});
+
+const DeletedHost = z.object({ hostId: text, state: z.literal('retired') });
+
+export const hostSchemas = { Host, HostList, DeletedHost, Column, HostMetrics, Batch, BatchResults, Aggregate, TopK };

@@ -1,0 +1,67 @@
+// The routes for hosts and their metrics.
+import type { Entries, Parameters } from './entry.ts';
+
+const TIME = 'Milliseconds since 1970, an RFC 3339 time, or a duration before now such as `-5m`.';
+const SELECTORS = 'A name, a glob, or `name{label=value}`; several with commas.';
+
+const params = { id: 'The name of the host.' } as const;
+const range = { start: { about: TIME }, end: { about: TIME } } as const satisfies Parameters;
+const fn = {
+  about: 'avg, min, max, sum, count, first, last, stddev, rate, increase, p50, p75, p90, p95, p99 or p999.',
+} as const;
+const step = { about: 'A duration such as `10s`, or milliseconds. There is one value for each step.' } as const;
+const selection = {
+  metric: { about: SELECTORS, isRequired: true },
+  fn,
+  hosts: { about: 'Names or globs, with commas.' },
+  labels: { about: 'Labels of the host or the series: `region=eu,rack=r*`.' },
+  ...range,
+} as const satisfies Parameters;
+
+export const hosts = {
+  'GET /api/v1/hosts': { summary: 'Lists the hosts.', at: 'both', access: 'viewer', answer: 'HostList' },
+  'GET /api/v1/hosts/{id}': { summary: 'Returns one host.', at: 'both', access: 'viewer', params, answer: 'Host' },
+  'DELETE /api/v1/hosts/{id}': {
+    summary: 'Deletes a host and its rows. Fails with 412 while the host is online.',
+    at: 'forwarded',
+    access: 'admin',
+    params,
+    answer: 'DeletedHost',
+  },
+  'GET /api/v1/hosts/{id}/metrics': {
+    summary: 'Returns the rows of a host in a range, or its newest row. With `fn` or `step`, it aggregates them.',
+    at: 'both',
+    access: 'viewer',
+    params,
+    query: { metrics: { about: SELECTORS }, ...range, step, fn },
+    answer: 'HostMetrics',
+  },
+  'POST /api/v1/query/batch': {
+    summary: 'Returns the rows of several hosts. Each request succeeds or fails by itself.',
+    at: 'both',
+    access: 'viewer',
+    whyOpen: 'It only reads.',
+    body: 'Batch',
+    isParsedByHandler: true,
+    answer: 'BatchResults',
+  },
+  'GET /api/v1/aggregate': {
+    summary: 'Aggregates a metric over hosts, by default for the last hour.',
+    at: 'both',
+    access: 'viewer',
+    query: { ...selection, by: { about: '`host`, `metric`, `series`, or any label; several with commas.' }, step },
+    answer: 'Aggregate',
+  },
+  'GET /api/v1/topk': {
+    summary: 'Ranks the hosts by a metric, by default for the last hour.',
+    at: 'both',
+    access: 'viewer',
+    query: {
+      ...selection,
+      k: { about: 'The number of hosts; 10 by default.', type: 'integer' },
+      order: { about: '`asc` returns the lowest values.', choices: ['desc', 'asc'] },
+      other: { about: 'Adds a row for all other hosts together.', type: 'boolean' },
+    },
+    answer: 'TopK',
+  },
+} as const satisfies Entries;

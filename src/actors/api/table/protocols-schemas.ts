@@ -1,0 +1,64 @@
+// The answers of protocols.ts.
+import { z } from 'zod';
+import { count, labels, text, texts } from './common-schemas.ts';
+
+const success = <Data extends z.ZodType>(data: Data) =>
+  z.object({ status: z.literal('success'), data, warnings: texts.exactOptional() });
+
+const sample = z.tuple([z.number(), text]).describe('Seconds since 1970, and the value as text.');
+const matrix = z.object({
+  resultType: z.literal('matrix'),
+  result: z.array(z.object({ metric: labels, values: z.array(sample) })),
+});
+const vector = z.object({
+  resultType: z.literal('vector'),
+  result: z.array(z.object({ metric: labels, value: sample })),
+});
+const single = z.object({ resultType: z.enum(['scalar', 'string']), result: sample });
+
+const PrometheusAlert = z.object({ labels, annotations: labels, state: text, activeAt: text, value: text });
+const evaluation = { evaluationTime: z.number(), lastEvaluation: text };
+const rule = z.object({
+  name: text,
+  query: text,
+  labels,
+  health: text,
+  lastError: text.exactOptional(),
+  ...evaluation,
+});
+const alertingRule = rule.extend({
+  type: z.literal('alerting'),
+  state: text,
+  duration: z.number(),
+  keepFiringFor: z.number(),
+  annotations: labels,
+  alerts: z.array(PrometheusAlert),
+});
+const ruleGroup = z.object({
+  name: text,
+  file: text,
+  interval: z.number(),
+  limit: count,
+  rules: z.array(z.union([alertingRule, rule.extend({ type: z.literal('recording') })])),
+  ...evaluation,
+});
+
+export const protocolSchemas = {
+  PrometheusResult: success(z.union([vector, matrix, single])),
+  PrometheusMatrix: success(matrix),
+  PrometheusText: success(text),
+  PrometheusNames: success(texts),
+  PrometheusSeries: success(z.array(labels)),
+  PrometheusMetadata: success(z.record(text, z.array(z.object({ type: text, help: text, unit: text })))),
+  PrometheusBuild: success(
+    z.object({ version: text, revision: text, branch: text, buildUser: text, buildDate: text, goVersion: text }),
+  ),
+  PrometheusAlert,
+  PrometheusRules: success(z.object({ groups: z.array(ruleGroup) })),
+  PrometheusAlerts: success(z.object({ alerts: z.array(PrometheusAlert) })),
+  PrometheusFailure: z.object({ status: z.literal('error'), errorType: text, error: text }),
+  OtlpAnswer: z.object({
+    partialSuccess: z.object({ rejectedDataPoints: count, errorMessage: text }).exactOptional(),
+  }),
+  OtlpFailure: z.object({ message: text }),
+};

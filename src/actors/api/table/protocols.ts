@@ -1,0 +1,102 @@
+// The routes of other projects' protocols: Prometheus's HTTP API and remote write, and OTLP.
+import type { Entries, Entry, Parameters } from './entry.ts';
+import type { SchemaName } from './json.ts';
+
+const TIME = 'Seconds since 1970, or an RFC 3339 time.';
+const PROTOBUF = 'application/x-protobuf';
+
+const promql = { query: { about: 'A PromQL query.', isRequired: true } } as const;
+const limit = { limit: { about: 'The largest number of results; 0 for all.', type: 'integer' } } as const;
+const range = { start: { about: TIME }, end: { about: TIME } } as const;
+const match = { about: 'Series selectors.', type: 'list' } as const;
+const selection = { 'match[]': match, ...range, ...limit } as const;
+
+const get = <Query extends Parameters, Name extends SchemaName>(summary: string, query: Query, answer: Name) =>
+  ({ summary, at: 'both', access: 'viewer', protocol: 'prometheus', query, answer }) as const;
+
+/** Grafana sends long queries as forms. */
+const asForm = <Get extends Entry & { query: Parameters }>({ query, ...entry }: Get) =>
+  ({ ...entry, whyOpen: 'It only reads.', bodyKind: 'form', form: query }) as const;
+
+const instant = get(
+  'Evaluates a PromQL query at one time.',
+  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit },
+  'PrometheusResult',
+);
+const overRange = get(
+  'Evaluates a PromQL query at each step of a range.',
+  {
+    ...promql,
+    start: { about: TIME, isRequired: true },
+    end: { about: TIME, isRequired: true },
+    step: { about: 'Seconds, or a duration such as `1m`.', isRequired: true },
+    ...limit,
+  },
+  'PrometheusMatrix',
+);
+const exemplars = get('Returns an empty list: exemplars are not stored.', { ...promql, ...range }, 'PrometheusNames');
+const format = get('Formats a PromQL query.', promql, 'PrometheusText');
+const series = get(
+  'Lists the series that match a selector.',
+  { ...selection, 'match[]': { ...match, isRequired: true } },
+  'PrometheusSeries',
+);
+const labels = get('Lists the names of labels.', selection, 'PrometheusNames');
+
+const write = { at: 'both', access: 'agent', whyOpen: 'Agents report samples.', bodyKind: 'bytes' } as const;
+
+export const protocols = {
+  'GET /prometheus/api/v1/query': instant,
+  'POST /prometheus/api/v1/query': asForm(instant),
+  'GET /prometheus/api/v1/query_range': overRange,
+  'POST /prometheus/api/v1/query_range': asForm(overRange),
+  'GET /prometheus/api/v1/query_exemplars': exemplars,
+  'POST /prometheus/api/v1/query_exemplars': asForm(exemplars),
+  'GET /prometheus/api/v1/format_query': format,
+  'POST /prometheus/api/v1/format_query': asForm(format),
+  'GET /prometheus/api/v1/series': series,
+  'POST /prometheus/api/v1/series': asForm(series),
+  'GET /prometheus/api/v1/labels': labels,
+  'POST /prometheus/api/v1/labels': asForm(labels),
+  'GET /prometheus/api/v1/label/{name}/values': {
+    ...get('Lists the values of a label.', selection, 'PrometheusNames'),
+    params: { name: 'The name of the label.' },
+  },
+  'GET /prometheus/api/v1/metadata': get(
+    'Returns the type and unit of metrics.',
+    { metric: { about: 'The name of one metric.' }, ...limit },
+    'PrometheusMetadata',
+  ),
+  'GET /prometheus/api/v1/status/buildinfo': get(
+    'Returns the version of Prometheus whose API this is.',
+    {},
+    'PrometheusBuild',
+  ),
+  'GET /prometheus/api/v1/rules': get(
+    'Lists the alert rules and recording rules.',
+    {
+      type: { about: 'Selects one kind of rules.', choices: ['alert', 'record'] },
+      'rule_name[]': { about: 'Selects rules by name.', type: 'list' },
+      'rule_group[]': { about: 'Selects groups by name.', type: 'list' },
+      'file[]': { about: 'Selects groups by `file`.', type: 'list' },
+      exclude_alerts: { about: 'Leaves out the active alerts.', type: 'boolean' },
+    },
+    'PrometheusRules',
+  ),
+  'GET /prometheus/api/v1/alerts': get('Lists the active alerts.', {}, 'PrometheusAlerts'),
+
+  'POST /prometheus/api/v1/write': {
+    summary: 'Stores the samples of a WriteRequest (remote write 1.0), compressed with Snappy.',
+    ...write,
+    bodyTypes: [PROTOBUF],
+    answer: 'Empty',
+  },
+  'POST /otlp/v1/metrics': {
+    summary: 'Stores the samples of an ExportMetricsServiceRequest. The answer has the Content-Type of the request.',
+    ...write,
+    protocol: 'otlp',
+    bodyTypes: [PROTOBUF, 'application/json'],
+    answer: 'OtlpAnswer',
+    answerType: PROTOBUF,
+  },
+} as const satisfies Entries;

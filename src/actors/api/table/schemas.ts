@@ -1,0 +1,22 @@
+// The schemas of all bodies and answers, by name. This file loads zod: import it for types only, or with `loadSchemas` (../check-body.ts).
+import { accessSchemas } from './access-schemas.ts';
+import { alertSchemas } from './alerts-schemas.ts';
+import { clusterSchemas } from './cluster-schemas.ts';
+import { Failure } from './common-schemas.ts';
+import { faultSchemas } from './faults-schemas.ts';
+import { hostSchemas } from './hosts-schemas.ts';
+import { machineSchemas } from './machines-schemas.ts';
+import { processSchemas } from './processes-schemas.ts';
+import { protocolSchemas } from './protocols-schemas.ts';
+
+export const schemas = {
+  Failure,
+  ...hostSchemas,
+  ...clusterSchemas,
+  ...alertSchemas,
+  ...accessSchemas,
+  ...protocolSchemas,
+  ...machineSchemas,
+  ...faultSchemas,
+  ...processSchemas,
+};
