@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=schema.json
-# A leader's disk is full. Samples of the hosts whose shards it leads wait; the others are taken. When there is room again it catches up by itself.
+# The disk of a shard's leader is full. It hands over to a broker that has space, so samples hardly wait. When there is room again it
+# catches up by itself.
 name: a disk fills up
 for: 25s
 steps:
-  - { at: 4s, fault: disk, kind: full, target: leader, for: 8s, as: the-full-disk }
+  - { at: 4s, fault: disk, kind: full, target: "shard:0/leader", for: 8s, as: the-full-disk }
 expect:
   - { nothing-lost: true }
-  - { available: 0.9 }
+  - { available: 1, within: 2s }
   - { recovered-within: 5s, after: the-full-disk }

@@ -15,8 +15,9 @@
 //      unacknowledged row, and the brokers drop duplicates.
 //   2. No batch is sent that would exceed the send window: the broker's limit on unacknowledged batches. It is 0 before the first answer.
 //   3. In a session, while rows are queued and the send window has room, a batch is in flight.
-//   4. If batches are in flight and the broker acknowledges none for `ackTimeoutMs` (it is paused, cut off, or has no quorum), the agent
-//      leaves it.
+//   4. If batches are in flight and the broker acknowledges none in time (it is paused, cut off, or has no quorum), the agent leaves it.
+//   5. The agent waits longer when all brokers are slow, or it would never see an answer. The wait for an acknowledgement doubles after
+//      each timeout, and then follows the time that acknowledgements take. The wait for a session doubles after several failures.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 
@@ -29,6 +30,8 @@ export interface AgentInput {
 export interface AgentContext extends AgentInput {
   /** Consecutive failures; 0 during a session. */
   readonly failures: number;
+  /** The current wait for an acknowledgement: `ackTimeoutMs`, or up to SLOWER_MAX times as long. */
+  readonly ackWaitMs: Millis;
   /** Maximum number of unacknowledged batches. */
   readonly sendWindow: number;
   /** Number of unacknowledged batches. */
@@ -43,8 +46,14 @@ export type AgentEvent = { readonly at: Millis } & (
   | { readonly type: 'retry.due' }
   /** The broker answered the Hello, the first message of a session. */
   | { readonly type: 'accepted'; readonly sendWindow: number; readonly heartbeatMs: Millis; readonly backlog: boolean }
-  /** The broker sent a message, which acknowledges `acked` batches. */
-  | { readonly type: 'answered'; readonly acked: number; readonly sendWindow: number; readonly heartbeatMs: Millis }
+  /** The broker sent a message, which acknowledges `acked` batches. The oldest of them was sent `tookMs` ago. */
+  | {
+      readonly type: 'answered';
+      readonly acked: number;
+      readonly tookMs?: Millis;
+      readonly sendWindow: number;
+      readonly heartbeatMs: Millis;
+    }
   /** A sample was added to the queue. */
   | { readonly type: 'recorded' }
   /** The actor has carried out `send`. */
@@ -69,6 +78,18 @@ export type AgentEffect =
 /** After this many unanswered heartbeats, the agent leaves the broker. */
 const UNANSWERED_MAX = 2;
 
+/** A timeout grows to at most this many times its configured length. By default that is 16 s; a broker gives up a batch after 15 s. */
+const SLOWER_MAX = 8;
+/** An acknowledgement may take this many times as long as the last one. That covers an election, which takes three round trips. */
+const ACK_TIMES = 4;
+/** With each quick acknowledgement, the wait shrinks to this share. From the longest wait, it is back after eight. */
+const SHRINK = 0.75;
+/** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
+const FAILURES_PER_DOUBLING = 3;
+
+const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
+  Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
+
 const noEffect = () => {};
 
 /** The number of batches that may be sent now. */
@@ -92,8 +113,9 @@ export const agentMachine = setup({
     unanswered: ({ context }) => context.unanswered >= UNANSWERED_MAX,
   },
   delays: {
-    connectTimeout: ({ context }) => context.connectTimeoutMs,
-    ackTimeout: ({ context }) => context.ackTimeoutMs,
+    connectTimeout: ({ context }) =>
+      context.connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(context.failures / FAILURES_PER_DOUBLING)),
+    ackTimeout: ({ context }) => context.ackWaitMs,
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
   actions: {
@@ -119,6 +141,10 @@ export const agentMachine = setup({
       event.type === 'answered'
         ? {
             inflight: Math.max(0, context.inflight - event.acked),
+            ackWaitMs:
+              event.acked === 0
+                ? context.ackWaitMs
+                : boundedAckWait(context, Math.max(ACK_TIMES * (event.tookMs ?? 0), SHRINK * context.ackWaitMs)),
             sendWindow: event.sendWindow,
             heartbeatMs: event.heartbeatMs,
             unanswered: 0,
@@ -128,6 +154,7 @@ export const agentMachine = setup({
     noteSent: assign(({ context, event }) =>
       event.type === 'sent' ? { inflight: context.inflight + event.batches, backlog: event.backlog } : context,
     ),
+    waitLonger: assign({ ackWaitMs: ({ context }) => boundedAckWait(context, 2 * context.ackWaitMs) }),
     noteBacklog: assign({ backlog: true }),
     countHeartbeat: assign({ unanswered: ({ context }) => context.unanswered + 1 }),
     countFailure: assign({
@@ -140,7 +167,15 @@ export const agentMachine = setup({
 }).createMachine({
   id: 'agent',
   description: "An agent's session with the cluster.",
-  context: ({ input }) => ({ ...input, failures: 0, sendWindow: 0, inflight: 0, backlog: false, unanswered: 0 }),
+  context: ({ input }) => ({
+    ...input,
+    ackWaitMs: input.ackTimeoutMs,
+    failures: 0,
+    sendWindow: 0,
+    inflight: 0,
+    backlog: false,
+    unanswered: 0,
+  }),
   initial: 'connecting',
   states: {
     connecting: {
@@ -178,7 +213,7 @@ export const agentMachine = setup({
             },
             awaiting: {
               description: 'Waits for the broker to acknowledge batches.',
-              after: { ackTimeout: { target: '#agent.backingOff', actions: 'disconnect' } },
+              after: { ackTimeout: { target: '#agent.backingOff', actions: ['disconnect', 'waitLonger'] } },
               on: {
                 sent: { actions: 'noteSent' },
                 answered: [

@@ -123,6 +123,8 @@ export interface BrokerHeartbeat {
   readonly ledGroups: readonly LedGroup[] | null;
   /** For each group in `ledGroups`, the commit index that the sender has told the receiver. */
   readonly commits: readonly LogIndex[];
+  /** True if the sender's disk has no space for proposals, so it should not lead. */
+  readonly isFull?: boolean;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.

@@ -32,6 +32,7 @@ const STEPS: readonly string[] = [
   'fault: network, target: broker-1<->broker-2, duplicate: 0.5, for: 800ms',
   'fault: network, target: broker-1<->broker-2, reorder: 0.5, for: 800ms',
   'fault: network, target: broker-1<->broker-2, delay: 100ms, jitter: 50ms, for: 800ms',
+  'fault: network, target: broker-1<->broker-2, delay: 1s, for: 800ms',
   'fault: network, target: broker-1<->broker-2, bandwidth: 2000, for: 800ms',
   'fault: network, target: broker-1->broker-2, hold: true, for: 800ms',
   'fault: network, target: broker-1<->broker-2, reset: true',

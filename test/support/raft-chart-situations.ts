@@ -83,6 +83,8 @@ const placed = (index: number, voters: string[], learners: string[] = []): Place
 /** b holds entry 6, but the leader's own disk does not. Entry 7 is in flight. */
 const busy: Situation['steps'] = [proposed, holds('b', 6), { ...proposed, bytes: 300 }, { type: 'read', read: 3 }];
 const reading: Situation['steps'] = [...serving, ...busy];
+const slow: UntimedEvent = { type: 'measured', conditions: { roundTripMs: 2_000, writeMs: 100, isFull: false } };
+const full: UntimedEvent = { type: 'measured', conditions: { roundTripMs: 0, writeMs: 0, isFull: true } };
 const LEARNER = { configurations: [placed(1, ['b', 'c', 'd'], ['a'])] };
 const REMOVED = { configurations: [placed(1, ['b', 'c', 'd'])] };
 
@@ -109,6 +111,13 @@ export const situations: readonly Situation[] = [
     input: { configurations: [...foundedBy([A, B, C]), placed(4, ['b', 'c'])] },
     steps: [{ ...heardB, commit: 4 } as UntimedEvent],
   },
+  {
+    name: 'follower-full',
+    what: 'a follower with a full disk',
+    like: 'follower',
+    about: ['timeoutNow', 'peer.closed', 'link.silent'],
+    steps: [...following, full],
+  },
   { name: 'alone', what: 'the only voter', about: ['timeout'], input: { configurations: foundedBy([A]) }, steps: [] },
   { name: 'pre-candidate', what: 'a member that asks for pre-votes', steps: ['timeout'] },
   {
@@ -116,6 +125,13 @@ export const situations: readonly Situation[] = [
     what: 'a member that asks for pre-votes, one of which was refused',
     like: 'pre-candidate',
     steps: ['timeout', { type: 'preVoteReply', ...from('c'), granted: false }],
+  },
+  {
+    name: 'pre-candidate-slow',
+    what: 'a member that asked for pre-votes a second ago, over links with a round trip of 2 s',
+    about: ['preVote', 'preVoteReply', 'timeout'],
+    steps: [slow, 'timeout'],
+    waitMs: 1_000,
   },
   { name: 'candidate', what: 'a member that asks for votes', steps: campaigning },
   {
@@ -141,6 +157,13 @@ export const situations: readonly Situation[] = [
     like: 'leader-serving',
     steps: reading,
     waitMs: DEFAULTS.electionMaxMs + 1,
+  },
+  {
+    name: 'leader-slow',
+    what: 'a leader that has had no reply for 4 s, over links with a round trip of 2 s',
+    about: ['beat', 'heartbeatReply', 'transfer'],
+    steps: [...reading, slow],
+    waitMs: 4_000,
   },
   {
     name: 'leader-transferring',

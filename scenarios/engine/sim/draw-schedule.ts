@@ -1,7 +1,13 @@
 // Draws the faults of a run from its seed. For each kind of fault there is a recipe.
 import type { Millis } from '../../../src/core/ids.ts';
 import { createRandom, type Random } from '../../../src/streams/random.ts';
-import { type FaultKind, faultKinds, type LaterFaultKind, laterFaultKinds, type SimOptions } from './options.ts';
+import {
+  type AnyFaultKind as AnyKind,
+  delayFaultKinds,
+  faultKinds,
+  laterFaultKinds,
+  type SimOptions,
+} from './options.ts';
 import {
   type PermanentFault,
   awaitKinds,
@@ -24,19 +30,21 @@ interface Draw {
   readonly random: Random;
   readonly size: number;
   readonly groups: number;
+  readonly electionMaxMs: Millis;
   anyone(): number;
   member(): readonly Target[];
   leader(): readonly Target[];
   duration(): Millis;
 }
 
-function createDraw(random: Random, { members, spares, groups, faults }: SimOptions): Draw {
+function createDraw(random: Random, { members, spares, groups, electionMaxMs, faults }: SimOptions): Draw {
   const size = members + spares;
   const anyone = () => random.integer(0, size - 1);
   return {
     random,
     size,
     groups,
+    electionMaxMs,
     anyone,
     member: () => [{ type: 'member', member: anyone() }],
     leader: () => [{ type: 'leader', group: random.integer(0, groups - 1) }],
@@ -73,8 +81,6 @@ const FOR_SNAPSHOTS: ReadonlySet<AnyKind> = new Set([
   'rottenSnapshot',
 ]);
 
-type AnyKind = FaultKind | LaterFaultKind;
-
 const disk =
   (kind: DiskFault['kind'], files: DiskFiles = 'log') =>
   (draw: Draw): Fault => ({
@@ -103,7 +109,27 @@ const clock =
 const shift = ({ random }: Draw): Millis =>
   (random.next() < 0.5 ? -1 : 1) * random.integer(1, [100, 1_000, 10_000, 3_600_000][random.integer(0, 3)] ?? 1);
 
-const recipes: Readonly<Record<AnyKind, (draw: Draw) => Fault>> = {
+/** Delays these links by up to two election timeouts each way, as 1 s does with the default options. It lasts long enough for an election. */
+function slowDown(draw: Draw, links: readonly { readonly from: number; readonly to: number }[]): Fault[] {
+  const { random, electionMaxMs } = draw;
+  const delayMs = random.integer(Math.ceil(electionMaxMs / 4), 2 * electionMaxMs);
+  const jitterMs = random.next() < 0.5 ? 0 : random.integer(1, delayMs);
+  const forMs = draw.duration() + random.integer(0, 10 * delayMs);
+  return links.map((each) => ({
+    fault: 'network',
+    ...plainLink,
+    link: { ...each, both: true },
+    delayMs,
+    jitterMs,
+    reset: false,
+    forMs,
+  }));
+}
+
+const allLinks = ({ size }: Draw) =>
+  Array.from({ length: size }, (_, to) => Array.from({ length: to }, (_unused, from) => ({ from, to }))).flat();
+
+const recipes: Readonly<Record<AnyKind, (draw: Draw) => Fault | Fault[]>> = {
   crash: (draw) => ({ fault: 'crash', targets: draw.member(), moment: 'now', forMs: draw.duration() }),
   crashLeader: (draw) => ({ fault: 'crash', targets: draw.leader(), moment: 'now', forMs: draw.duration() }),
   crashAtWrite: (draw) => ({ fault: 'crash', targets: draw.member(), moment: 'write', forMs: draw.duration() }),
@@ -149,6 +175,8 @@ const recipes: Readonly<Record<AnyKind, (draw: Draw) => Fault>> = {
     reset: true,
     forMs: 0,
   }),
+  slowLink: (draw) => slowDown(draw, [link(draw)]),
+  slowLinks: (draw) => slowDown(draw, allLinks(draw)),
   slowDisk: (draw) => ({
     fault: 'disk',
     targets: draw.member(),
@@ -255,14 +283,17 @@ function drawKind<K extends AnyKind>(random: Random, kinds: readonly K[], option
   });
 }
 
-function drawSteps(options: SimOptions, random: Random, kinds: readonly AnyKind[]): Step[] {
-  const { intervalMeanMs } = options.faults;
+/** Delays last long and add up, so they begin this many times less often than other faults. */
+const DELAYS_APART = 4;
+
+function drawSteps(options: SimOptions, random: Random, kinds: readonly AnyKind[], apart = 1): Step[] {
+  const intervalMeanMs = apart * options.faults.intervalMeanMs;
   const draw = createDraw(random, options);
   const steps: Step[] = [];
   for (let at = exponential(random, intervalMeanMs); at < options.safetyMs; at += exponential(random, intervalMeanMs)) {
     const kind = drawKind(random, kinds, options);
     if (kind === undefined) break;
-    steps.push({ atMs: at, ...recipes[kind](draw) });
+    for (const fault of [recipes[kind](draw)].flat()) steps.push({ atMs: at, ...fault });
   }
   return steps;
 }
@@ -282,6 +313,7 @@ export function drawSchedule(options: SimOptions): Schedule {
   const steps = [
     ...drawSteps(options, random.fork('steps'), faultKinds),
     ...drawSteps(options, random.fork('later steps'), laterFaultKinds),
+    ...drawSteps(options, random.fork('delay steps'), delayFaultKinds, DELAYS_APART),
   ];
   return { steps: steps.toSorted((a, b) => a.atMs - b.atMs), ending: drawEnding(options, random.fork('ending')) };
 }

@@ -73,18 +73,23 @@ const laterFaults = [
   'rottenGroup',
 ] as const;
 
+/** Long delays. They are drawn separately, too, and only in some runs, because little else happens while they last. */
+export const delayFaultKinds = ['slowLink', 'slowLinks'] as const;
+export type DelayFaultKind = (typeof delayFaultKinds)[number];
+
 export const faultKinds = [...commonFaults, ...rareFaults] as const;
 export const laterFaultKinds: readonly LaterFaultKind[] = laterFaults;
 export type LaterFaultKind = (typeof laterFaults)[number];
 export type FaultKind = (typeof faultKinds)[number];
+export type AnyFaultKind = FaultKind | LaterFaultKind | DelayFaultKind;
 
 export interface FaultOptions {
-  /** The average time between two faults. The `laterFaults` come in addition, at the same rate. */
+  /** The average time between two faults. The `laterFaults` come in addition, at the same rate, and delays at a lower one. */
   readonly intervalMeanMs: Millis;
   /** The average duration of a fault. */
   readonly durationMeanMs: Millis;
   /** The kinds of faults in this run, with their weights. Other kinds do not occur. */
-  readonly weights: Readonly<Partial<Record<FaultKind | LaterFaultKind, number>>>;
+  readonly weights: Readonly<Partial<Record<AnyFaultKind, number>>>;
 }
 
 export interface WorkloadOptions {
@@ -158,10 +163,10 @@ function drawSnapshots(random: Random, electionMaxMs: Millis): SimOptions['snaps
   };
 }
 
-const drawWeights = (random: Random, kinds: readonly (FaultKind | LaterFaultKind)[]): FaultOptions['weights'] =>
+const drawWeights = (random: Random, kinds: readonly AnyFaultKind[]): FaultOptions['weights'] =>
   Object.fromEntries(kinds.filter(() => random.next() < 0.5).map((kind) => [kind, random.integer(1, 10)]));
 
-const drawSomeOf = (random: Random, kinds: readonly (FaultKind | LaterFaultKind)[]): FaultOptions['weights'] =>
+const drawSomeOf = (random: Random, kinds: readonly AnyFaultKind[]): FaultOptions['weights'] =>
   random.next() < 0.4 ? drawWeights(random, kinds) : {};
 
 /** Equal seeds always lead to the same options, as long as this function does not change. */
@@ -204,6 +209,7 @@ export function drawOptions(seed: number | string): SimOptions {
         ...drawWeights(random, commonFaults),
         ...drawSomeOf(createRandom(seed).fork('rare faults'), rareFaults),
         ...drawSomeOf(createRandom(seed).fork('later faults'), laterFaults),
+        ...drawSomeOf(createRandom(seed).fork('delay faults'), delayFaultKinds),
       },
     },
     workload: {

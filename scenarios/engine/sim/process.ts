@@ -350,6 +350,7 @@ export function createProcess(ports: ProcessPorts): SimProcess {
       heartbeatMs,
       electionMinMs,
       electionMaxMs,
+      isFull: () => opened?.full === true,
       send: (to, heartbeat) => heartbeatsToSend.push({ to, heartbeat }),
     });
     for (const name of names) if (name !== self) heartbeats.opened(name);

@@ -26,7 +26,7 @@ export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | '
       if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock);
       const isCurrent = await hasCaughtUp(tokens, clock);
       const version = versionOf(tokens);
-      return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent };
+      return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent, index: tokens.index() };
     }),
     route('GET /api/v1/audit', () => ({ changes: audit() })),
   ];

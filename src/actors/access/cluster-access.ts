@@ -3,6 +3,7 @@ import { distinctUntilChanged, map, type Observable, share, skip, startWith } fr
 import type { AuditRecord } from '../../core/control/audit-log.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
+import type { LogIndex } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createStoredDocuments, type StoredDocumentsPorts } from '../control/stored-documents.ts';
 import { hashOf, parseToken, type Token, type Tokens } from './tokens.ts';
@@ -11,6 +12,8 @@ import type { Json } from '../api/table/json.ts';
 export interface ClusterTokens extends Tokens {
   /** Resolves when this broker has applied all changes that were committed before the call. Rejects without a majority. */
   caughtUp(): Promise<void>;
+  /** The last entry of the control group that this broker has applied. */
+  index(): LogIndex;
   /** @returns the new token. Only its hash is stored, so it cannot be shown again. */
   create(request: Json<'NewToken'>): Promise<Json<'CreatedToken'>>;
   /** @throws VedetteError NOT_FOUND */
@@ -28,6 +31,7 @@ export interface ClusterAccessPorts extends StoredDocumentsPorts {
   readonly state: Pick<ControlState, 'documents' | 'audit' | 'cluster'>;
   /** Emits when the state of the control group has changed. */
   readonly changes: Observable<void>;
+  readonly index: () => LogIndex;
   /** Creates random text that nobody can guess. */
   readonly newSecret: () => string;
   readonly clock: Clock;
@@ -45,6 +49,7 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
   return {
     tokens: {
       caughtUp: ports.caughtUp,
+      index: ports.index,
       get areLoaded() {
         return state.cluster !== null;
       },

@@ -83,7 +83,12 @@ interface Session {
   readonly subscription: Subscription;
   readonly batcher: Batcher;
   /** The unacknowledged batches, oldest first. */
-  inflight: { readonly sequence: number; readonly throughSequence: number; readonly rows: number }[];
+  inflight: {
+    readonly sequence: number;
+    readonly throughSequence: number;
+    readonly rows: number;
+    readonly sentAt: Millis;
+  }[];
   /** True after the broker's first answer. */
   accepted: boolean;
 }
@@ -205,6 +210,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       machine.send({ type: 'moved', at: clock.monotonic() });
       return;
     }
+    const at = clock.monotonic();
+    const tookMs = at - (current.inflight[0]?.sentAt ?? at);
     const acked = acknowledge(current, response);
     const heartbeatMs = response.heartbeatIntervalMs || options.heartbeatMs;
     if (!current.accepted) {
@@ -219,11 +226,11 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
         sendWindow: response.sendWindow,
         heartbeatMs,
         backlog: current.batcher.backlog,
-        at: clock.monotonic(),
+        at,
       });
       learnMembers();
     } else {
-      machine.send({ type: 'answered', acked, sendWindow: response.sendWindow, heartbeatMs, at: clock.monotonic() });
+      machine.send({ type: 'answered', acked, tookMs, sendWindow: response.sendWindow, heartbeatMs, at });
     }
     const { moveTo } = response;
     const failedAt = movesFailedAt.get(moveTo) ?? Number.NEGATIVE_INFINITY;
@@ -281,7 +288,12 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       const outgoing = current.batcher.next();
       if (outgoing === null) break;
       const sequence = outgoing.batch.sequence ?? 0;
-      current.inflight.push({ sequence, throughSequence: outgoing.throughSequence, rows: outgoing.rows });
+      current.inflight.push({
+        sequence,
+        throughSequence: outgoing.throughSequence,
+        rows: outgoing.rows,
+        sentAt: clock.monotonic(),
+      });
       current.wire.outbox.next({ batch: outgoing.batch });
     }
     machine.send({ type: 'sent', batches: sent, backlog: current.batcher.backlog, at: clock.monotonic() });

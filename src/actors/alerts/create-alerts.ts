@@ -34,7 +34,7 @@ const UNACKED_MS: Millis = 5_000;
 const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
 
-export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql'> {
+export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'slackMs' | 'promql'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
   readonly self: BrokerId;
@@ -68,6 +68,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     state,
     leaderlessShards: ports.leaderlessShards,
     others: ports.others,
+    slackMs: ports.slackMs,
     receivers: documents.receivers,
     outcomes: () => notifier.outcomes,
   });

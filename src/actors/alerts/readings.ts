@@ -52,6 +52,8 @@ export interface ReadingsPorts {
   readonly leaderlessShards: () => number;
   /** Clients of the brokers to which this one is connected. */
   readonly others: () => readonly MonitorClient[];
+  /** The time to add to the timeout of a call to one of them, because the links are slow. */
+  readonly slackMs?: (() => Millis) | undefined;
   readonly receivers: () => ReadonlyMap<string, unknown>;
   /** The outcome of the last message to each receiver (notifier.ts). */
   readonly outcomes: () => ReadonlyMap<string, string | null>;
@@ -131,7 +133,8 @@ export function createReadings(ports: ReadingsPorts): Readings {
 
   /** The answers of the brokers to which this one is connected. Calls that fail are left out. */
   async function askOthers<T>(ask: (client: MonitorClient, options: CallOptions) => Promise<T>): Promise<T[]> {
-    const answers = await Promise.allSettled(ports.others().map((client) => ask(client, { deadlineMs })));
+    const options = { deadlineMs: deadlineMs + (ports.slackMs?.() ?? 0) };
+    const answers = await Promise.allSettled(ports.others().map((client) => ask(client, options)));
     return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   }
 

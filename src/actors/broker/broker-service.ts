@@ -104,7 +104,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     const leader = request.path === 'rules' && !forwarded ? ports.controlLeader() : null;
     const client = leader === null ? null : directory.client(leader);
     if (client === null) return prometheus(request);
-    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs };
+    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + directory.slackMs() };
     return client.prometheus(request, options).catch(() => prometheus(request));
   }
 

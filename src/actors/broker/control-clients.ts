@@ -74,6 +74,7 @@ export function createControlClients({
     reachesLeader,
     others: () =>
       directory.brokers.flatMap((broker) => (broker.state === 'up' ? (directory.client(broker.id) ?? []) : [])),
+    slackMs: () => directory.slackMs(),
     leaderlessShards: ports.leaderlessShards,
     unackedForMs: () => parts.ingest.unackedForMs,
     hasLowestId: () => !peers.views.some((peer) => peer.state === 'up' && peer.id < id),
@@ -84,6 +85,7 @@ export function createControlClients({
   const access = createClusterAccess({
     ...stored,
     changes: control.changes,
+    index: () => control.raft.status.applied,
     newSecret: broker.newSecret,
     clock,
     warn,

@@ -180,6 +180,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     announced: control.state.brokers,
     shards: serving,
     ask: (...request) => rpc.ask(...request),
+    roundTripMs: raft.roundTripMs,
   });
   stops.add(directory);
   const leaderOf = (group: GroupId) =>
@@ -190,6 +191,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     peers,
     clock,
     leaderOf,
+    roundTripMs: raft.roundTripMs,
     handle: createRequestHandler({ self: id, control, groups: raft.groups, shards: serving, schemas, queue: rowQueue }),
   });
   stops.add(rpc);
@@ -258,6 +260,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     view,
     ask: rpc.ask,
     clock,
+    roundTripMs: raft.roundTripMs,
     random: random.fork('admin'),
   });
   stops.add(admin);

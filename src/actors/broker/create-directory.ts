@@ -1,6 +1,6 @@
 // Implements the directory with the connections and the groups of this broker.
 import { type Observable, Subject } from 'rxjs';
-import type { BrokerId, ClusterId, ShardId } from '../../core/ids.ts';
+import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import type { BrokerFacts } from '../../core/control/agreed-members.ts';
 import { shardOf } from '../../core/placement.ts';
 import type { BrokerInfo, Directory } from '../shard/directory.ts';
@@ -10,7 +10,7 @@ import type { Layouts } from '../shard/placement/layout.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
 import { isLinked } from '../peers/relay.ts';
-import type { Rpc } from '../peers/rpc.ts';
+import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
 
 export interface ClusterDirectoryPorts {
   readonly self: BrokerId;
@@ -28,6 +28,7 @@ export interface ClusterDirectoryPorts {
   readonly peers: Pick<Peers, 'views' | 'changes'>;
   readonly clients: (address: string) => MonitorClient;
   readonly ask: Rpc['ask'];
+  readonly roundTripMs: () => Millis;
 }
 
 export interface ClusterDirectory extends Directory {
@@ -93,6 +94,7 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
     shards,
     leaderOf,
     isCurrent: (shard) => leads.isCurrent(shard),
+    slackMs: () => REQUEST_ROUND_TRIPS * ports.roundTripMs(),
     changes,
     client(broker) {
       const address = peers.views.find(({ id }) => id === broker)?.grpcAddress;

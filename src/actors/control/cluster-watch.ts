@@ -18,7 +18,7 @@ export interface ClusterWatchPorts {
   readonly self: BrokerId;
   readonly control: Pick<ControlGroup, 'raft' | 'state' | 'config' | 'propose'>;
   readonly peers: Pick<Peers, 'views' | 'changes'>;
-  readonly directory: Pick<Directory, 'shardCount' | 'leaderOf'>;
+  readonly directory: Pick<Directory, 'shardCount' | 'leaderOf' | 'slackMs'>;
   readonly clock: Clock;
 }
 
@@ -44,7 +44,9 @@ export function createClusterWatch({ self, control, peers, directory, clock }: C
   /** True if the broker has been unreachable for `awayAfterMs`. False for members that have never announced themselves (no `incarnation`). */
   function isAway(id: BrokerId): boolean {
     const since = unlinkedSince.get(id);
-    return since !== undefined && clock.monotonic() - since >= awayAfterMs && state.brokers.get(id)?.incarnation !== '';
+    // Over a slow link, it takes several round trips to connect again.
+    const afterMs = awayAfterMs + directory.slackMs();
+    return since !== undefined && clock.monotonic() - since >= afterMs && state.brokers.get(id)?.incarnation !== '';
   }
 
   /** True if the broker's replicas should be rebuilt on others. It stays a member, and gets replicas again when it returns. */

@@ -26,6 +26,8 @@ export interface ControlProposerPorts {
   readonly calls: Pick<LeaderCalls, 'call'>;
   /** The leader of the control group, if this broker knows it. */
   readonly leader: () => BrokerId | null;
+  /** The time that a change may take, including its wait in the queue. Default: limits.control.deadlineMs. */
+  readonly deadlineMs?: () => Millis;
 }
 
 interface Work {
@@ -34,12 +36,13 @@ interface Work {
   readonly done: (outcome: RpcOutcome) => void;
 }
 
-const { deadlineMs, waitingMax } = limits.control;
+const { waitingMax } = limits.control;
 
 const STOPPING = notDone('UNAVAILABLE', 'this broker is stopping');
 const TOO_MANY = notDone('RESOURCE_EXHAUSTED', `${waitingMax} changes to the cluster are already waiting`);
 
-export function createControlProposer({ clock, calls, leader }: ControlProposerPorts): ControlProposer {
+export function createControlProposer(ports: ControlProposerPorts): ControlProposer {
+  const { clock, calls, leader, deadlineMs = () => limits.control.deadlineMs } = ports;
   const waiting: Work[] = [];
   let current: Work | null = null;
   let session: number | null = null;
@@ -87,7 +90,7 @@ export function createControlProposer({ clock, calls, leader }: ControlProposerP
 
   return {
     propose(change, done, call) {
-      const deadline = clock.monotonic() + deadlineMs;
+      const deadline = clock.monotonic() + deadlineMs();
       if (stopped || (call === undefined && waiting.length >= waitingMax)) {
         const outcome = stopped ? STOPPING : TOO_MANY;
         clock.defer(() => done(outcome));

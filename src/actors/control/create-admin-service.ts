@@ -25,7 +25,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { ControlGroup } from './control-group.ts';
 import { createControlProposer } from './control-proposer.ts';
 import { createLeaderCalls } from '../peers/leader-calls.ts';
-import type { Rpc } from '../peers/rpc.ts';
+import { REQUEST_ROUND_TRIPS, type Rpc } from '../peers/rpc.ts';
 import type { Random } from '../../streams/random.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 
@@ -36,6 +36,8 @@ export interface AdminServicePorts {
   readonly leaderOf: (group: GroupId) => BrokerId | null;
   readonly shardOf: (host: HostId) => ShardId;
   readonly ask: Rpc['ask'];
+  /** The longest round trip to another broker. */
+  readonly roundTripMs: () => Millis;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -54,7 +56,10 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
   const leader = () => control.raft.status.leader;
   const calls = createLeaderCalls({ clock, random, ask });
-  const proposer = createControlProposer({ clock, calls, leader });
+  const slackMs = () => REQUEST_ROUND_TRIPS * ports.roundTripMs();
+  /** A change may need two requests: one opens the session. */
+  const deadlineMs = () => limits.control.deadlineMs + 2 * slackMs();
+  const proposer = createControlProposer({ clock, calls, leader, deadlineMs });
 
   /** @returns the value in the result of the change. */
   function change(requested: ControlChange, call?: SessionCall): Promise<number> {
@@ -72,7 +77,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
 
   /** Resolves when this broker has applied everything that was acknowledged before the call. */
   async function caughtUp(): Promise<void> {
-    const deadline = clock.monotonic() + limits.control.readDeadlineMs;
+    const deadline = clock.monotonic() + limits.control.readDeadlineMs + slackMs();
     const index = await askLeader({ what: 'read' }, leader, deadline);
     await new Promise<void>((resolve, reject) => {
       const timeout = clock.after(Math.max(1, deadline - clock.monotonic()), () => {
@@ -144,7 +149,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
     async forgetHost(name) {
       const host = parseHostId(name, 'id');
       const group = shardGroup(shardOf(host));
-      const deadline = clock.monotonic() + limits.control.deadlineMs;
+      const deadline = clock.monotonic() + deadlineMs();
       await askLeader({ what: 'forget', group, host }, () => leaderOf(group), deadline);
     },
     async snapshot(name) {
@@ -156,7 +161,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
     async transfer(name, to) {
       const group = parseGroup(name, view.status().shards.length);
       const successor = parseMember(to, control.state.brokers, 'to');
-      const deadline = clock.monotonic() + limits.control.deadlineMs;
+      const deadline = clock.monotonic() + deadlineMs();
       await askLeader({ what: 'transfer', group, to: successor }, () => leaderOf(group), deadline);
     },
     stop() {

@@ -68,6 +68,9 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   const durations = createHistogram();
   let knownBrokers: readonly KnownBroker[] = [];
   let clusterId = '';
+  /** The extra time that calls need because the links between brokers are slow, by the word of each broker that answers. */
+  const slackOf = new Map<string, Millis>();
+  const slackMs = (): Millis => Math.max(0, ...slackOf.values());
   /** The version of the layout that `knownBrokers` came with. */
   let version = -1;
   let timer: Timer | null = null;
@@ -97,7 +100,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   function askAll<T>(ask: Ask<T>, timeoutFactor: number): Promise<T> {
     async function askOne(client: MonitorClient): Promise<T> {
       try {
-        return await ask(client, callDeadlineMs * timeoutFactor);
+        return await ask(client, callDeadlineMs * timeoutFactor + slackMs());
       } catch (error) {
         if (isRetryable(error)) balancer.failed(client.address);
         throw error;
@@ -105,7 +108,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
     }
     return firstAnswer(balancer.next().map(clients), askOne, {
       clock,
-      timeoutMs: callTimeoutMs * timeoutFactor,
+      timeoutMs: callTimeoutMs * timeoutFactor + slackMs(),
       isRetryable,
       nameOf: ({ address }) => knownBrokers.find(({ grpcAddress }) => grpcAddress === address)?.id ?? address,
       failureMessage: 'no broker could answer',
@@ -143,10 +146,12 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
       const answer = await clients(address).listBrokers({ deadlineMs: callDeadlineMs });
       if (stopped) return null;
       balancer.answered(address, clock.monotonic() - began);
+      slackOf.set(address, answer.slackMs || 0);
       updateMembers(answer);
       return null;
     } catch (error) {
       balancer.failed(address);
+      slackOf.delete(address);
       return `${address}: ${describeError(error)}`;
     }
   }
@@ -166,6 +171,7 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
 
   async function pingMembers(): Promise<void> {
     const members = knownBrokers.length > 0 ? knownBrokers.map(({ grpcAddress }) => grpcAddress) : seeds;
+    for (const address of slackOf.keys()) if (!members.includes(address)) slackOf.delete(address);
     const failures = await Promise.all(members.map(ping));
     const isReachable = failures.includes(null);
     if (isReachable === isCutOff && !stopped) {

@@ -1,5 +1,5 @@
 // The dashboard's copy of the cluster's tokens. It long-polls a broker, and the next one if that fails. The broker answers as soon as the
-// tokens change, or after a second. So a revoked token stops working here at once, too. While no broker knows the latest tokens, the last known
+// tokens change, or after a second. So a revoked token stops working here at once, too. While no broker knows the latest tokens, the newest known
 // ones stay valid.
 import { Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
@@ -38,12 +38,14 @@ export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensP
       );
     if (status !== OK) return false;
     const answer = body as Json<'KnownTokens'>;
-    if (!answer.isCurrent && latest !== null) return false;
     if (answer.version === '') return false;
-    if (answer.version === latest?.version) return true;
-    latest = answer;
-    changes.next();
-    return true;
+    // Over slow links no broker can confirm in time that it is current. A later entry is newer all the same.
+    const isNewer = latest === null || (answer.index ?? 0) > (latest.index ?? Number.POSITIVE_INFINITY);
+    if (!answer.isCurrent && !isNewer) return false;
+    const isSame = answer.version === latest?.version;
+    latest = isSame ? { ...answer, tokens: latest?.tokens ?? [] } : answer;
+    if (!isSame) changes.next();
+    return answer.isCurrent || !isSame;
   }
 
   async function poll(): Promise<void> {

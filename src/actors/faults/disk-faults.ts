@@ -27,6 +27,8 @@ interface Active {
   touched: number;
 }
 
+const delayOf = ({ fault }: Active): Millis => (fault.kind === 'slow' ? fault.delayMs : 0);
+
 const systemError = (code: string, message: string): Error => Object.assign(new Error(`${code}: ${message}`), { code });
 
 export function createDiskFaults(): DiskFaults {
@@ -34,11 +36,12 @@ export function createDiskFaults(): DiskFaults {
   /** Finished operations whose callbacks wait until the disk no longer hangs. */
   let blocked: (() => void)[] = [];
 
+  /** Counts an operation for all faults of this kind. @returns one of them; of slow disks, the slowest. */
   function find(kind: DiskFault['kind']): Active | undefined {
     if (active.size === 0) return undefined;
-    const found = [...active].find(({ fault }) => fault.kind === kind);
-    if (found !== undefined) found.touched++;
-    return found;
+    const found = [...active].filter(({ fault }) => fault.kind === kind);
+    for (const each of found) each.touched++;
+    return found.sort((a, b) => delayOf(b) - delayOf(a))[0];
   }
 
   function wrap(disk: Disk, clock: Clock, die: () => void): Disk {

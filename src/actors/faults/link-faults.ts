@@ -6,7 +6,7 @@
 // Invariants
 //   1. A connection behaves like TCP: a lost packet is sent again later, and everything behind it waits. So messages are late, never missing
 //      or out of order, until the connection breaks. Only messages of Raft can arrive twice, because Raft alone promises to tolerate that.
-//   2. A connection over a cut link breaks after KEEPALIVE_MS, as the keepalive of gRPC breaks a silent one.
+//   2. A connection over a cut link breaks after KEEPALIVE_MS, as the keepalive of gRPC breaks a silent one (that takes 5 to 7 s).
 //   3. Each connection is disturbed only at the end that dialled it, so no fault counts twice.
 //   4. Without faults a message passes in the same turn.
 //   5. When a fault is lifted, the messages that it delayed are sent again at once.

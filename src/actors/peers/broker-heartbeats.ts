@@ -22,6 +22,7 @@
 //      than the work it does then, so it should wake once per interval, not once for each broker.
 //   6. If a follower relies on these heartbeats (`LinkState.watched`), it is told once when they end: after half of the minimum election
 //      timeout without a heartbeat, when the stream ends, and when the leader no longer lists the group.
+//   7. The replies measure the round trip to each broker (round-trip.ts). Each heartbeat also says whether the sender's disk is full.
 import { present } from '../../core/assert.ts';
 import { cached } from '../../core/cached.ts';
 import type { BrokerId, GroupId, LogIndex, Millis, Term } from '../../core/ids.ts';
@@ -30,8 +31,9 @@ import { arrived, type FailureDetector, newDetector, normalSilenceMs } from '../
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { BrokerHeartbeat, LedGroup } from '../../streams/envelope.ts';
 import type { Random } from '../../streams/random.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
+import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import { createProcessPauses } from './process-pauses.ts';
+import { createRoundTrip, type RoundTrip } from './round-trip.ts';
 
 export interface BrokerHeartbeats {
   /** Call this when the stream to a peer has opened. */
@@ -40,6 +42,8 @@ export interface BrokerHeartbeats {
   receive(from: BrokerId, heartbeat: BrokerHeartbeat): void;
   /** The state of the link to a leader. @param heardAt the time of the last message of the group itself. */
   linkState(leader: BrokerId, group: GroupId, term: Term, heardAt: Millis): LinkState;
+  /** The longest round trip to another broker; about 0 on a quick network. */
+  roundTripMs(): Millis;
   stop(): void;
 }
 
@@ -53,6 +57,8 @@ export interface BrokerHeartbeatsPorts {
   readonly electionMinMs: Millis;
   /** Longer silences end in an election, so the failure detector counts them as this long. */
   readonly electionMaxMs: Millis;
+  /** True if the disk of this broker has no space for proposals. */
+  readonly isFull?: () => boolean;
   readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
 }
 
@@ -70,7 +76,11 @@ interface Link {
   confirmedAt: Millis;
   /** Groups that the peer does not confirm, and when it last did. */
   refused: ReadonlyMap<GroupId, Millis>;
+  /** The newest heartbeat that the peer has answered. */
+  answeredSeq: number;
+  roundTrip: RoundTrip;
   // The heartbeats from the peer.
+  isFull: boolean;
   peerRunId: number;
   seq: number;
   heardVersion: number;
@@ -84,8 +94,8 @@ interface Link {
   detector: FailureDetector;
 }
 
-/** The number of sent heartbeats to remember. Replies to older ones are ignored. */
-const REMEMBERED = 64;
+/** The number of sent heartbeats to remember. Replies to older ones are ignored. By default, these are the last 25 s. */
+const REMEMBERED = 512;
 /** Two intervals for the heartbeat and two for its reply, as each can be up to one interval late. */
 const CONFIRMED_FOR_INTERVALS = 4;
 /** A broker that follows another one's timing waits this much longer than the interval, and then sends by itself. */
@@ -93,7 +103,7 @@ const FOLLOWER_INTERVAL_FACTOR = 1.1;
 const NEVER: Millis = Number.NEGATIVE_INFINITY;
 const RUN_ID_MAX = 0x7fff_ffff;
 
-const newLink = (): Link => ({
+const newLink = (heartbeatMs: Millis): Link => ({
   open: false,
   ledGroups: [],
   version: 1,
@@ -101,6 +111,9 @@ const newLink = (): Link => ({
   confirmedAt: NEVER,
   confirmedGroups: { version: 0, ledGroups: [] },
   refused: new Map(),
+  answeredSeq: 0,
+  roundTrip: createRoundTrip(heartbeatMs),
+  isFull: false,
   ...nothingHeard(),
   detector: newDetector,
 });
@@ -121,13 +134,16 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   const pauses = createProcessPauses(heartbeatMs / 2);
   const runId = ports.random.integer(1, RUN_ID_MAX);
   const sentAt = new Float64Array(REMEMBERED);
+  /** The other brokers at the last tick. */
+  const peers = new Map<BrokerId, PeerState>();
+  let longestRoundTripMs: Millis = 0;
   let seq = 0;
   let stopped = false;
   let dueAt = clock.monotonic() + heartbeatMs;
   let timer: Timer = clock.after(heartbeatMs, tick);
 
   function linkTo(peer: BrokerId): Link {
-    return cached(links, peer, newLink);
+    return cached(links, peer, () => newLink(heartbeatMs));
   }
 
   function tick(): void {
@@ -136,21 +152,34 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     const wait = pacemaker() === null ? heartbeatMs : heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
     dueAt = at + wait;
     timer = clock.after(wait, tick);
-    for (const [peer, link] of links) if (!link.silent && isSilent(link, at)) fallSilent(peer, link);
-    const longestNormalSilenceMs = Math.max(
-      0,
-      ...[...links.values()].map(({ detector }) => normalSilenceMs(detector, at)),
-    );
+    let longestNormalSilenceMs = 0;
+    longestRoundTripMs = 0;
+    for (const [peer, link] of links) {
+      if (!link.silent && isSilent(link, at)) fallSilent(peer, link);
+      const roundTripMs = link.roundTrip.tick(at);
+      peers.set(peer, { roundTripMs, isHeard: !link.silent, isFull: link.isFull });
+      longestRoundTripMs = Math.max(longestRoundTripMs, roundTripMs);
+      longestNormalSilenceMs = Math.max(longestNormalSilenceMs, normalSilenceOf(peer, at));
+    }
     for (const group of groups.values()) {
       group.beat({
         confirmation: (peer, term) => confirmation(peer, group.id, term, at),
         pausedMs,
         normalSilenceMs: longestNormalSilenceMs,
+        peers,
       });
     }
     seq++;
     sentAt[seq % REMEMBERED] = at;
     for (const [peer, link] of links) if (link.open) ports.send(peer, heartbeatFor(peer, link));
+  }
+
+  const roundTripTo = (peer: BrokerId): Millis => peers.get(peer)?.roundTripMs ?? 0;
+
+  /** The usual gaps, and a round trip: a lost packet holds up the stream for that long, and an election would take longer. */
+  function normalSilenceOf(peer: BrokerId, at: Millis): Millis {
+    const link = links.get(peer);
+    return link === undefined ? 0 : normalSilenceMs(link.detector, at) + roundTripTo(peer);
   }
 
   /** The broker whose timing this one follows; null for none. */
@@ -183,6 +212,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       version,
       ledGroups: acknowledged === version ? null : ledGroups,
       commits,
+      ...(ports.isFull?.() === true ? { isFull: true } : {}),
       ack:
         link.peerRunId === 0
           ? null
@@ -201,7 +231,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     // If the list has changed and the reply to the new one is on its way, the peer is not silent.
     return {
       at: confirmedAt,
-      isRecent: acknowledged === version && at - confirmedAt < CONFIRMED_FOR_INTERVALS * heartbeatMs,
+      isRecent:
+        acknowledged === version && at - confirmedAt < CONFIRMED_FOR_INTERVALS * heartbeatMs + roundTripTo(peer),
     };
   }
 
@@ -217,6 +248,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     else if (heartbeat.seq <= link.seq) return;
     noteArrival(link, at);
     link.seq = heartbeat.seq;
+    link.isFull = heartbeat.isFull === true;
     if (heartbeat.ledGroups !== null) {
       link.heardVersion = heartbeat.version;
       link.heardGroups = heartbeat.ledGroups;
@@ -232,7 +264,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     link.refusing = link.heardGroups
       .filter(({ group, term }, at) => groups.get(group)?.follows(from, term, heartbeat.commits[at] ?? 0) !== true)
       .map(({ group }) => group);
-    noteAnswer(link, heartbeat.ack);
+    noteAnswer(link, heartbeat.ack, at);
     if (dueAt - at > heartbeatMs / 2 || from !== pacemaker()) return;
     timer.cancel();
     tick();
@@ -263,8 +295,12 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     return heardAt === NEVER ? NEVER : heardAt + pauses.within(heardAt, at, dueAt);
   }
 
-  function noteAnswer(link: Link, ack: BrokerHeartbeat['ack']): void {
+  function noteAnswer(link: Link, ack: BrokerHeartbeat['ack'], at: Millis): void {
     if (ack === null || ack.runId !== runId || ack.seq <= seq - REMEMBERED || ack.seq > seq) return;
+    const askedAt = present(sentAt[ack.seq % REMEMBERED], 'the time of every remembered heartbeat is known');
+    // The peer answers with its next heartbeat, so up to one interval is not the link's delay.
+    if (ack.seq > link.answeredSeq) link.roundTrip.answered(at - askedAt - heartbeatMs * FOLLOWER_INTERVAL_FACTOR);
+    link.answeredSeq = ack.seq;
     link.acknowledged = ack.version;
     const before = link.confirmedGroups;
     if (ack.version === link.version && ack.version !== before.version)
@@ -278,7 +314,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       return wasListed ? (refused.get(group) ?? confirmedAt) : NEVER;
     };
     link.refused = new Map(ack.refused.map((group) => [group, lastConfirmed(group)]));
-    link.confirmedAt = present(sentAt[ack.seq % REMEMBERED], 'the time of every remembered heartbeat is known');
+    link.confirmedAt = askedAt;
   }
 
   return {
@@ -287,8 +323,8 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     },
     closed(peer) {
       const link = linkTo(peer);
-      const { version, detector, confirmedAt, confirmedGroups, refused } = link;
-      links.set(peer, { ...newLink(), version, detector, confirmedAt, confirmedGroups, refused });
+      const { version, detector, roundTrip, confirmedAt, confirmedGroups, refused } = link;
+      links.set(peer, { ...newLink(heartbeatMs), version, detector, roundTrip, confirmedAt, confirmedGroups, refused });
       const until = withoutPauses(link.heardAt, clock.monotonic());
       for (const [group, term] of link.heardTerms) groups.get(group)?.linkSilent(peer, term, until);
     },
@@ -300,10 +336,11 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       const last = isInLedGroups ? Math.max(heardAt, link.heardAt) : heardAt;
       return {
         heardAt: withoutPauses(last, at),
-        normalSilenceMs: link === undefined ? 0 : normalSilenceMs(link.detector, at),
+        normalSilenceMs: normalSilenceOf(leader, at),
         watched: isInLedGroups && !link.silent,
       };
     },
+    roundTripMs: () => longestRoundTripMs,
     stop() {
       stopped = true;
       timer.cancel();

@@ -2,7 +2,7 @@
 //
 //   batches of a peer ─▶ envelopes ─▶ routeBy(group) ─▶ the inbox of each member
 import type { Observable } from 'rxjs';
-import type { BrokerId, GroupId } from '../../core/ids.ts';
+import type { BrokerId, GroupId, Millis } from '../../core/ids.ts';
 import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { BrokerHeartbeat, RaftEnvelope } from '../../streams/envelope.ts';
@@ -25,6 +25,8 @@ export interface RaftGroups {
   remove(group: GroupId): void;
   peerOpened(peer: BrokerId): void;
   peerClosed(peer: BrokerId): void;
+  /** The longest round trip to another broker; about 0 on a quick network. Timeouts of requests between brokers grow with it. */
+  readonly roundTripMs: () => Millis;
   /** Stops the routing and the heartbeats, but not the groups. */
   stop(): void;
 }
@@ -92,6 +94,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     heartbeatMs: options.heartbeatMs,
     electionMinMs: options.electionMinMs,
     electionMaxMs: options.electionMaxMs,
+    isFull: () => log.full,
     send(to, heartbeat) {
       showHeartbeat('sent', self, to, heartbeat);
       ports.sendHeartbeat(to, heartbeat);
@@ -157,6 +160,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       heartbeats.closed(peer);
       for (const group of groups.values()) group.peerClosed(peer);
     },
+    roundTripMs: () => heartbeats.roundTripMs(),
     stop() {
       receiving.unsubscribe();
       byGroup.stop();

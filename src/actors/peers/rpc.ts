@@ -8,6 +8,7 @@
 //   2. `notDone` means that the request will never be carried out. If a request may have arrived, but got no response, its outcome is `unknown`.
 //   3. A response is sent only on the stream of its request. On a later stream it could be taken for the response to another request,
 //      because a restarted process starts with the same ids.
+//   4. On slow links, a request gets more time than its caller asked for (`REQUEST_ROUND_TRIPS`).
 import type { ControlResult } from '../../core/control/control-sessions.ts';
 import { type BrokerId, type GroupId, type Millis, shardGroup } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -37,11 +38,16 @@ export interface RpcPorts {
   readonly leaderOf: (group: GroupId) => BrokerId | null;
   /** Handles a request to this broker, and calls `done` once. */
   readonly handle: Handler;
+  /** The longest round trip to another broker. Default: 0. */
+  readonly roundTripMs?: () => Millis;
 }
 
 const { requestsMax, rowRequestsMax } = limits.peers;
 
-export function createRpc({ self, peers, clock, leaderOf, handle }: RpcPorts): Rpc {
+/** One to the leader, one from there to a quorum, and one for a relay or a message that is sent again. */
+export const REQUEST_ROUND_TRIPS = 3;
+
+export function createRpc({ self, peers, clock, leaderOf, handle, roundTripMs = () => 0 }: RpcPorts): Rpc {
   const pending = createPending<ControlResult>(clock);
   const sentRequests = new Map<number, { readonly via: BrokerId; readonly settle: Done }>();
   /** The number of streams to each peer that have ended. This number identifies the current stream. */
@@ -77,7 +83,8 @@ export function createRpc({ self, peers, clock, leaderOf, handle }: RpcPorts): R
   }
 
   return {
-    ask(to, request, timeoutMs, done) {
+    ask(to, request, usualTimeoutMs, done) {
+      const timeoutMs = usualTimeoutMs + REQUEST_ROUND_TRIPS * roundTripMs();
       if (stopped) return refuse(done, 'UNAVAILABLE', `${self} is stopping`);
       if (to === self) return clock.defer(() => handle(request, timeoutMs, done));
       if (to !== null && isLinked(peers.views, to)) return send(to, request, false, timeoutMs, done);

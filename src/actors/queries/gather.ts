@@ -115,7 +115,7 @@ export function createGathering<Request, Result>(
       const broker = brokerFor(shard, attempt, readFrom);
       byBroker.set(broker, [...(byBroker.get(broker) ?? []), shard]);
     }
-    const withinMs = timeoutFactor * (attempt === 0 ? attemptMs : allShardsMs);
+    const withinMs = timeoutFactor * (attempt === 0 ? attemptMs : allShardsMs) + directory.slackMs();
     return Promise.all(
       [...byBroker].map(async ([broker, shards]): Promise<Part<Result>> => {
         const partRequest = { request, shards, readFrom };
@@ -128,7 +128,10 @@ export function createGathering<Request, Result>(
   return {
     readLocal,
     async gather(request, eventual) {
-      const until = clock.monotonic() + allShardsMs * kindFactor * timeoutFactorFor(startOf(request), clock.now());
+      const until =
+        clock.monotonic() +
+        directory.slackMs() +
+        allShardsMs * kindFactor * timeoutFactorFor(startOf(request), clock.now());
       const parts: Part<Result>[] = [];
       const shards = shardsOf(hostsOf(request), directory);
       let missing: readonly ShardId[] = shards;

@@ -122,10 +122,11 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     const { consistency, pageToken } = request;
     const ask = { hostIds: [...listing.patterns], limit: listing.limit, pageToken, consistency, shards };
     try {
-      const answer = client.listHosts(ask, { forwarded: true, deadlineMs: attemptMs });
+      const deadlineMs = attemptMs + directory.slackMs();
+      const answer = client.listHosts(ask, { forwarded: true, deadlineMs });
       const { hosts, nextPageToken, missingShards } = await withTimeout(
         clock,
-        attemptMs,
+        deadlineMs,
         `no response from ${broker}`,
         answer,
       );
@@ -152,7 +153,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
   }
 
   async function gather(listing: Listing, request: vedette.v1.ListHostsRequest): Promise<Part> {
-    const until = clock.monotonic() + listMs;
+    const until = clock.monotonic() + listMs + directory.slackMs();
     const parts: Part[] = [];
     let missing = listing.shards;
     for (let attempt = 0; missing.length > 0; attempt++) {

@@ -52,7 +52,12 @@ export function createQueries({ directory, clock, reach, reader }: QueriesPorts)
         state,
         labels: zone === '' ? {} : { zone },
       }));
-      return { clusterId: directory.clusterId ?? '', brokers, ringVersion: directory.ringVersion };
+      return {
+        clusterId: directory.clusterId ?? '',
+        brokers,
+        ringVersion: directory.ringVersion,
+        slackMs: directory.slackMs(),
+      };
     },
   };
 }

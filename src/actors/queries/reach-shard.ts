@@ -75,7 +75,12 @@ export function createReachShard(directory: Directory, clock: Clock): ReachShard
     const confirmed = new Promise<void>((resolve, reject) => {
       raft.read((error) => (error === null ? resolve() : reject(error)));
     });
-    return withTimeout(clock, confirmMs, `${directory.self} got no response from a quorum of shard ${id}`, confirmed);
+    return withTimeout(
+      clock,
+      confirmMs + directory.slackMs(),
+      `${directory.self} got no response from a quorum of shard ${id}`,
+      confirmed,
+    );
   }
 
   async function confirmed(shards: readonly Shard[]): Promise<Shard[]> {
@@ -91,7 +96,7 @@ export function createReachShard(directory: Directory, clock: Clock): ReachShard
   function ask<T>(broker: BrokerId, timeLeft: Millis, { askBroker, timeoutFactor = 1 }: ShardQuery<T>): Promise<T> {
     const client = directory.client(broker);
     if (client === null) throw unavailable(`${directory.self} has no address for ${broker}`);
-    const deadline = Math.max(1, Math.min(attemptMs * timeoutFactor, timeLeft));
+    const deadline = Math.max(1, Math.min(attemptMs * timeoutFactor + directory.slackMs(), timeLeft));
     return withTimeout(
       clock,
       deadline,
@@ -134,7 +139,7 @@ export function createReachShard(directory: Directory, clock: Clock): ReachShard
         await confirm(local);
         return reading.readReplica(local);
       }
-      const until = clock.monotonic() + deadlineMs * (reading.timeoutFactor ?? 1);
+      const until = clock.monotonic() + deadlineMs * (reading.timeoutFactor ?? 1) + directory.slackMs();
       for (let attempt = 0; ; attempt++) {
         try {
           return await tryLeader(shard, attempt, until - clock.monotonic(), reading);
@@ -152,7 +157,7 @@ export function createReachShard(directory: Directory, clock: Clock): ReachShard
       let last: unknown = unavailable(`no replica of shard ${shard} is known`);
       for (const broker of replicas(shard)) {
         try {
-          return await ask(broker, deadlineMs * (reading.timeoutFactor ?? 1), reading);
+          return await ask(broker, deadlineMs * (reading.timeoutFactor ?? 1) + directory.slackMs(), reading);
         } catch (error) {
           if (!isTransient(error)) throw error;
           last = error;

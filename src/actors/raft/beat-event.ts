@@ -10,10 +10,12 @@ export function beatEvent(
   { peers, term, leadership, options }: RaftContext,
   links: BeatLinks | undefined,
   at: Millis,
-  diskPendingMs: Millis,
+  busyMs: Millis,
 ): RaftEvent | null {
-  if (links === undefined) return { type: 'beat', diskPendingMs, at };
+  if (links === undefined) return { type: 'beat', diskPendingMs: busyMs, at };
   const { pausedMs, normalSilenceMs } = links;
+  // A paused process cannot see that its write has ended.
+  const diskPendingMs = Math.max(0, busyMs - pausedMs);
   let isQuiet =
     pausedMs === 0 &&
     leadership?.reads.length === 0 &&

@@ -3,12 +3,13 @@
 // sends the messages, and applies the committed entries.
 import { assert, unreachable } from '../../core/assert.ts';
 import type { VedetteError } from '../../core/errors.ts';
-import type { BrokerId, GroupId } from '../../core/ids.ts';
+import type { BrokerId, GroupId, Millis } from '../../core/ids.ts';
 import type { RaftContext } from '../../machines/raft/context.ts';
 import type { RaftEffect } from '../../machines/raft/effects.ts';
 import type { RaftEvent } from '../../machines/raft/events.ts';
 import { lastTerm } from '../../machines/raft/log-view.ts';
 import type { RaftMessage } from '../../machines/raft/messages.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { RaftEnvelope } from '../../streams/envelope.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
 import type { Applier } from './applier.ts';
@@ -33,6 +34,7 @@ export interface CarryOut {
 export interface CarryOutPorts {
   readonly group: GroupId;
   readonly log: LogStore;
+  readonly clock: Clock;
   readonly out: (envelope: RaftEnvelope) => void;
   readonly durability: Durability;
   /** The entries that came with the leader's message. */
@@ -52,6 +54,8 @@ export interface CarryOutPorts {
   readonly notLeading: () => VedetteError;
   /** Called with the last durable entry when it has changed. */
   readonly synced: (end: DurableEntry) => void;
+  /** Called for each write, with the time until it was durable. */
+  readonly wrote: (tookMs: Millis) => void;
   readonly isStopped: () => boolean;
 }
 
@@ -144,8 +148,10 @@ export function createCarryOut(ports: CarryOutPorts): CarryOut {
     const writeNumber = durability.addWrite(
       write.entries === undefined ? null : { index: view.lastIndex, term: lastTerm(view) },
     );
+    const beganAt = ports.clock.monotonic();
     log.write(write, () => {
       if (ports.isStopped()) return;
+      ports.wrote(ports.clock.monotonic() - beganAt);
       const end = durability.synced(writeNumber);
       if (end !== null) ports.synced(end);
     });

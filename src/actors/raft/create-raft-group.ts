@@ -12,6 +12,7 @@ import { BehaviorSubject } from 'rxjs';
 import { unavailable, type VedetteError } from '../../core/errors.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { replySlackMs } from '../../machines/raft/conditions.ts';
 import type { RaftEffect } from '../../machines/raft/effects.ts';
 import type { LinkState, RaftEvent } from '../../machines/raft/events.ts';
 import { membersOf } from '../../machines/raft/membership.ts';
@@ -31,15 +32,17 @@ import { configurationsIn } from './configurations.ts';
 import { createDurability } from './durability.ts';
 import { createEntrySender } from './entry-sender.ts';
 import { createGroupSnapshots } from './snapshots/group-snapshots.ts';
+import { createMeasuredConditions } from './measured-conditions.ts';
 import { checkRaftOptions } from './options.ts';
 import { appendEvent, eventOf } from './message-event.ts';
 import { createPendingReads } from './pending-reads.ts';
 import { type Batch, createProposals } from './proposals.ts';
 import type { Refusal } from './refusal.ts';
+import { keepsUp, successorWithSpace } from './successors.ts';
 import { statusOf } from './status.ts';
 import { startFrom } from './start.ts';
 import { createTransfers } from './transfers.ts';
-import type { RaftGroup, RaftGroupPorts, RaftStatus } from './raft-group.ts';
+import type { BeatLinks, RaftGroup, RaftGroupPorts, RaftStatus } from './raft-group.ts';
 import type { LogEntry } from '../stores/log-store.ts';
 
 const REPLIES: ReadonlySet<RaftMessage['type']> = new Set([
@@ -75,14 +78,16 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
   );
   const proposals = createProposals(clock, propose);
   const changes = createChanges(clock);
-  const answerTimeoutMs = limits.raft.answerTimeouts * options.electionMaxMs;
+  const measured = createMeasuredConditions();
+  const answerTimeoutMs = () =>
+    limits.raft.answerTimeouts * (options.electionMaxMs + replySlackMs(context().conditions));
   const transfers = createTransfers(group, clock, answerTimeoutMs);
   const reads = createPendingReads(
     clock,
     ports.random.integer(1, 0xffff_ffff),
     () => applier.applied,
     (read) => send({ type: 'read', read, at: clock.monotonic() }),
-    () => (leads() ? null : answerTimeoutMs),
+    () => (leads() ? null : answerTimeoutMs()),
   );
   const sender = createEntrySender({
     group,
@@ -104,9 +109,12 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     onError: ports.failed,
   });
   let stopped = false;
+  /** The other brokers at the last beat. */
+  let peerStates: BeatLinks['peers'];
   const carryOut = createCarryOut({
     group,
     log,
+    clock,
     out: ports.outbox,
     durability,
     carried,
@@ -121,6 +129,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     otherLeader,
     notLeading,
     synced: (end) => send({ type: 'log.synced', ...end, at: clock.monotonic() }),
+    wrote: measured.wrote,
     isStopped: () => stopped,
   });
   /** False only during the chart's first step, which has no effects. */
@@ -296,27 +305,25 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     transfer(to, done) {
       const begin = (): void => {
         if (stopped) return;
+        if (leads() && peerStates?.get(to)?.isFull === true) return transfers.ended(to, 'diskFull');
         send({ type: 'transfer', to, at: clock.monotonic() });
         if (to === self) transfers.ended(to, 'cancelled');
       };
       transfers.open(to, begin, (error) => done(to === self && leads() ? null : error));
     },
     beat(links) {
+      const at = clock.monotonic();
+      peerStates = links?.peers;
+      const conditions = measured.changed(context(), links, log.full);
+      if (conditions !== null) send({ type: 'measured', conditions, at });
       // Only leaders handle beats, and most groups are led by other brokers.
       if (!leads()) return;
-      const at = clock.monotonic();
       const beat = beatEvent(context(), links, at, log.busySince === null ? 0 : at - log.busySince);
       if (beat !== null) send(beat);
+      const to = member.status.serving ? successorWithSpace(context(), peerStates, ports.random) : undefined;
+      if (to !== undefined) send({ type: 'transfer', to, at });
     },
-    keepsUp(peer) {
-      const { leadership, commit } = context();
-      const progress = leadership?.progress[peer];
-      return (
-        progress?.state === 'replicate' &&
-        progress.repair === null &&
-        progress.match + limits.raft.lagEntriesMax >= commit
-      );
-    },
+    keepsUp: (peer) => keepsUp(context(), peerStates, peer),
     claimTo(peer) {
       const { term, leadership } = context();
       const progress = leadership?.progress[peer];

@@ -74,6 +74,16 @@ export interface Restoring {
   abandon(): void;
 }
 
+/** The state of another broker, as its heartbeats show it. */
+export interface PeerState {
+  /** The time by which answers come later than on a quick link. */
+  readonly roundTripMs: Millis;
+  /** True if its heartbeats arrive. */
+  readonly isHeard: boolean;
+  /** True if its disk has no space for proposals. */
+  readonly isFull: boolean;
+}
+
 /** The state of the broker's links at a heartbeat tick. */
 export interface BeatLinks {
   /** Null if the peer's broker does not confirm that the peer follows this leader in `term`. */
@@ -82,6 +92,8 @@ export interface BeatLinks {
   readonly pausedMs: Millis;
   /** Silences up to this long are normal at the moment. */
   readonly normalSilenceMs: Millis;
+  /** If omitted, links count as quick, and leadership stays with a full disk. */
+  readonly peers?: ReadonlyMap<BrokerId, PeerState>;
 }
 
 export interface RaftGroup {
@@ -117,9 +129,12 @@ export interface RaftGroup {
    * asynchronously.
    */
   transfer(to: BrokerId, done: (error: Error | null) => void): void;
-  /** Called at each heartbeat interval of the broker. @param links if omitted, every follower gets a heartbeat. */
+  /**
+   * Called at each heartbeat interval of the broker. A leader with a full disk then hands over, if another voter has space.
+   * @param links if omitted, every follower gets a heartbeat.
+   */
   beat(links?: BeatLinks): void;
-  /** True if this member leads, and `peer` has nearly all committed entries and intact storage. */
+  /** True if this member leads, and `peer` has nearly all committed entries, intact storage, and space on its disk. */
   keepsUp(peer: BrokerId): boolean;
   /** The term and commit index that this leader has sent to a follower. Null if this member does not lead, or the peer is unknown. */
   claimTo(peer: BrokerId): { readonly term: Term; readonly commit: LogIndex } | null;

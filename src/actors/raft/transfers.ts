@@ -11,22 +11,23 @@ type Done = (error: Error | null) => void;
 export interface Transfers {
   /** Calls `begin` in a later turn of the event loop, and then `done` once. */
   open(to: BrokerId, begin: () => void, done: Done): void;
-  ended(to: BrokerId, reason: TransferFailure): void;
+  ended(to: BrokerId, reason: TransferFailure | 'diskFull'): void;
   /** Reports the current leader. If that is another member, all pending transfers end. */
   leads(leader: BrokerId | null, self: BrokerId): void;
   stop(): void;
 }
 
-const REASONS: Readonly<Record<TransferFailure, string>> = {
+const REASONS: Readonly<Record<TransferFailure | 'diskFull', string>> = {
   notLeader: 'this broker does not lead the group',
   notServing: 'the leader has only just been elected',
   notVoter: 'it is not a voter, or its data is not repaired yet',
+  diskFull: 'its disk is full',
   replaced: 'another transfer has replaced this one',
   timedOut: 'it did not take over in time',
   cancelled: 'the transfer was cancelled',
 };
 
-export function createTransfers(group: GroupId, clock: Clock, timeoutMs: Millis): Transfers {
+export function createTransfers(group: GroupId, clock: Clock, timeoutMs: () => Millis): Transfers {
   const pending = new Map<BrokerId, { readonly callbacks: Done[]; readonly timer: Timer }>();
 
   function settle(to: BrokerId, error: Error | null): void {
@@ -45,13 +46,14 @@ export function createTransfers(group: GroupId, clock: Clock, timeoutMs: Millis)
       const waiting = pending.get(to);
       if (waiting !== undefined) waiting.callbacks.push(done);
       else {
-        const timer = clock.after(timeoutMs, () => settle(to, failure(to, REASONS.timedOut)));
+        const timer = clock.after(timeoutMs(), () => settle(to, failure(to, REASONS.timedOut)));
         pending.set(to, { callbacks: [done], timer });
       }
       clock.defer(begin);
     },
     ended(to, reason) {
-      settle(to, failure(to, REASONS[reason], reason === 'notVoter' ? 'FAILED_PRECONDITION' : 'UNAVAILABLE'));
+      const isPermanent = reason === 'notVoter' || reason === 'diskFull';
+      settle(to, failure(to, REASONS[reason], isPermanent ? 'FAILED_PRECONDITION' : 'UNAVAILABLE'));
     },
     leads(leader, self) {
       if (leader === null || leader === self) return;

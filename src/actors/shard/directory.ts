@@ -1,6 +1,6 @@
 // The cluster as this broker knows it: its members, the layout of the shards, their leaders, and a client for each broker.
 import type { Observable } from 'rxjs';
-import type { BrokerId, ClusterId, HostId, ShardId } from '../../core/ids.ts';
+import type { BrokerId, ClusterId, HostId, Millis, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { Shard } from './shard.ts';
@@ -34,6 +34,8 @@ export interface Directory {
   leaderOf(shard: ShardId): BrokerId | null;
   /** True if the replica on this broker is at most about a second behind its leader. */
   isCurrent(shard: ShardId): boolean;
+  /** The time to add to the timeout of a call that needs other brokers, because the links are slow. About 0 on a quick network. */
+  slackMs(): Millis;
   /** Emits when members, links or leaders changed. */
   readonly changes: Observable<void>;
   /** Returns a client for another broker. Null for this broker itself, and for unknown ones. */

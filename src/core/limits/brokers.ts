@@ -65,8 +65,8 @@ export const peers = {
   redialMaxMs: 500,
   /** After a link has been up for this time, the backoff starts again from its minimum. */
   steadyAfterMs: 2_000,
-  /** A stream is closed if its first message, the hello, has not arrived by then. */
-  helloTimeoutMs: 5_000,
+  /** A stream is closed if its first message, the hello, has not arrived by then. With TLS, that takes up to four round trips. */
+  helloTimeoutMs: 10_000,
   /**
    * Some refusals are temporary: the peer does not know this broker as a member yet, or is still connected to its previous process. They are
    * reported only after this time.

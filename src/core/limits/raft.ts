@@ -24,9 +24,11 @@ export const raft = {
   lagEntriesMax: 256,
   /** Bytes that wait for the disk, over all groups of a broker. At the limit proposals are refused with RESOURCE_EXHAUSTED. */
   pendingWriteBytesMax: 64 * MIB,
-  /** A leader gives up leadership if a write to its disk takes longer than this. */
+  /** A leader gives up leadership if a write to its disk takes longer than this, plus twice the time of its usual write. */
   diskTimeoutMs: 2_000,
-  /** Reads that were sent to the leader, and transfers of leadership, fail after this many election timeouts. */
+  /** Timeouts grow with the measured round trips and writes. Longer ones count as this long. */
+  measuredMaxMs: 10_000,
+  /** Reads that were sent to the leader, and transfers of leadership, fail after this many election timeouts, each with time for a reply. */
   answerTimeouts: 2,
   /** Linearizable reads that wait, per group. At the limit they are refused with RESOURCE_EXHAUSTED. */
   readsMax: 10_000,

@@ -1,5 +1,6 @@
 // The state of one group member, and the type of its decisions: pure functions from (context, event) to changes and effects.
 import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import { type Conditions, GOOD_CONDITIONS } from './conditions.ts';
 import { drawTimeout, type ElectionTimer } from './election-timer.ts';
 import type { RaftEffect, ReadId } from './effects.ts';
 import type { RaftEvent } from './events.ts';
@@ -15,7 +16,7 @@ export interface RaftOptions {
   readonly electionMaxMs: Millis;
   /** If the leader's process closes its connection, assume that the leader died, and start an election soon. */
   readonly closedConnectionHint: boolean;
-  /** A leader steps down when its disk has not answered for this long. */
+  /** A leader steps down when its disk has not answered for this long, or longer if its writes are usually slow. */
   readonly diskTimeoutMs: Millis;
   /** Identifies this run of the process; drawn at random when it starts. */
   readonly runId: RunId;
@@ -67,6 +68,7 @@ export interface RaftContext {
   /** The members to replicate to when this one leads, sorted. */
   readonly peers: readonly BrokerId[];
   readonly options: RaftOptions;
+  readonly conditions: Conditions;
   readonly term: Term;
   readonly votedFor: BrokerId | null;
   /** The leader of `term`, if known. */
@@ -139,6 +141,7 @@ export function initialContext(input: RaftInput): RaftContext {
     configurations,
     peers: peersIn(configurations, self, commit),
     options,
+    conditions: GOOD_CONDITIONS,
     term,
     votedFor,
     leader: null,
@@ -149,7 +152,7 @@ export function initialContext(input: RaftInput): RaftContext {
     applied: commit,
     // After a restart, wait a full timeout for a leader that this member does not know yet.
     heardAt: NEVER,
-    ...drawTimeout({ timer: { chance: input.seed >>> 0, timeout: 0, delay: 0 }, options }),
+    ...drawTimeout({ timer: { chance: input.seed >>> 0, timeout: 0, delay: 0 }, options, conditions: GOOD_CONDITIONS }),
     refused: null,
     campaign: { since: NEVER, votes: {} },
     leadership: null,

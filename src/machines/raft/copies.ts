@@ -12,6 +12,7 @@ export function copyOf(context: RaftContext): Mutable<RaftContext> {
     configurations: context.configurations,
     peers: context.peers,
     options: context.options,
+    conditions: context.conditions,
     term: context.term,
     votedFor: context.votedFor,
     leader: context.leader,

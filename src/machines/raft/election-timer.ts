@@ -1,5 +1,6 @@
 // Random numbers in a pure chart: the context holds the generator's state, and each draw returns the next state.
 import type { Millis } from '../../core/ids.ts';
+import { type Conditions, exchangeMs } from './conditions.ts';
 
 /** A member's election timer, and the random generator for its timeouts. */
 export interface ElectionTimer {
@@ -13,6 +14,7 @@ export interface ElectionTimer {
 interface Owner {
   readonly timer: ElectionTimer;
   readonly options: { readonly electionMinMs: Millis; readonly electionMaxMs: Millis };
+  readonly conditions: Conditions;
 }
 
 /** The longest wait when the leader is probably gone: short, and random so that followers do not all start at once. */
@@ -27,13 +29,15 @@ function draw(chance: number, below: number): { readonly value: number; readonly
 }
 
 /**
- * Draws a new election timeout from [min, max), and sets the timer to it. It is random, so that votes are rarely split.
+ * Draws a new election timeout from [min, max), and sets the timer to it. It is random, so that votes are rarely split. The timer also
+ * leaves time for a vote over slow links and disks, and that time varies in the same proportion.
  * @param times multiplies the delay of the timer.
  */
-export function drawTimeout({ timer, options }: Owner, times = 1): { readonly timer: ElectionTimer } {
+export function drawTimeout({ timer, options, conditions }: Owner, times = 1): { readonly timer: ElectionTimer } {
   const drawn = draw(timer.chance, options.electionMaxMs - options.electionMinMs);
   const timeout = options.electionMinMs + drawn.value;
-  return { timer: { chance: drawn.chance, timeout, delay: times * timeout } };
+  const forVote = Math.ceil((exchangeMs(conditions) * timeout) / options.electionMinMs);
+  return { timer: { chance: drawn.chance, timeout, delay: times * timeout + forVote } };
 }
 
 /** Sets the timer to a random delay of 0 to 20 ms. */

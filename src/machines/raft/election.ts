@@ -9,8 +9,11 @@
 //      election. So a member that was cut off cannot depose a leader that the others still hear.
 //   5. No member stays behind in an old term. The refusal of an old pre-vote names the newer term, and the sender adopts it. A
 //      leader of an old term gets the newer term in reply to its messages (following.ts), and steps down.
+//   6. A member with a full disk lets the others go first. It still campaigns if nobody else is elected, because its log may be the only
+//      complete one, and because reads need a leader.
 import { assert } from '../../core/assert.ts';
 import type { Millis, Term } from '../../core/ids.ts';
+import { replySlackMs } from './conditions.ts';
 import { drawHintDelay, drawTimeout } from './election-timer.ts';
 import { type Campaign, type Decision, NEVER, type RaftContext } from './context.ts';
 import { persist, type RaftEffect, send } from './effects.ts';
@@ -49,6 +52,18 @@ const deadline = (context: RaftContext, event: RaftEvent): Millis =>
 export function heardWithinTimeout(context: RaftContext, event: RaftEvent): boolean {
   return event.at < deadline(context, event);
 }
+
+/** A member with a full disk waits for this many elections of the others. One is not enough, because a vote may be split. */
+const ELECTIONS_OF_OTHERS = 3;
+
+/** The time until a follower checks whether its leader is silent (invariant 6). */
+export function followerDelay({ timer, conditions, options }: RaftContext): Millis {
+  if (!conditions.isFull) return timer.delay;
+  return timer.delay + ELECTIONS_OF_OTHERS * (options.electionMaxMs + replySlackMs(conditions));
+}
+
+export const noteConditions: Decision = (_context, event) =>
+  event.type === 'measured' ? { changes: { conditions: event.conditions } } : {};
 
 /** With a link that watches the leader, the timer is only a safety net: it runs for this many timeouts. */
 const WATCHED_TIMEOUTS = 16;
@@ -217,15 +232,20 @@ export const considerPreVote: Decision = (context, event) => {
   return { changes: { refused: { request: event, at: event.at } }, effects: [answerPreVote(context, event, false)] };
 };
 
+/** Two members act "at the same time" if neither can have heard of the other first. */
+const momentMs = ({ options, conditions }: RaftContext): Millis => options.heartbeatMs + conditions.roundTripMs;
+
 /**
  * Breaks the tie when two members with equal logs ask each other for pre-votes at the same time, for example after their leader
  * has closed its connections: the one with the smaller id refuses. If both granted, both would start the term and split the
- * votes. This holds only for a moment after the member has asked, so that it does not block the other one if it cannot win itself.
+ * votes. This holds only for a moment after the member has asked, and not if the other one has refused it. So it does not block the
+ * other one if it cannot win itself.
  */
-export function winsTie({ self, term, log, campaign, options }: RaftContext, event: RaftEvent): boolean {
+export function winsTie(context: RaftContext, event: RaftEvent): boolean {
+  const { self, term, log, campaign } = context;
   if (event.type !== 'preVote' || event.term !== term + 1 || event.from < self) return false;
   const isEqual = event.lastIndex === log.lastIndex && event.lastTerm === lastTerm(log);
-  return isEqual && event.at - campaign.since < options.heartbeatMs;
+  return isEqual && campaign.votes[event.from] !== false && event.at - campaign.since < momentMs(context);
 }
 
 /** For a leader, which steps down by itself when a quorum no longer answers, and for a pre-candidate that wins the tie. */
@@ -259,12 +279,12 @@ export const refuseVote: Decision = (context, event) =>
 
 /**
  * The leader's process closed its connection, so it is probably gone: forget when it was heard, and start an election after a
- * short delay. If a pre-vote was refused within the last heartbeat interval, because this link still seemed alive, grant it now.
+ * short delay. If a pre-vote was refused a moment ago, because this link still seemed alive, grant it now.
  * This is safe: a new term still needs a quorum of votes.
  */
 export const noteLeaderClosed: Decision = (context, { at }) => {
-  const { refused, options } = context;
+  const { refused } = context;
   const changes = { leader: null, heardAt: NEVER, refused: null, ...drawHintDelay(context) };
-  const grantsNow = refused !== null && at - refused.at <= options.heartbeatMs && wouldVote(context, refused.request);
+  const grantsNow = refused !== null && at - refused.at <= momentMs(context) && wouldVote(context, refused.request);
   return { changes, effects: grantsNow ? [answerPreVote(context, refused.request, true)] : [] };
 };

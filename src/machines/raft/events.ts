@@ -1,5 +1,6 @@
 // The events of a group member. Each carries `at`, the monotonic clock when it was delivered: the chart has no clock of its own.
 import type { BrokerId, LogIndex, Millis, Term } from '../../core/ids.ts';
+import type { Conditions } from './conditions.ts';
 import type { ReadId } from './effects.ts';
 import type { MembershipTarget, PlacedConfiguration } from './membership.ts';
 import type { RaftMessage } from './messages.ts';
@@ -62,6 +63,8 @@ export type RaftEvent = Timed &
       }
     /** The group is new and has never acknowledged anything, so this member's disk cannot have lost anything (repair.ts). */
     | { readonly type: 'trusted' }
+    /** The links or the disk have become slower or faster, or the disk has filled up or has space again. */
+    | { readonly type: 'measured'; readonly conditions: Conditions }
     /** Transfer leadership. */
     | { readonly type: 'transfer'; readonly to: BrokerId }
     /** The committed configuration no longer has this leader as a voter. */

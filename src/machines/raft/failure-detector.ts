@@ -24,7 +24,7 @@ const FACTOR = 1.5;
 const NONE: Gap = { ms: 0, at: 0 };
 export const newDetector: FailureDetector = { longest: NONE, second: NONE };
 
-const faded = ({ ms, at }: Gap, now: Millis): Millis => ms * 0.5 ** ((now - at) / HALF_LIFE_MS);
+const faded = ({ ms, at }: Gap, now: Millis, halfLifeMs: Millis): Millis => ms * 0.5 ** ((now - at) / halfLifeMs);
 
 /** Records a message that arrived at `at`, `gap` after the previous one. @param gapMax longer gaps count as this long. */
 export function arrived(
@@ -32,13 +32,18 @@ export function arrived(
   gap: Millis,
   at: Millis,
   gapMax: Millis,
+  halfLifeMs = HALF_LIFE_MS,
 ): FailureDetector {
   const newest = { ms: Math.min(gap, gapMax), at };
-  if (newest.ms >= faded(longest, at)) return { longest: newest, second: longest };
-  return newest.ms >= faded(second, at) ? { longest, second: newest } : { longest, second };
+  if (newest.ms >= faded(longest, at, halfLifeMs)) return { longest: newest, second: longest };
+  return newest.ms >= faded(second, at, halfLifeMs) ? { longest, second: newest } : { longest, second };
+}
+
+export function secondLongestMs({ second }: FailureDetector, at: Millis, halfLifeMs = HALF_LIFE_MS): Millis {
+  return faded(second, at, halfLifeMs);
 }
 
 /** Silences up to this long are normal. */
-export function normalSilenceMs({ second }: FailureDetector, at: Millis): Millis {
-  return FACTOR * faded(second, at);
+export function normalSilenceMs(detector: FailureDetector, at: Millis): Millis {
+  return FACTOR * secondLongestMs(detector, at);
 }

@@ -8,6 +8,7 @@
 //   3. When leadership ends, pending reads fail, and the progress of the followers is forgotten.
 import { assert, present } from '../../core/assert.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
+import { replySlackMs } from './conditions.ts';
 import { drawTimeout } from './election-timer.ts';
 import type { Decision, Leadership, Outcome, RaftContext } from './context.ts';
 import { copyOf, leadershipCopy, withCommit, withLog, withPeer, withProgress } from './copies.ts';
@@ -43,6 +44,9 @@ import { handOver } from './transferring.ts';
 
 const leadershipOf = ({ leadership }: RaftContext): Leadership =>
   present(leadership, 'a leader must have leadership state');
+
+/** A message that has no reply after this time is sent again. */
+const lostAfterMs = ({ options, conditions }: RaftContext): Millis => options.electionMinMs + replySlackMs(conditions);
 
 /**
  * Commits what a quorum holds, appends the next configuration if one is due, sends entries, answers reads, and hands over leadership.
@@ -214,7 +218,7 @@ export const takeHeartbeatReply: Decision = (context, event) => {
   const current = leadershipOf(context).progress[from];
   if (current === undefined) return {};
   if (needsRepair(current, event)) return beginRepair(context, event, at);
-  const kept = afterLoss(current, at, context.options.electionMinMs);
+  const kept = afterLoss(current, at, lostAfterMs(context));
   // The reply does not count, but the member is alive: send lost messages again, or a snapshot if it needs one.
   if (isStale(current, event)) return advanceAndVouch(context, from, heard(kept, at), at);
   return advanceAndVouch(context, from, answeredRound(kept, at, Math.max(current.round, round)), at);
@@ -271,7 +275,7 @@ export const beat: Decision = (context, event) => {
   for (const peer of context.peers) {
     const current = progress[peer];
     if (current === undefined) continue;
-    const kept = isConfirmed(peer) ? afterLoss(current, event.at, context.options.electionMinMs) : current;
+    const kept = isConfirmed(peer) ? afterLoss(current, event.at, lostAfterMs(context)) : current;
     const heardAt = answeredAt(current, peer, event);
     if (kept !== current || heardAt !== current.heardAt) progress = withPeer(progress, peer, heard(kept, heardAt));
   }

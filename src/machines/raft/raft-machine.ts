@@ -91,6 +91,7 @@ export const raftMachine = raft.createMachine({
     'log.synced': { actions: 'noteDurable' },
     applied: { actions: 'noteApplied' },
     compact: { actions: 'compactLog' },
+    measured: { actions: 'noteConditions' },
     propose: { actions: 'refuseNotLeader' },
     changeMembership: { actions: 'refuseChangeNotLeader' },
     transfer: { actions: 'refuseTransfer' },
@@ -131,7 +132,7 @@ export const raftMachine = raft.createMachine({
       description:
         'Stores the entries that the leader sends. Asks for pre-votes when the leader is silent for an election timeout.',
       after: {
-        electionTimeout: [
+        followerTimeout: [
           // Heartbeats do not restart the timer: that costs three times as much as recording when they arrived.
           { guard: 'heardWithinTimeout', target: 'follower', reenter: true, actions: 'restartTimer' },
           { description: 'leader silent', target: 'preCandidate' },
@@ -139,7 +140,7 @@ export const raftMachine = raft.createMachine({
       },
       on: {
         ...takesEntries,
-        timeoutNow: { description: 'leader hands over', guard: 'ofThisTerm', target: 'candidate' },
+        timeoutNow: { description: 'leader hands over', guard: 'mayLeadNow', target: 'candidate' },
         // The configuration that removes this member from the voters is now committed.
         applied: { guard: 'mayNotCampaign', target: 'opening', actions: 'noteApplied' },
         vote: { guard: 'mayVote', target: 'follower', reenter: true, actions: 'grantVote' },

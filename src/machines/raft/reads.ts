@@ -5,7 +5,8 @@
 // Invariants
 //   1. A read is answered only after a quorum has replied to a heartbeat round that started after the read was requested.
 //   2. It is answered only after an entry of the leader's own term is committed. Until then, the leader does not know what is committed.
-//   3. A leader that has not heard from a quorum for the longest election timeout steps down (check-quorum), and its reads fail.
+//   3. A leader that has not heard from a quorum for the longest election timeout and two round trips steps down (check-quorum), and
+//      its reads fail.
 //   4. The index for a read stays valid, whatever happens next. So a late answer is still correct.
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import type { Decision, Leadership, PendingRead, RaftContext } from './context.ts';
@@ -78,11 +79,15 @@ export function refuseAll({ self, term }: RaftContext, reads: readonly PendingRe
 
 // ---------------------------------------------------------------- check-quorum
 
-/** True if the leader has not heard from a quorum for the longest election timeout, or for `normalSilenceMs` if that is longer. */
+/**
+ * True if the leader has not heard from a quorum for the longest election timeout, or for `normalSilenceMs` if that is longer. Two round
+ * trips come on top: a broker's confirmation is one round trip old, and if it ends, a heartbeat of the group takes another.
+ */
 export function quorumIsSilent(context: RaftContext, event: RaftEvent): boolean {
-  const { self, configurations, leadership, options } = context;
+  const { self, configurations, leadership, options, conditions } = context;
   if (leadership === null) return false;
-  const limit = Math.max(options.electionMaxMs, event.type === 'beat' ? (event.normalSilenceMs ?? 0) : 0);
+  const silenceMs = Math.max(options.electionMaxMs, event.type === 'beat' ? (event.normalSilenceMs ?? 0) : 0);
+  const limit = silenceMs + 2 * conditions.roundTripMs;
   const lastHeard = reachedByQuorum(inForce(configurations).configuration, (voter) => {
     if (voter === self) return event.at;
     const follower = leadership.progress[voter];
@@ -100,9 +105,12 @@ export function answeredAt({ heardAt }: Progress, peer: BrokerId, event: RaftEve
   return Math.min(event.at, Math.max(heardAt, confirmedAt) + (event.pausedMs ?? 0));
 }
 
-/** True if the leader's disk has not answered for too long. Such a leader would keep its role, but could not write anything. */
-export function diskHangs({ options }: RaftContext, event: RaftEvent): boolean {
-  return event.type === 'beat' && (event.diskPendingMs ?? 0) > options.diskTimeoutMs;
+/**
+ * True if the leader's disk has not answered for too long. Such a leader would keep its role, but could not write anything. A disk that
+ * is always slow does not hang.
+ */
+export function diskHangs({ options, conditions }: RaftContext, event: RaftEvent): boolean {
+  return event.type === 'beat' && (event.diskPendingMs ?? 0) > options.diskTimeoutMs + 2 * conditions.writeMs;
 }
 
 // ---------------------------------------------------------------- members that are not the leader

@@ -22,6 +22,7 @@
 //      when a reply shows that the follower has everything that the leader removed, or when the term ends.
 import { assert } from '../../core/assert.ts';
 import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
+import { replySlackMs } from './conditions.ts';
 import type { Decision, RaftContext } from './context.ts';
 import { apply, type RaftEffect, send } from './effects.ts';
 import { answer, leaderHeard } from './following.ts';
@@ -37,13 +38,13 @@ export function needsSnapshot({ firstIndex }: LogView, { next, state }: Progress
 
 /** Starts a snapshot transfer, unless a probe is unanswered or the follower is silent: it would only delay transfers to others. */
 export function startSnapshotTransfer(
-  { options, term, log }: RaftContext,
+  { options, conditions, term, log }: RaftContext,
   to: BrokerId,
   follower: Progress,
   at: Millis,
   effects: RaftEffect[],
 ): Progress {
-  if (follower.probing || at - follower.heardAt > options.electionMaxMs) return follower;
+  if (follower.probing || at - follower.heardAt > options.electionMaxMs + replySlackMs(conditions)) return follower;
   effects.push({ type: 'sendSnapshot', params: { to, term } });
   // A late reply ends the transfer only if it shows that the follower has everything that the leader removed.
   return { ...follower, state: 'snapshot', next: log.firstIndex, inflight: [], probing: false };

@@ -7,8 +7,9 @@
 //
 // Invariants
 //   1. During a transfer, proposals and requests to change the membership are refused, so that the other member can catch up.
-//   2. A transfer always ends: when the leader steps down, after one election timeout, or when it is cancelled or replaced by a transfer to
-//      another member. Repeating the request does not extend it.
+//   2. A transfer always ends: when the leader steps down, after one election timeout (longer on slow links and disks), or when it is
+//      cancelled or replaced by a transfer to another member. Repeating the request does not extend it.
+//   3. A member with a full disk does not take over.
 import { present } from '../../core/assert.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import type { Decision, Leadership, RaftContext } from './context.ts';

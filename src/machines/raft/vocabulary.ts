@@ -1,5 +1,6 @@
 // The effects, guards and actions of the role chart (raft-machine.ts) by name, and the decision function behind each.
 import { setup } from 'xstate';
+import { replySlackMs } from './conditions.ts';
 import type { Decision, RaftContext, RaftInput } from './context.ts';
 import { copyOf } from './copies.ts';
 import type { RaftEffect } from './effects.ts';
@@ -52,6 +53,7 @@ const base = setup({
       following.holdsPrevious(context, event),
     // This member may have lost entries or votes that it acknowledged (repair.ts).
     isUncertain: ({ context }: Scope) => !context.intact,
+    mayLeadNow: ({ context, event }: Scope) => termOf(event) === context.term && !context.conditions.isFull,
     mayCampaign: ({ context }: Scope) => election.mayCampaign(context),
     mayNotCampaign: ({ context }: Scope) => !election.mayCampaign(context),
     isRemoved: ({ context }: Scope) => isRemoved(context),
@@ -84,7 +86,8 @@ const base = setup({
   },
   delays: {
     electionTimeout: ({ context }: Scope) => context.timer.delay,
-    transferTimeout: ({ context }: Scope) => context.options.electionMaxMs,
+    followerTimeout: ({ context }: Scope) => election.followerDelay(context),
+    transferTimeout: ({ context }: Scope) => context.options.electionMaxMs + replySlackMs(context.conditions),
   },
 });
 
@@ -102,6 +105,7 @@ export function decide(decision: Decision) {
 const byAction = {
   adoptTerm: election.adoptTerm,
   restartTimer: election.restartTimer,
+  noteConditions: election.noteConditions,
   noteSilence: election.noteSilence,
   noteLeaderHeard: election.noteLeaderHeard,
   forgetLeader: election.forgetLeader,

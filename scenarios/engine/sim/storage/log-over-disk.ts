@@ -6,7 +6,7 @@ import { payloadsOfGroup } from './group-payloads.ts';
 import { createLatency } from './latency.ts';
 import type { DiskOptions } from '../options.ts';
 import { createSimDisk } from './sim-disk.ts';
-import { clearFaults, injectOn, liftFrom, type SimStore } from './store.ts';
+import { createDiskTroubles, type SimStore } from './store.ts';
 
 /** Small, so that some batches of a run fit into the preallocated space and others do not. */
 const PREALLOCATE_BYTES = 4096;
@@ -14,6 +14,7 @@ const PREALLOCATE_BYTES = 4096;
 export function createLogOverDisk(random: Random, options: DiskOptions): SimStore {
   const latency = createLatency(random.fork('latency'), options);
   const disk = createSimDisk(random.fork('crashes'), latency);
+  const troubles = createDiskTroubles(disk, latency);
   const { segmentBytes, cacheBytes } = options;
   return {
     open: (clock, failed, warn) =>
@@ -31,19 +32,17 @@ export function createLogOverDisk(random: Random, options: DiskOptions): SimStor
       disk.faults.reached = reached;
     },
     crash() {
-      latency.forget();
-      // The kernel reports a failed sync only once, and then treats the lost pages as clean.
-      disk.faults.failSyncs = false;
+      troubles.crashed();
       disk.crash();
     },
     wipe: disk.wipe,
-    inject: (trouble) => injectOn(disk, latency, trouble),
-    lift: (trouble) => liftFrom(disk, latency, trouble),
+    inject: troubles.inject,
+    lift: troubles.lift,
     corrupt: (group) =>
       disk.corrupt('/log/', ...(group === null ? [] : [(segment: Uint8Array) => payloadsOfGroup(segment, group)])),
     tear(die) {
       disk.faults.tearing = die;
     },
-    stabilize: (maxMs) => clearFaults(disk, latency, maxMs),
+    stabilize: troubles.stabilize,
   };
 }

@@ -21,7 +21,7 @@ import type { DiskOptions } from '../options.ts';
 import type { Planted } from '../planted.ts';
 import { createSimDisk } from './sim-disk.ts';
 import type { DiskAwait } from '../schedule.ts';
-import { clearFaults, type DiskTrouble, injectOn, liftFrom } from './store.ts';
+import { createDiskTroubles, type DiskTrouble } from './store.ts';
 import { rule } from '../checks/violation.ts';
 
 /** The disk, which survives the process. */
@@ -67,6 +67,7 @@ export function createSnapshotDisk(
 ): SnapshotDisk {
   const latency = createLatency(random.fork('latency'), diskOptions);
   const disk = createSimDisk(random.fork('crashes'), latency);
+  const troubles = createDiskTroubles(disk, latency);
   /** The index of each group's newest snapshot when the process died. It must still be there at the next start. */
   const newestBeforeCrash = new Map<GroupId, LogIndex>();
   let opened: SnapshotStore | null = null;
@@ -128,8 +129,7 @@ export function createSnapshotDisk(
         for (const group of opened?.groups() ?? [])
           newestBeforeCrash.set(group, opened?.newest(group)?.meta.index ?? 0);
       opened = null;
-      latency.forget();
-      disk.faults.failSyncs = false;
+      troubles.crashed();
       disk.crash();
     },
     wipe() {
@@ -137,8 +137,8 @@ export function createSnapshotDisk(
       corrupted = false;
       disk.wipe();
     },
-    inject: (trouble) => injectOn(disk, latency, trouble),
-    lift: (trouble) => liftFrom(disk, latency, trouble),
+    inject: troubles.inject,
+    lift: troubles.lift,
     corrupt() {
       if (!disk.corrupt('/snapshots/')) return false;
       newestBeforeCrash.clear();
@@ -148,7 +148,7 @@ export function createSnapshotDisk(
     tear(die) {
       disk.faults.tearing = die;
     },
-    stabilize: (maxMs) => clearFaults(disk, latency, maxMs),
+    stabilize: troubles.stabilize,
   };
 }
 

@@ -45,7 +45,7 @@ export interface SimDiskFaults {
   /** The free space. A write that needs more fails after this many bytes. */
   freeBytes: number;
   /** Called when a sync fails, when a write does not fit, and when `free` reports less space than an empty disk has. */
-  touched: () => void;
+  touched: (by: 'full' | 'fsync-error') => void;
   /** If set, called once at the next asynchronous write, and must crash the process. Unsynced writes then survive only in part. */
   tearing: (() => void) | null;
   /** No asynchronous operation ends while this is true. */
@@ -191,12 +191,12 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
     faults.freeBytes -= Math.min(grows, faults.freeBytes);
     if (fits > 0) put(file, { type: 'write', position, bytes: bytes.subarray(0, fits) });
     if (fits === bytes.length) return null;
-    faults.touched();
+    faults.touched('full');
     return systemError('ENOSPC', 'no space left on the disk');
   }
 
   function failedSync(): Error {
-    faults.touched();
+    faults.touched('fsync-error');
     return systemError('EIO', 'the sync failed');
   }
 
@@ -360,7 +360,7 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
         return { release: () => locks.delete(path) };
       },
       free() {
-        if (faults.freeBytes < FREE_BYTES) faults.touched();
+        if (faults.freeBytes < FREE_BYTES) faults.touched('full');
         return faults.freeBytes;
       },
     };

@@ -30,22 +30,48 @@ export interface SimStore {
   stabilize(syncMaxMs: Millis): void;
 }
 
-export function injectOn({ faults }: SimDisk, latency: Latency, trouble: DiskTrouble): void {
-  if ('factor' in trouble) return latency.inject(trouble);
-  faults.touched = () => trouble.touched++;
-  if (trouble.kind === 'full') faults.freeBytes = 0;
-  else faults.failSyncs = true;
+/** The active faults of one disk. They may overlap: each lasts until it is lifted, and counts the operations that it affects. */
+export interface DiskTroubles {
+  readonly inject: SimStore['inject'];
+  readonly lift: SimStore['lift'];
+  readonly stabilize: SimStore['stabilize'];
+  /** The process has crashed. The kernel reports a failed sync only once, and then treats the lost pages as clean. */
+  crashed(): void;
 }
 
-export function liftFrom({ faults }: SimDisk, latency: Latency, trouble: DiskTrouble): void {
-  if ('factor' in trouble) latency.lift(trouble);
-  else if (trouble.kind === 'full') faults.freeBytes = Number.MAX_SAFE_INTEGER;
-  else faults.failSyncs = false;
-}
+export function createDiskTroubles({ faults }: SimDisk, latency: Latency): DiskTroubles {
+  const active = new Set<DiskTrouble>();
+  const ofKind = (kind: DiskTrouble['kind']) => [...active].filter((trouble) => trouble.kind === kind);
 
-export function clearFaults({ faults }: SimDisk, latency: Latency, maxMs: Millis): void {
-  latency.stabilize(maxMs);
-  faults.failSyncs = false;
-  faults.freeBytes = Number.MAX_SAFE_INTEGER;
-  faults.tearing = null;
+  function update(): void {
+    faults.failSyncs = ofKind('fsync-error').length > 0;
+    faults.freeBytes = ofKind('full').length > 0 ? 0 : Number.MAX_SAFE_INTEGER;
+  }
+
+  faults.touched = (kind) => {
+    for (const trouble of ofKind(kind)) trouble.touched++;
+  };
+  return {
+    inject(trouble) {
+      if ('factor' in trouble) return latency.inject(trouble);
+      active.add(trouble);
+      update();
+    },
+    lift(trouble) {
+      if ('factor' in trouble) return latency.lift(trouble);
+      active.delete(trouble);
+      update();
+    },
+    crashed() {
+      latency.forget();
+      for (const trouble of ofKind('fsync-error')) active.delete(trouble);
+      faults.failSyncs = false;
+    },
+    stabilize(maxMs) {
+      latency.stabilize(maxMs);
+      active.clear();
+      update();
+      faults.tearing = null;
+    },
+  };
 }

@@ -35,7 +35,10 @@ const KnownTokens = z.object({
     .describe('Empty if the dashboard already has this version.'),
   isCurrent: z
     .boolean()
-    .describe('False if the broker is cut off from the others, so that it may not have heard of the latest changes.'),
+    .describe(
+      'False if the broker is cut off from the others, or its links are slow, so that it may lack the latest changes.',
+    ),
+  index: z.number().optional().describe('The last entry of the control group that the tokens include.'),
 });
 
 export const accessSchemas = {

@@ -79,19 +79,22 @@ export function createAdminClient({
     const failures = new Map<string, string>();
     /** Brokers that refused access. They are not tried again. */
     const refused = new Set<unknown>();
+    /** Doubles after a timeout: if the links between brokers are slow, the next broker needs as long. */
+    let waitMs = attemptMs;
     for (let attempt = 1; ; attempt++) {
       const timeLeft = deadline - clock.monotonic();
       while (refused.has(clients[nextClient % clients.length])) nextClient++;
       const next = clients[nextClient % clients.length];
       if (timeLeft <= 0 || next === undefined) break;
       try {
-        const response = await unaryCall(next.client, method, request, { deadlineMs: Math.min(timeLeft, attemptMs) });
+        const response = await unaryCall(next.client, method, request, { deadlineMs: Math.min(timeLeft, waitMs) });
         isReached = true;
         return response;
       } catch (error) {
         if (!(error instanceof VedetteError) || !RETRIABLE.has(error.code)) throw error;
         // A broker that is unavailable for a moment says when to try again.
         isReached ||= error.code === 'PERMISSION_DENIED' || error.retryAfterMs !== undefined;
+        if (error.code === 'DEADLINE_EXCEEDED') waitMs *= 2;
         // A timeout says less than an earlier answer.
         if (error.code !== 'DEADLINE_EXCEEDED' || !failures.has(next.address))
           failures.set(next.address, describeError(error));

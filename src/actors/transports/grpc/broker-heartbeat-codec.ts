@@ -9,6 +9,7 @@ export function encodeBrokerHeartbeat({
   version,
   ledGroups,
   commits,
+  isFull,
   ack,
 }: BrokerHeartbeat): vedette.v1.IBrokerHeartbeat {
   return {
@@ -19,6 +20,7 @@ export function encodeBrokerHeartbeat({
     groups: (ledGroups ?? []).map(({ group }) => groupNumber(group)),
     terms: (ledGroups ?? []).map(({ term }) => term),
     commits: [...commits],
+    ...(isFull === true ? { full: true } : {}),
     heard:
       ack === null
         ? null
@@ -27,7 +29,7 @@ export function encodeBrokerHeartbeat({
 }
 
 export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): BrokerHeartbeat {
-  const { session, seq, version, listed, groups, terms, commits, heard } = heartbeat;
+  const { session, seq, version, listed, groups, terms, commits, full, heard } = heartbeat;
   return {
     kind: 'brokerHeartbeat',
     runId: session ?? 0,
@@ -38,6 +40,7 @@ export function decodeBrokerHeartbeat(heartbeat: vedette.v1.IBrokerHeartbeat): B
         ? (groups ?? []).map((group, at) => ({ group: groupFromNumber(group), term: terms?.[at] ?? 0 }))
         : null,
     commits: commits ?? [],
+    ...(full === true ? { isFull: true } : {}),
     ack: heard
       ? {
           runId: heard.session ?? 0,

@@ -14,14 +14,15 @@ const DEADLINE_MS = 5_000;
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * Reconnects fast, because the callers have their own backoff. Keepalive pings detect a silent server within seconds.
+ * Reconnects fast, because the callers have their own backoff. Keepalive pings detect a silent server within seconds. Their
+ * timeout must be longer than the round trip of a slow link, and than the pauses of a busy process.
  */
 export const channelOptions = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 200,
   'grpc.keepalive_time_ms': 2_000,
-  'grpc.keepalive_timeout_ms': 1_500,
+  'grpc.keepalive_timeout_ms': 5_000,
   'grpc.keepalive_permit_without_calls': 0,
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,

@@ -1,0 +1,25 @@
+// The state of a member's links and of its disk, and the time that they add to its timeouts. The actor measures them
+// (actors/raft/measured-conditions.ts).
+//
+// Invariants
+//   1. Conditions change only how long a member waits. No vote, commit or read depends on a time, so a wrong measurement cannot lose an
+//      entry or cause a stale read.
+//   2. With quick links and a quick disk that has space, they add nothing.
+import type { Millis } from '../../core/ids.ts';
+
+export interface Conditions {
+  /** The longest round trip to another member. */
+  readonly roundTripMs: Millis;
+  /** The time until a write to the log is durable. */
+  readonly writeMs: Millis;
+  /** True if the disk has no space for proposals. */
+  readonly isFull: boolean;
+}
+
+export const GOOD_CONDITIONS: Conditions = { roundTripMs: 0, writeMs: 0, isFull: false };
+
+/** The time from a request to its reply, if both sides write to disk first, as for a vote. The other disk is taken to be like this one. */
+export const exchangeMs = ({ roundTripMs, writeMs }: Conditions): Millis => roundTripMs + 2 * writeMs;
+
+/** The time to add to a timeout for a reply. It is twice the expected time, because delays vary. */
+export const replySlackMs = (conditions: Conditions): Millis => 2 * exchangeMs(conditions);
