@@ -6,12 +6,13 @@ import { strict as assert } from 'node:assert';
 import { Subject } from 'rxjs';
 import { test } from 'uvu';
 import { createBroker } from '../../src/actors/broker/create-broker.ts';
+import type { Shard } from '../../src/actors/shard/shard.ts';
 import type { Identity, IdentityStore } from '../../src/actors/stores/identity.ts';
 import type { BrokerLog } from '../../src/actors/stores/log-store.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
-import type { BrokerId, ClusterId } from '../../src/core/ids.ts';
+import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom, type Random } from '../../src/streams/random.ts';
 import type { SnapshotMessage } from '../../src/streams/snapshot-message.ts';
@@ -19,6 +20,7 @@ import type { Wire } from '../../src/streams/wire.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { openLogOn } from '../support/logs.ts';
+import { hostRows } from '../support/rows.ts';
 
 const ID = 'broker-1' as BrokerId;
 
@@ -206,5 +208,39 @@ test('a broker stops even if its log cannot be closed', () => {
   clock.advance(1);
   assert.equal(stopped, 1);
 });
+
+const ROWS = { rows: [hostRows('web-1', [], [1], [])], hosts: [] };
+/** Everything that can be asked of a shard and of its group. */
+const REQUESTS: Record<string, (shard: Shard, done: () => void) => void> = {
+  rows: (shard, done) => shard.propose(ROWS, done),
+  forget: (shard, done) => shard.forget('web-1' as HostId, done),
+  readEntries: (shard, done) => shard.readEntries(1, 1_000, done),
+  read: ({ raft }, done) => raft.read(done),
+  snapshot: ({ raft }, done) => raft.snapshot(done),
+  'second snapshot': ({ raft }, done) => raft.snapshot(done),
+  transfer: ({ raft }, done) => raft.transfer('broker-2' as BrokerId, done),
+  changeMembership: ({ raft }, done) =>
+    raft.changeMembership(raft.status.configuration.index, { voters: [ID], learners: [] }, 60_000, done),
+};
+
+for (const when of ['just before', 'a turn before', 'after'] as const)
+  test(`a shard answers every request that came ${when} its stop, once and without a timeout`, () => {
+    const { broker, clock } = start();
+    clock.advance(2_000);
+    const shard = broker.shards.get(0);
+    assert.ok(shard);
+    shard.propose(ROWS, () => {});
+    clock.advance(100);
+
+    const answered: string[] = [];
+    if (when === 'after') shard.stop();
+    for (const [name, ask] of Object.entries(REQUESTS)) ask(shard, () => answered.push(name));
+    if (when === 'a turn before') clock.step();
+    shard.stop();
+    clock.advance(10);
+    assert.deepEqual(answered.toSorted(), Object.keys(REQUESTS).sort());
+    clock.advance(61_000);
+    assert.equal(answered.length, Object.keys(REQUESTS).length, 'no request is answered twice');
+  });
 
 test.run();

@@ -84,12 +84,18 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
         subscription.unsubscribe();
         reject(new VedetteError('UNAVAILABLE', 'this broker is behind the control group', { retryAfterMs: 200 }));
       });
-      const subscription = control.applied.subscribe((applied) => {
-        if (applied < index) return;
-        timeout.cancel();
-        // This may be called before `subscription` is set.
-        clock.defer(() => subscription.unsubscribe());
-        resolve();
+      const subscription = control.applied.subscribe({
+        next(applied) {
+          if (applied < index) return;
+          timeout.cancel();
+          // This may be called before `subscription` is set.
+          clock.defer(() => subscription.unsubscribe());
+          resolve();
+        },
+        complete() {
+          timeout.cancel();
+          reject(new VedetteError('UNAVAILABLE', 'this broker is stopping'));
+        },
       });
     });
   }

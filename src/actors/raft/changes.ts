@@ -30,6 +30,7 @@ export function createChanges(clock: Clock): Changes {
 
   return {
     open(timeoutMs, begin, done) {
+      if (stopped) return clock.defer(() => done(refusal('stopped', null)));
       const ticket = nextTicket++;
       const settle = pending.add(timeoutMs, 'the membership change was not committed in time', done);
       clock.defer(() => {

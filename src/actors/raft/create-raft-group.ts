@@ -294,7 +294,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     },
     read: (done) => reads.ask(done),
     changeMembership(seen, target, timeoutMs, done) {
-      const refusal = log.full && leads() ? 'logFull' : stopped ? 'stopped' : null;
+      const refusal = log.full && leads() ? 'logFull' : null;
       const begin = (ticket: number): void => {
         if (refusal !== null) changes.refused(ticket, refusal, '', otherLeader());
         else send({ type: 'changeMembership', ticket, seen, target, at: clock.monotonic() });
@@ -340,8 +340,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     peerClosed: (peer) => send({ type: 'peer.closed', peer, at: clock.monotonic() }),
     peerOpened: (peer) => send({ type: 'peer.opened', peer, at: clock.monotonic() }),
     snapshot(done) {
-      if (snapshots === null || stopped)
-        clock.defer(() => done(unavailable(`this broker takes no snapshots of ${group}`), 0));
+      if (snapshots === null) clock.defer(() => done(unavailable(`this broker takes no snapshots of ${group}`), 0));
       else snapshots.create(done);
     },
     compact() {

@@ -153,7 +153,10 @@ export interface RaftGroup {
   snapshot(done: (error: Error | null, index: LogIndex) => void): void;
   /** Removes the entries that are no longer needed from the log. This also happens whenever entries are applied. */
   compact(): void;
-  /** Stops sending, writing and applying. Proposals end as `unknown`, or as `notDone` if they were still queued. Open reads fail. */
+  /**
+   * Stops sending, writing and applying. Every open request is answered at once, and later ones are refused. Proposals end as `unknown`,
+   * or as `notDone` if they were still queued.
+   */
   stop(): void;
 }
 

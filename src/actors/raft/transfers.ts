@@ -29,6 +29,7 @@ const REASONS: Readonly<Record<TransferFailure | 'diskFull', string>> = {
 
 export function createTransfers(group: GroupId, clock: Clock, timeoutMs: () => Millis): Transfers {
   const pending = new Map<BrokerId, { readonly callbacks: Done[]; readonly timer: Timer }>();
+  let stopped = false;
 
   function settle(to: BrokerId, error: Error | null): void {
     const waiting = pending.get(to);
@@ -43,6 +44,7 @@ export function createTransfers(group: GroupId, clock: Clock, timeoutMs: () => M
 
   return {
     open(to, begin, done) {
+      if (stopped) return clock.defer(() => done(unavailable('this broker is stopping')));
       const waiting = pending.get(to);
       if (waiting !== undefined) waiting.callbacks.push(done);
       else {
@@ -60,6 +62,7 @@ export function createTransfers(group: GroupId, clock: Clock, timeoutMs: () => M
       for (const to of [...pending.keys()]) settle(to, to === leader ? null : failure(to, `${leader} was elected`));
     },
     stop() {
+      stopped = true;
       for (const to of [...pending.keys()]) settle(to, unavailable('this broker is stopping'));
     },
   };

@@ -8,7 +8,8 @@
 //   1. Two snapshots are kept, and the log holds all entries after the older one. So if the newer one is damaged, the state can
 //      still be restored. The log also holds all entries after a snapshot that is being sent.
 //   2. While the state is being replaced, nothing is applied to it, and no snapshot of it is taken.
-import { describeError, VedetteError } from '../../../core/errors.ts';
+//   3. Every request for a snapshot gets one answer, also if the member stops. The store does not answer once it is closed.
+import { describeError, unavailable, VedetteError } from '../../../core/errors.ts';
 import type { BrokerId, ClusterId, GroupId, LogIndex, Term } from '../../../core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../core/limits.ts';
 import type { RaftContext } from '../../../machines/raft/context.ts';
@@ -73,37 +74,41 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
   const sending = new Map<BrokerId, StoredSnapshot>();
   let bytesAtLastSnapshot = 0;
   let isWriting = false;
-  /** Requests made while a snapshot is being taken. That snapshot may not cover everything that they need. */
-  let laterRequests: Request[] = [];
+  /** The requests that have no answer yet. */
+  let requests: readonly Request[] = [];
   let loading: { readonly source: SnapshotReader; readonly state: Restoring } | null = null;
   let restoreCount = 0;
   let isRestoring = false;
   let stopped = false;
 
   const newest = () => store.newest(group);
+  const stoppedError = () =>
+    unavailable(`the member of ${group} on this broker stopped before the snapshot was written`);
 
   function isDue(): boolean {
     return horizon.bytes() - bytesAtLastSnapshot >= Math.max(options.everyBytes, newest()?.bytes ?? 0);
   }
 
   function create(done: Request['done']): void {
-    const request = { done, minIndex: applier.applied };
-    if (isWriting) laterRequests.push(request);
-    else writeSnapshot([request]);
+    if (stopped) return clock.defer(() => done(stoppedError(), 0));
+    requests = [...requests, { done, minIndex: applier.applied }];
+    if (!isWriting) writeSnapshot();
   }
 
-  function writeSnapshot(requests: readonly Request[]): void {
+  function writeSnapshot(): void {
     isWriting = true;
     bytesAtLastSnapshot = horizon.bytes();
+    const earlier = new Set(requests);
     store.save(currentState, () => {
       isWriting = false;
       if (stopped) return;
       compact();
       const reached = newest()?.meta.index ?? 0;
-      const unserved = laterRequests.filter(({ minIndex }) => minIndex > reached);
-      const ended = [...requests, ...laterRequests.filter(({ minIndex }) => minIndex <= reached)];
-      laterRequests = [];
-      if (unserved.length > 0) writeSnapshot(unserved);
+      // A request that came while this snapshot was written may need more than it covers.
+      const needsAnother = (request: Request) => !earlier.has(request) && request.minIndex > reached;
+      const ended = requests.filter((request) => !needsAnother(request));
+      requests = requests.filter(needsAnother);
+      if (requests.length > 0 && !isWriting) writeSnapshot();
       const error = new VedetteError('RESOURCE_EXHAUSTED', `could not write a snapshot of ${group}`);
       for (const { minIndex, done } of ended) done(minIndex <= reached ? null : error, reached);
     });
@@ -223,6 +228,9 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
     stop() {
       stopped = true;
       abandonLoading();
+      const unanswered = requests;
+      requests = [];
+      for (const { done } of unanswered) done(stoppedError(), 0);
     },
   };
 }
