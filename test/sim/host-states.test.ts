@@ -127,7 +127,13 @@ test('an offline host can be deleted at any broker; it disappears with its rows 
   const [host] = await listHosts(cluster, 0, ['old']);
   assert.is(host?.state, 'online');
   assert.ok((host?.firstSeen?.seconds ?? 0) >= Math.floor(again / 1_000), 'seen for the first time, once more');
-  assert.ok((await readRows(cluster, 'old', 0)).every((time) => time >= again));
+  const times = await readRows(cluster, 'old', 0);
+  assert.ok(times.length >= 3, `it has new rows: ${times.length}`);
+  assert.equal(
+    times.filter((time) => time < again),
+    [],
+    'its old rows stay deleted',
+  );
   back.stop();
   other.stop();
 });

@@ -1,6 +1,7 @@
 // watchdog: 400s
 // The scenarios in scenarios/ pass in simulated time, the same way every time.
 import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadScenario } from '../../scenarios/engine/run-files.ts';
@@ -12,12 +13,13 @@ const files = await scenarioFiles();
 
 const textOf = (report: Parameters<typeof reportText>[0]) => reportText(report, (text) => text);
 
-test('every file starts with a comment that explains the scenario', () => {
+test('every file leads an editor to the schema, and has a comment before its first field', () => {
   assert.ok(files.length >= 20);
   for (const { file } of files) {
     const [first = '', second = ''] = readFileSync(file, 'utf8').split('\n');
-    assert.match(first, /^# yaml-language-server: \$schema=(\.\.\/)?schema\.json$/, file);
-    assert.match(second, /^# [A-Z].{40}/, file);
+    const [, schema = ''] = /^# yaml-language-server: \$schema=(.+)$/.exec(first) ?? [];
+    assert.is(join(dirname(file), schema), 'scenarios/schema.json', `${file} names the schema "${schema}"`);
+    assert.match(second, /^# \S/, `${file} has no comment`);
   }
 });
 

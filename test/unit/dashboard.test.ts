@@ -252,11 +252,18 @@ test('streams end when their browser disconnects, and when the dashboard stops',
   const { board, browser, upstreams } = dashboard();
   const first = browser();
   const second = browser();
-  for (const { say } of [first, second]) say({ op: 'subscribe', id: 's' });
-  assert.is(board.browsers, 2);
+  // Equal requests would share one stream.
+  first.say({ op: 'subscribe', id: 's', hosts: ['web-1'] });
+  second.say({ op: 'subscribe', id: 's', hosts: ['web-2'] });
+  const openStreams = () => upstreams.filter(({ closed }) => !closed).map(({ request }) => request.hostIds);
+  assert.equal([board.browsers, openStreams()], [2, [['web-1'], ['web-2']]]);
+
+  first.close();
+  assert.equal([board.browsers, openStreams()], [1, [['web-2']]]);
+
   board.stop();
-  assert.equal([first.closedWith, second.closedWith, board.browsers], [1001, 1001, 0]);
-  assert.ok(upstreams.every(({ closed }) => closed));
+  assert.equal([board.browsers, openStreams()], [0, []]);
+  assert.is(second.closedWith, 1001);
 });
 
 test('the metrics include the process, the viewers and the known brokers', async () => {

@@ -109,7 +109,12 @@ test('at a limit the oldest records are dropped, and their rows counted', () => 
   assert.ok(queue.bytes <= 17 * 1024 * 1024, `${queue.bytes}`);
   assert.ok(queue.droppedRows > 0 && queue.droppedRows % 10 === 0);
   assert.is(queue.firstSequence, queue.droppedRows / 10 + 1);
-  assert.ok(warnings.every((line) => /dropped \d+ unsent rows/.test(line)));
+  const reported = warnings.map((line) => Number(/^dropped (\d+) unsent rows: /.exec(line)?.[1]));
+  assert.is(
+    reported.reduce((sum, rows) => sum + rows, 0),
+    queue.droppedRows,
+    'the warnings report every dropped row',
+  );
 
   const aged = open(createMemoryDisk(clock), clock, {
     queueAgeMaxMs: 60_000,
