@@ -46,14 +46,18 @@ function rethrow(error: unknown): never {
 const nothing = () => {};
 
 /**
- * Subscribes code that does the work of the process. What `next` throws reaches the sender of the message (invariant 2).
- * `source.subscribe(next)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
+ * Subscribes code that does the work of the process. What it throws reaches the sender of the message (invariant 2).
+ * `source.subscribe(consumer)` would catch it, let the process go on, and throw it later from a real timer, which no simulation controls.
  */
 export function consume<Message>(
   source: Observable<Message>,
-  next: (message: Message) => void,
-  { error = rethrow, complete = nothing }: Partial<Omit<Observer<Message>, 'next'>> = {},
+  consumer: ((message: Message) => void) | Partial<Observer<Message>>,
 ): Subscription {
+  const {
+    next = nothing,
+    error = rethrow,
+    complete = nothing,
+  } = typeof consumer === 'function' ? { next: consumer } : consumer;
   // RxJS 7 guards every observer except an instance of Subscriber. test/unit/channel.test.ts fails if a later version changes that.
   return source.subscribe(new Subscriber<Message>({ next, error, complete }));
 }

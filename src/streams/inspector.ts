@@ -229,7 +229,10 @@ export function createInspector({ clock }: { readonly clock: Clock }): Inspector
       const start = { at, value };
       const actor: Live = { id, kind, machine, chart, start, value, since: at, events: 0, transitions: [] };
       live.set(id, actor);
-      consume(chart.transitions, (transition) => noteTransition(actor, transition), { complete: () => noteEnd(actor) });
+      consume(chart.transitions, {
+        next: (transition) => noteTransition(actor, transition),
+        complete: () => noteEnd(actor),
+      });
       if (watchers.observed) watchers.next({ actor, inspection: presence(actor, at) });
       started.next(actor);
     },

@@ -220,7 +220,7 @@ const REQUESTS: Record<string, (shard: Shard, done: () => void) => void> = {
   'second snapshot': ({ raft }, done) => raft.snapshot(done),
   transfer: ({ raft }, done) => raft.transfer('broker-2' as BrokerId, done),
   changeMembership: ({ raft }, done) =>
-    raft.changeMembership(raft.status.configuration.index, { voters: [ID], learners: [] }, 60_000, done),
+    raft.changeMembership(raft.status.configuration.index, { voters: [ID], learners: [], joining: [] }, 60_000, done),
 };
 
 for (const when of ['just before', 'a turn before', 'after'] as const)

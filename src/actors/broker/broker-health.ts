@@ -7,6 +7,7 @@ import type { BrokerId, ClusterId, GroupId, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
 import { votersOf } from '../../machines/raft/membership.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { oncePerTurn } from '../../streams/repeat.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
@@ -91,7 +92,7 @@ export function watchHealth(clock: Clock, changes: Observable<unknown>, checkHea
   const checkSoon = oncePerTurn(clock, () => {
     if (!stopped) check();
   });
-  const subscription = changes.subscribe(checkSoon);
+  const subscription = consume(changes, checkSoon);
 
   return {
     cancel() {

@@ -5,7 +5,7 @@
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
 import { type BrokerId, type ClusterId, type GroupId, groupNumber, shardGroup } from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
-import { Channel, routeBy } from '../../streams/channel.ts';
+import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import { assemble, type Stops } from '../../streams/stops.ts';
 import { figuresOf } from './broker-figures.ts';
 import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
@@ -291,7 +291,7 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
     fail,
     left: () => hasLeft.next(),
   });
-  stops.add(merge(control.changes, leads.changes).subscribe(() => shards.update()));
+  stops.add(consume(merge(control.changes, leads.changes), () => shards.update()));
   const spread = stops.add(createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock }));
   stops.add(openPeerInbox({ peers, messages, raft, control, ingest, leads, lostDisks, spread, rpc }));
 

@@ -3,6 +3,7 @@ import { type Observable, Subject } from 'rxjs';
 import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import type { BrokerFacts } from '../../core/control/agreed-members.ts';
 import { shardOf } from '../../core/placement.ts';
+import { consume } from '../../streams/channel.ts';
 import type { BrokerInfo, Directory } from '../shard/directory.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { Shard } from '../shard/shard.ts';
@@ -42,9 +43,9 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
   const lastLeaders = new Map<ShardId, BrokerId>();
 
   const subscriptions = [
-    peers.changes.subscribe(() => changes.next()),
-    leads.changes.subscribe(() => changes.next()),
-    ports.shardChanges.subscribe(() => changes.next()),
+    consume(peers.changes, () => changes.next()),
+    consume(leads.changes, () => changes.next()),
+    consume(ports.shardChanges, () => changes.next()),
   ];
 
   function leaderOf(shard: ShardId): BrokerId | null {

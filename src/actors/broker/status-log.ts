@@ -4,6 +4,7 @@ import type { AgreedEvent } from '../../core/control/agreed-events.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { durationText } from '../../core/units.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 
 export interface StatusLogPorts {
@@ -30,7 +31,7 @@ export function createStatusLog({ self, events, clock, say, warn }: StatusLogPor
   let warnedAt: Millis | null = null;
   let wasReady = false;
 
-  const subscription = events.changes.subscribe(() => {
+  const subscription = consume(events.changes, () => {
     const newEvents = events.all().filter(({ index }) => index > lastIndex);
     for (const { index, atMs, kind, state, message } of newEvents) {
       lastIndex = Math.max(lastIndex, index);

@@ -5,6 +5,7 @@
 // contains the id from before.
 import type { BehaviorSubject, Subscription } from 'rxjs';
 import type { ClusterId } from '../../core/ids.ts';
+import { consume } from '../../streams/channel.ts';
 import type { IdentityStore } from '../stores/identity.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -20,7 +21,7 @@ export interface ClusterIdPorts {
 }
 
 export function followClusterId({ control, identity, cluster, peers, fail }: ClusterIdPorts): Subscription {
-  return control.cluster.subscribe((agreed) => {
+  return consume(control.cluster, (agreed) => {
     if (agreed === null || control.state.membersIndex < identity.identity.memberList.index) return;
     try {
       const isNew = identity.identity.cluster === '';

@@ -7,6 +7,7 @@ import type { AgreedBroker } from '../../core/control/agreed-members.ts';
 import { type ControlChange, encodeControlEntry } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -97,7 +98,7 @@ export function createClusterWatch({ self, control, peers, directory, clock }: C
     });
   }
 
-  const subscription = merge(raft.statusChanges, peers.changes).subscribe(reportChanges);
+  const subscription = consume(merge(raft.statusChanges, peers.changes), reportChanges);
   const timer = repeat(clock, watchEveryMs, reportChanges);
   return {
     stop() {

@@ -15,6 +15,7 @@ import {
   isControlEntry,
 } from '../../core/control/control-state.ts';
 import type { BrokerId, ClusterId, LogIndex, Millis } from '../../core/ids.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { notDone } from '../../core/outcome.ts';
 import type { RpcOutcome } from '../../streams/envelope.ts';
@@ -146,7 +147,7 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
     });
   }
 
-  const subscription = raft.statusChanges.subscribe(proposeNext);
+  const subscription = consume(raft.statusChanges, proposeNext);
   return {
     raft,
     state,

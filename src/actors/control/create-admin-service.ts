@@ -17,6 +17,7 @@ import {
 } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { parseAddress } from '../../core/units.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { RpcOutcome, RpcRequest } from '../../streams/envelope.ts';
 import type { AdminService, Admission, NewBroker, NodeStatus, SessionCall } from '../api/admin-service.ts';
@@ -84,7 +85,7 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
         subscription.unsubscribe();
         reject(new VedetteError('UNAVAILABLE', 'this broker is behind the control group', { retryAfterMs: 200 }));
       });
-      const subscription = control.applied.subscribe({
+      const subscription = consume(control.applied, {
         next(applied) {
           if (applied < index) return;
           timeout.cancel();

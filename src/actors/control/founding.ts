@@ -18,6 +18,7 @@
 //      cluster, and conclude that it lost its disk.
 import type { BrokerId, ClusterId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Peers } from '../peers/peers.ts';
 
@@ -69,7 +70,7 @@ export function watchFounding(ports: FoundingPorts): { stop(): void } {
   let timeoutTimer = clock.after(foundersTimeoutMs, decide);
   const logTimer = clock.after(foundersLogMs, decide);
   let waitingFor = '';
-  const subscription = peers.changes.subscribe(decide);
+  const subscription = consume(peers.changes, decide);
   clock.defer(decide);
 
   function meet(heard: ReadonlyMap<BrokerId, unknown>): void {

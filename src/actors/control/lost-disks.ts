@@ -4,6 +4,7 @@ import type { Observable } from 'rxjs';
 import type { BrokerId, GroupId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { UncertainGroups } from '../../streams/envelope.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
@@ -95,7 +96,7 @@ export function createLostDisks(ports: LostDisksPorts): LostDisks {
     lastWarning = reasons;
   }
 
-  const subscription = changes.subscribe(sendChangesLater);
+  const subscription = consume(changes, sendChangesLater);
   const checkTimer = repeat(clock, limits.peers.beatMs, check);
 
   return {

@@ -9,6 +9,7 @@ import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type MembersStep, nextMembersStep } from '../../machines/control-members.ts';
 import { isJoint } from '../../machines/raft/membership.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { RaftStatus } from '../raft/raft-group.ts';
 import type { ControlGroup } from './control-group.ts';
@@ -96,7 +97,7 @@ export function createMemberKeeper({ self, control, peers, clock, holdsReplicas 
     }
   }
 
-  const subscription = merge(raft.statusChanges, control.changes, peers.changes).subscribe(checkMembers);
+  const subscription = consume(merge(raft.statusChanges, control.changes, peers.changes), checkMembers);
   const timer = repeat(clock, keeperEveryMs, checkMembers);
 
   return {

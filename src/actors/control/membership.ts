@@ -8,6 +8,7 @@
 //   3. A broker has left when it was leaving and a configuration without it is committed, or when the others say so. It records that and stops.
 import { merge } from 'rxjs';
 import type { BrokerId } from '../../core/ids.ts';
+import { consume } from '../../streams/channel.ts';
 import type { IdentityStore } from '../stores/identity.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -61,8 +62,8 @@ export function followMembership({ self, control, identity, peers, left, say }: 
     left();
   }
 
-  const following = control.changes.subscribe(follow);
-  const leaving = merge(raft.statusChanges, control.applied).subscribe(leaveIfRemoved);
+  const following = consume(control.changes, follow);
+  const leaving = consume(merge(raft.statusChanges, control.applied), leaveIfRemoved);
   return {
     removed(why) {
       say(why);

@@ -1,6 +1,7 @@
 // Adds the faults of a link (link-faults.ts) to a connection, at the end that opened it.
 import { type Observable, type Observer, Subject } from 'rxjs';
 import type { VedetteError } from '../../core/errors.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Source } from '../../streams/sink.ts';
 import type { Wire } from '../../streams/wire.ts';
 import type { LinkFaults } from './link-faults.ts';
@@ -76,7 +77,7 @@ function openConnection(
   /** Passes messages from the other end on, with the faults of the link. */
   const receive = <T>(from: Observable<T>, to: Observer<T>): void => {
     const { inbound } = connection;
-    from.subscribe({
+    consume(from, {
       next: (message) => inbound.carry(() => isOpen && to.next(message), message),
       error: (error: unknown) => inbound.carry(() => end(() => to.error(error))),
       complete: () => inbound.carry(() => end(() => to.complete())),

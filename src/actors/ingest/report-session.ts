@@ -11,6 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
 import { type ReportSessionEffect, reportSessionMachine } from '../../machines/report-session.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -252,7 +253,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   }
 
   requests.add(
-    call.requests.subscribe({
+    consume(call.requests, {
       // Requests count as 0 bytes in the queue, because each session has limits of its own.
       next(request) {
         queuedRequests++;

@@ -6,6 +6,7 @@ import type { Schema } from '../../core/frame.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Outcome } from '../../core/outcome.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
@@ -74,7 +75,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
           // A late response to an earlier attempt counts only if the rows are stored.
           if (thisAttempt === attempt || result.outcome === 'done') settle(result);
         });
-        leaderChange = directory.changes.subscribe(() => {
+        leaderChange = consume(directory.changes, () => {
           const next = directory.leaderOf(shard);
           if (next === null || next === target) return;
           settle({
@@ -99,7 +100,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
           retryBaseMs + backoffDelay(attempt, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random),
           tryNow,
         );
-        leaderChange = directory.changes.pipe(take(1)).subscribe(() => {
+        leaderChange = consume(directory.changes.pipe(take(1)), () => {
           // The timer must not start a second attempt.
           timer?.cancel();
           clock.defer(tryNow);

@@ -1,6 +1,7 @@
 // The state and latency of this broker's links to the others, for the HTTP API.
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { LinkStatus } from '../api/admin-service.ts';
@@ -57,7 +58,7 @@ export function createBrokerLinks({ self, peers, ask, clock }: BrokerLinksPorts)
     });
   }
 
-  const subscription = peers.changes.subscribe(updateLinks);
+  const subscription = consume(peers.changes, updateLinks);
   const timer = repeat(clock, pingEveryMs, () => {
     for (const { id } of peers.views) if (isLinked(peers.views, id)) ping(id);
   });

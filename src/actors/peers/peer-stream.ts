@@ -54,16 +54,13 @@ export function openPeerStream({ wire, clock, helloTimeoutMs, received, ended }:
   }
 
   inbox.add(
-    consume(
-      wire.inbox,
-      (message) => {
+    consume(wire.inbox, {
+      next: (message) => {
         if (isOpen) received(message);
       },
-      {
-        error: (error: unknown) => endWith(describeError(error)),
-        complete: () => endWith('it closed the connection'),
-      },
-    ),
+      error: (error: unknown) => endWith(describeError(error)),
+      complete: () => endWith('it closed the connection'),
+    }),
   );
   isOpening = false;
 

@@ -9,6 +9,7 @@ import type { AppliedEntry } from '../../core/frame.ts';
 import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
@@ -88,7 +89,7 @@ export function createShard(ports: ShardPorts): Shard {
 
   let serving = false;
   let stopped = false;
-  const statusSubscription = raft.statusChanges.subscribe((status) => {
+  const statusSubscription = consume(raft.statusChanges, (status) => {
     if (status.serving === serving) return;
     serving = status.serving;
     proposer.leadershipChanged();

@@ -1,5 +1,6 @@
 // Copies the rows of all shards that this broker leads to another system, such as Redis. Each shard has a writer while this broker leads it.
 import type { ClusterId, Millis, ShardId, Term } from '../../core/ids.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Directory } from './directory.ts';
@@ -70,7 +71,7 @@ export function createShardWriters<Writer extends LedShardWriter>({
     for (const [id, shard] of shards) if (!writers.has(id) && isLed(shard)) writers.set(id, open(shard, cluster));
   }
 
-  const subscription = directory.changes.subscribe(updateWriters);
+  const subscription = consume(directory.changes, updateWriters);
   const unlisten = readers.onNewEntries((shards) => {
     for (const id of shards) writers.get(id)?.wake();
   });

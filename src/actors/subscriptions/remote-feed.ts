@@ -6,6 +6,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, ClusterId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Source } from '../../streams/sink.ts';
 import type { HostRows, Schema } from '../../core/frame.ts';
 import { seriesFromProto } from '../../core/series-codec.ts';
@@ -63,7 +64,7 @@ export class RemoteFeed implements Feed {
     this.broker = ports.broker;
     this.#source = ports.client.subscribe({ ...ports.request, shards: [...ports.shards] }, { forwarded: true });
     this.#subscription.add(
-      this.#source.inbox.subscribe({
+      consume(this.#source.inbox, {
         next: (response) => this.#receive(response),
         error: (error: unknown) => this.#break(error),
         complete: () => this.#complete(),

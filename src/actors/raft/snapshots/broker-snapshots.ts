@@ -2,6 +2,7 @@
 import type { BrokerId, ClusterId, GroupId } from '../../../core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../core/limits.ts';
 import type { Crc32c } from '../../../core/log/log-format.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { SnapshotPorts } from './group-snapshots.ts';
 import type { SnapshotTransport } from './snapshot-transfer.ts';
@@ -38,7 +39,7 @@ export function createBrokerSnapshots(
   const transfers = createSnapshotSender({ self, clock, store, dial: transport.dial, addressOf, warn, options });
   const isMember = (broker: BrokerId) => addressOf(broker) !== undefined;
   const receiver = createSnapshotReceiver({ self, clock, store, crc32c, cluster, isMember, hasGroup, warn, options });
-  const accepting = transport.accepted.subscribe((wire) => receiver.accept(wire));
+  const accepting = consume(transport.accepted, (wire) => receiver.accept(wire));
   return {
     store,
     transfers,

@@ -12,6 +12,7 @@ import { describeError } from '../../../core/errors.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../../core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../core/limits.ts';
 import type { Crc32c } from '../../../core/log/log-format.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { SnapshotChunk, SnapshotMessage, SnapshotOffer } from '../../../streams/snapshot-message.ts';
 import type { Wire } from '../../../streams/wire.ts';
@@ -225,7 +226,7 @@ export function createSnapshotReceiver(ports: SnapshotReceiverPorts): SnapshotRe
       wire.outbox.complete();
       close();
     };
-    const inbox = wire.inbox.subscribe({
+    const inbox = consume(wire.inbox, {
       next(message) {
         try {
           receive(message);

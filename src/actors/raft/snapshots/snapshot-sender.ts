@@ -10,6 +10,7 @@
 import { describeError } from '../../../core/errors.ts';
 import type { BrokerId } from '../../../core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../core/limits.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import { type Credits, createCredits } from '../../../streams/credits.ts';
 import type { SnapshotMessage } from '../../../streams/snapshot-message.ts';
@@ -153,7 +154,7 @@ export function createSnapshotSender(ports: SnapshotSenderPorts): SnapshotSender
       pump();
     }
 
-    const inbox = wire.inbox.subscribe({
+    const inbox = consume(wire.inbox, {
       next: receive,
       error: (error: unknown) => clock.defer(() => end(false, describeError(error))),
       complete: () => clock.defer(() => end(false, 'the stream was closed')),

@@ -11,6 +11,7 @@ import type { BrokerId, Millis, ShardId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { Layout } from '../../../core/placement.ts';
 import { isMemberOf } from '../../../machines/raft/membership.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { ShardLead, ShardLeads } from '../../../streams/envelope.ts';
 import type { Shard } from '../shard.ts';
@@ -103,7 +104,7 @@ export function createShardLeaders(ports: ShardLeadersPorts): ShardLeaders {
     if (textOf(ownLeads().shards) !== lastSent) tellAll();
   });
 
-  const subscription = shardChanges.subscribe(leadershipChanged);
+  const subscription = consume(shardChanges, leadershipChanged);
   const timer = repeat(clock, limits.peers.beatMs, tellAll);
 
   function latest(shard: ShardId): { readonly leader: BrokerId | null; readonly claim: ShardLead | null } {

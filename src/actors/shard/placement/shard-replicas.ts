@@ -23,6 +23,7 @@ import {
   shardGroup,
 } from '../../../core/ids.ts';
 import { isMemberOf, isVoterIn } from '../../../machines/raft/membership.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Clock } from '../../../streams/clock.ts';
 import type { ShardLead } from '../../../streams/envelope.ts';
 import { oncePerTurn } from '../../../streams/repeat.ts';
@@ -80,7 +81,7 @@ export function createShardReplicas(ports: ShardReplicasPorts): ShardReplicas {
     replicas.set(id, shard);
     subscriptions.set(
       id,
-      shard.raft.statusChanges.subscribe(({ role, configuration: { configuration } }) => {
+      consume(shard.raft.statusChanges, ({ role, configuration: { configuration } }) => {
         const votes = isVoterIn(configuration, self);
         if (votes) voting.set(id, shard);
         else voting.delete(id);

@@ -10,6 +10,7 @@ import type { Subscription } from 'rxjs';
 import type { AppliedEntry } from '../../../core/frame.ts';
 import type { LogIndex } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
+import { consume } from '../../../streams/channel.ts';
 import type { Shard } from '../shard.ts';
 
 const { tailBytes, readBytes } = limits.subscriptions;
@@ -32,12 +33,12 @@ export class Tail {
   constructor(shard: Shard, onNewEntries: () => void) {
     this.shard = shard;
     this.#first = shard.appliedIndex + 1;
-    this.#applied = shard.applied.subscribe((entry) => {
+    this.#applied = consume(shard.applied, (entry) => {
       this.#add(entry);
       onNewEntries();
     });
     this.#applied.add(
-      shard.restored.subscribe(() => {
+      consume(shard.restored, () => {
         this.#reset();
         onNewEntries();
       }),
