@@ -114,6 +114,8 @@ export function createEndlessShard(
     release: () => {},
     load: () => 0,
     hideDeleted: (entry) => entry,
+    stampMs: 0,
+    markTime() {},
     forget: unsupported,
     counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0 },
     stop: () => {},

@@ -17,6 +17,7 @@ import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/ide
 import { openSnapshots } from '../actors/stores/snapshots.ts';
 import { createFreeMemory } from '../actors/stores/free-memory.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
+import { openClockFile } from '../actors/stores/clock-file.ts';
 import { engineProcesses } from '../actors/transports/engine-processes.ts';
 import { type Audit, createGate } from '../actors/transports/access.ts';
 import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
@@ -212,6 +213,7 @@ async function runBroker(values: Values): Promise<number> {
     inspector,
     log,
     identity,
+    clockFile: openClockFile(disk, directory),
     peers: { accepted: peers.accepted, dial: withFaults(peers.dial) },
     snapshots: {
       store: snapshots,

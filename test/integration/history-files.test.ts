@@ -290,6 +290,23 @@ test('the log says once a day that the size limit removes files early', async ()
   store.stop();
 });
 
+test('a file with rows from the future keeps no later file, and does not make answers incomplete', async () => {
+  const store = open(tempDirectory('history-future'), { retention: { ...FOREVER, rawMs: 3 * HOUR } });
+  await storePart(store, 1);
+  const future = [[hostRows('a', [LOAD], [START + 10_000 * HOUR], [1])], null];
+  await store.store(0, { first: 2, last: 2 }, async () => future.shift() ?? null, 0);
+  for (let part = 3; part <= 7; part++) await storePart(store, part);
+  await store.tidy(START + 7 * HOUR);
+  assert.equal(
+    store.files(0, 'raw').map(({ first }) => first),
+    [5, 6, 7],
+  );
+  const range = { startMs: START + 5 * HOUR, endMs: START + 7 * HOUR };
+  const read = await store.read({ shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 1_000, recent: [] });
+  assert.equal([read.timestamps.length, read.missingThroughMs], [2 * ROWS, null]);
+  store.stop();
+});
+
 /** Two brokers that hold the same shard, and copy files from each other. */
 function pair(one: HistoryStore, other: HistoryStore, replicas = ['a', 'b'] as BrokerId[]) {
   const [a, b] = ['a', 'b'] as BrokerId[] as [BrokerId, BrokerId];

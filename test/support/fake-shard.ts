@@ -160,6 +160,8 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     },
     release: () => {},
     hideDeleted: (entry) => entry,
+    stampMs: 0,
+    markTime() {},
     forget: () => {
       throw new Error('nothing is deleted here');
     },

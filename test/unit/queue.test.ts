@@ -126,6 +126,22 @@ test('at a limit the oldest records are dropped, and their rows counted', () => 
   assert.ok(aged.droppedRows > 0, 'rows that are too old are dropped');
 });
 
+test('a jump of the clock drops no rows, also if the agent restarts with the wrong clock', () => {
+  const DAY = 86_400_000;
+  const clock = createVirtualClock();
+  const disk = createMemoryDisk(clock);
+  const large = new Uint8Array(2_100_000).fill(1);
+  const first = open(disk, clock).queue;
+  for (const time of [NOW, NOW - 30 * DAY, NOW + 1_000, NOW + 30 * DAY]) first.append(large, 1, time);
+  first.close();
+  const { queue } = open(disk, clock);
+  queue.append(large, 1, NOW + 30 * DAY + 1_000);
+  assert.equal([first.droppedRows, queue.droppedRows, queue.firstSequence], [0, 0, 1]);
+  clock.advance(DAY + 60_000);
+  queue.append(large, 1, NOW + 31 * DAY + 61_000);
+  assert.is(queue.droppedRows, 4, 'a day later they are too old by either time');
+});
+
 /** Wraps a disk so that files cannot be created or grow while `state.full` is set. */
 function fillable(disk: MemoryDisk) {
   const state = { full: false };

@@ -94,6 +94,8 @@ export function createWorld(options: WorldOptions): World {
       memoryBytes: options.memoryBytes ?? MEMORY_BYTES,
       sendMessage: options.sendMessage ?? (() => Promise.resolve()),
       hasHistory: options.history === true,
+      retentionMs: options.retentionMs ?? Number.POSITIVE_INFINITY,
+      skewMs: change.skewMs ?? 0,
       ownRows: options.ownRows === true,
       ...(rows === null ? {} : { redis: memoryRedis(rows, options.redis === 'read') }),
       ...(options.remoteWrite === undefined ? {} : { remoteWrite: options.remoteWrite }),

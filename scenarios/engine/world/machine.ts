@@ -14,10 +14,11 @@ import { createMemoryFaults, type MemoryFaults } from '../../../src/actors/fault
 import { openBrokerDirectory } from '../../../src/actors/stores/broker-directory.ts';
 import type { StartMode } from '../../../src/actors/stores/identity.ts';
 import { openSnapshots } from '../../../src/actors/stores/snapshots.ts';
+import { openClockFile } from '../../../src/actors/stores/clock-file.ts';
 import { reduce } from '../../../src/core/compute/reduce.ts';
 import { crc32c } from '../../../src/core/crc32c.ts';
 import type { VedetteError } from '../../../src/core/errors.ts';
-import type { BrokerId, ClusterId } from '../../../src/core/ids.ts';
+import { type BrokerId, type ClusterId, type Millis } from '../../../src/core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../src/core/limits.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
@@ -58,6 +59,8 @@ export interface MachinePorts
   readonly snapshots: BrokerPorts['snapshots']['transport'];
   readonly memoryBytes: number;
   readonly hasHistory: boolean;
+  readonly retentionMs: Millis;
+  readonly skewMs: Millis;
   readonly ownRows: boolean;
   readonly snapshotOptions?: Partial<SnapshotLimits>;
   readonly crash: () => void;
@@ -96,6 +99,7 @@ export function runBroker(
 ): RunningBroker {
   const clock = createClockView(base, { leaps: true });
   const ports = connect(clock);
+  clock.jump(ports.skewMs);
   const { random, warn } = ports;
   const inspector = createInspector({ clock });
   const failed: ((error: VedetteError) => void)[] = [];
@@ -121,6 +125,7 @@ export function runBroker(
     inspector,
     log,
     identity,
+    clockFile: openClockFile(store.disk, '/data'),
     peers: ports.peers,
     snapshots: {
       store: openSnapshots({ ...store, directory: '/data/snapshots', crc32c, cluster, formerly }),
@@ -139,7 +144,7 @@ export function runBroker(
     sendMessage: ports.sendMessage,
     say: () => {},
     warn,
-    ...(ports.hasHistory ? { history: createMemoryHistory(machine.parts) } : {}),
+    ...(ports.hasHistory ? { history: createMemoryHistory(machine.parts, ports.retentionMs) } : {}),
     ...(ports.redis === undefined ? {} : { redis: ports.redis }),
     ...(ports.remoteWrite === undefined ? {} : { remoteWrite: ports.remoteWrite }),
   });

@@ -21,8 +21,8 @@ export interface StoredPart {
   readonly rows: readonly HostRows[];
 }
 
-/** @param parts the stored parts. They outlive the store. */
-export function createMemoryHistory(parts: StoredPart[] = []): HistoryStore {
+/** @param parts the stored parts. They outlive the store. An expired part stays, without its rows. */
+export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Number.POSITIVE_INFINITY): HistoryStore {
   const budget = createWindowBudget(() => Number.MAX_SAFE_INTEGER);
   const memory = { budget, pool: createInlinePool(reduce) };
 
@@ -92,7 +92,11 @@ export function createMemoryHistory(parts: StoredPart[] = []): HistoryStore {
     },
     missing: () => ({ damaged: [], expired: null }),
     markMissing: () => {},
-    tidy: async () => {},
+    async tidy(now) {
+      for (const [at, part] of parts.entries())
+        if (part.rows.every(({ timestamps }) => (timestamps.at(-1) ?? 0) < now - retentionMs))
+          parts[at] = { ...part, rows: [] };
+    },
     stop: () => {},
   };
 }

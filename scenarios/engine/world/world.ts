@@ -45,6 +45,8 @@ export interface WorldOptions {
   readonly ownRows?: boolean;
   /** The brokers keep rows that leave memory. */
   readonly history?: boolean;
+  /** The time for which the history keeps rows; default: for ever. */
+  readonly retentionMs?: Millis;
   /** The zone of each broker, in order. */
   readonly zones?: readonly string[];
   /** The duration of a message and of a sync; default: no time. */
@@ -60,6 +62,8 @@ export interface StartChange {
   readonly fresh?: boolean;
   /** Starts the broker with this disk. */
   readonly disk?: MemoryDisk;
+  /** Starts the broker with a clock that is ahead by this much. */
+  readonly skewMs?: Millis;
   /** How the broker starts; default: `found` for a founder, `restart` for the others. */
   readonly startMode?: StartMode;
   /** Called instead of `crash` when a disk fault kills the process. */

@@ -11,7 +11,7 @@ import type { ControlChange } from '../../core/control/control-state.ts';
 import type { DocumentKind } from '../../core/control/documents.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
@@ -130,7 +130,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   // Deletes silences that are over. Passing the version protects a silence that somebody has just extended.
   const cleaning = repeat(clock, CLEAN_EVERY_MS, () => {
     if (!isLeading()) return;
-    const expired = silenceAnswers().filter(({ until }) => until <= clock.now());
+    const { earliestMs } = timeRange(clock);
+    const expired = silenceAnswers().filter(({ until }) => until <= earliestMs);
     for (const { id, version } of expired.slice(0, CLEANED_AT_ONCE))
       void record({ documentChanged: { kind: 'silence', name: id, version, body: '' } });
   });

@@ -124,7 +124,8 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       alert.seemsOverMs = null;
       return false;
     }
-    alert.seemsOverMs ??= clock.now();
+    // The clock may have been set back. Rows up to a time in the future would not arrive.
+    alert.seemsOverMs = Math.min(alert.seemsOverMs ?? Number.POSITIVE_INFINITY, clock.now());
     return arrived >= alert.seemsOverMs;
   }
 

@@ -17,7 +17,7 @@ import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { PartlyRefused, type SendMessage } from './send-message.ts';
@@ -77,7 +77,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
       ({ rule, state, notified }) =>
         state === 'firing' && (isResent || !notified.includes(name)) && isSentTo(rules.get(rule), name),
     );
-    const oldest = clock.now() - giveUpAfterMs;
+    const oldest = timeRange(clock).earliestMs - giveUpAfterMs;
     return [...fired, ...past.filter((alert) => alert.sinceMs > oldest && awaitingEnd(alert).includes(name))];
   }
 

@@ -30,6 +30,7 @@ import type { Redis } from '../redis/open-redis.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { IdentityStore } from '../stores/identity.ts';
 import type { BrokerLog } from '../stores/log-store.ts';
+import type { ClockFile } from '../stores/clock-file.ts';
 
 export interface BrokerPorts {
   readonly id: BrokerId;
@@ -40,6 +41,7 @@ export interface BrokerPorts {
   readonly inspector: Inspector;
   readonly log: BrokerLog;
   readonly identity: IdentityStore;
+  readonly clockFile: ClockFile;
   readonly peers: PeerTransport;
   readonly snapshots: BrokerSnapshotPorts;
   readonly clients: (address: string) => MonitorClient;

@@ -45,6 +45,7 @@ import { createClusterEvents } from '../control/cluster-events.ts';
 import { createLifecycle } from './lifecycle.ts';
 import { startClusterUpkeep } from './cluster-upkeep.ts';
 import { createControlClients } from './control-clients.ts';
+import { createCheckedClock } from './checked-clock.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT for invalid settings. */
 export function createBroker(ports: BrokerPorts): Broker {
@@ -53,8 +54,11 @@ export function createBroker(ports: BrokerPorts): Broker {
 }
 
 /** Each part that has something to stop is added to `stops` where it is created. They stop in the reverse order. */
-function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
-  const { id, grpcAddress, httpAddress, zone, clock, random, inspector, log, identity, say, warn } = ports;
+function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
+  const clock = createCheckedClock(given);
+  stops.add(clock);
+  const ports = { ...given, clock };
+  const { id, grpcAddress, httpAddress, zone, random, inspector, log, identity, say, warn } = ports;
   const { founding, memberList } = identity.identity;
   const founders = checkFounding(founding);
   /** Identifies this process, so that the others can detect a second one that runs on a copy of its data directory. */
@@ -318,6 +322,8 @@ function assembleBroker(ports: BrokerPorts, stops: Stops): Broker {
   const healthTimer = watchHealth(clock, merge(control.raft.statusChanges, shardChanges), () => {
     const { ready: isReady, reasons } = health();
     lifecycle.noteHealth(isReady);
+    if (isReady)
+      clock.beginWith(Math.max(control.state.stampMs, ...Array.from(serving.values(), (shard) => shard.stampMs)));
     // Until the cluster is founded, founding.ts logs which brokers are missing.
     if (cluster.value !== null && !state().startsWith('stop')) statusLog.noteHealth(reasons);
     return isReady;

@@ -6,7 +6,7 @@ import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids
 import { limits } from '../../core/limits.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
@@ -182,7 +182,8 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   async function tidy(): Promise<void> {
     await repair();
     if (stopped) return;
-    const problem = await queueWrite(() => store.tidy(ports.clock.now())).then(() => '', describeError);
+    const { earliestMs, latestMs } = timeRange(ports.clock);
+    const problem = await queueWrite(() => store.tidy(earliestMs, latestMs)).then(() => '', describeError);
     if (problem !== '' && problem !== tidyProblem && !stopped)
       ports.warn(`could not merge or remove history files: ${problem}`);
     tidyProblem = problem;
@@ -220,8 +221,11 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   });
   const tidying = repeat(ports.clock, limits.history.tidyMs, () => {
     followShards();
-    // A shard without new entries may still have some to read.
-    for (const history of histories.values()) history.follow();
+    for (const history of histories.values()) {
+      // A shard without new entries may still have some to read.
+      history.follow();
+      history.endHour();
+    }
     if (isTidying) return;
     isTidying = true;
     tidy()

@@ -98,7 +98,10 @@ export interface HistoryStore {
     file: HistoryFile,
     read: (offset: number) => Promise<Uint8Array>,
   ): Promise<void>;
-  /** Merges small files, removes old ones, and looks for damage in some of the others. */
-  tidy(now: Millis): Promise<void>;
+  /**
+   * Merges small files, removes old ones, and looks for damage in some of the others.
+   * @param now the earliest time that it can be, and `latestMs` the latest (core/trusted-time.ts).
+   */
+  tidy(now: Millis, latestMs?: Millis): Promise<void>;
   stop(): void;
 }

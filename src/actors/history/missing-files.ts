@@ -3,9 +3,11 @@
 //
 //   NAME.damaged   the damaged file itself, or an empty file. It stays until another broker's copy is here, or its rows expire.
 //   NAME.expired   an empty file. NAME is the newest file that retention has removed.
-import { covers, type HistoryFile, type Part, parseHistoryFile } from '../../core/history/files.ts';
+import { covers, type HistoryFile, type Part, parseHistoryFile, historyFile } from '../../core/history/files.ts';
 import type { Disk } from '../stores/disk.ts';
 import type { MissingFiles } from './history-store.ts';
+import type { Millis } from '../../core/ids.ts';
+import { isImpossible } from '../../core/trusted-time.ts';
 
 /** The missing files of one directory. */
 export class MissingFileMarkers implements MissingFiles {
@@ -36,6 +38,13 @@ export class MissingFileMarkers implements MissingFiles {
     this.#forgetDamaged(({ name }) => name === file.name);
     if (this.expired !== null && this.expired.toMs >= file.toMs) return;
     this.#replaceExpired(file);
+  }
+
+  /** The size limit may have removed a file while the clock was wrong. Its marker must not declare the rows that are yet to come as missing. */
+  forgetFuture(latestMs: Millis): void {
+    const { expired } = this;
+    if (expired === null || !isImpossible(expired.toMs, latestMs)) return;
+    this.#replaceExpired(historyFile({ ...expired, fromMs: Math.min(expired.fromMs, latestMs), toMs: latestMs }));
   }
 
   /** Forgets the damaged files whose entries are all in these intact ones. */

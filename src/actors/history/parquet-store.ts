@@ -10,14 +10,15 @@
 // Invariants
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
-import { covers, historyFile, overlaps, type Part } from '../../core/history/files.ts';
+import { covers, historyFile, overlaps, type Part, type HistoryFile } from '../../core/history/files.ts';
 import { planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
-import { expiredFiles, type Retention } from '../../core/history/retention.ts';
+import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import { DAY_MS, MINUTE_MS, sizeText } from '../../core/units.ts';
+import { isImpossible } from '../../core/trusted-time.ts';
 import { createActiveReads } from '../shard/active-reads.ts';
 import type { Disk } from '../stores/disk.ts';
 import type { HistoryEngine, WrittenFile } from './history-engine.ts';
@@ -135,13 +136,19 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     }
   }
 
-  function expire(now: Millis): void {
+  function expire(now: Millis, latestMs: Millis): void {
     const all = [...shards.values()];
     const kept = {
-      raw: all.flatMap(({ raw }) => withAscendingTimes(raw.files)),
-      minute: all.flatMap(({ minute }) => withAscendingTimes(minute.files)),
+      raw: all.flatMap(({ raw }) => withExpiryTimes(raw.files, latestMs)),
+      minute: all.flatMap(({ minute }) => withExpiryTimes(minute.files, latestMs)),
     };
-    const expired = new Set(expiredFiles(kept, retention, now).map(({ path }) => path));
+    const expired = new Map(expiredFiles(kept, retention, now).map(({ path, toMs }) => [path, toMs]));
+    // A marker with a time in the future would make all answers say that rows are missing.
+    const markerOf = (file: StoredFile): HistoryFile => {
+      if (!isImpossible(file.toMs, latestMs)) return file;
+      const toMs = Math.min(expired.get(file.path) ?? file.toMs, latestMs);
+      return historyFile({ ...file, fromMs: Math.min(file.fromMs, toMs), toMs });
+    };
     let isEarly = false;
     for (const folders of all) {
       for (const level of LEVELS) {
@@ -151,9 +158,11 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
         const removed = folder.files.filter((file) => expired.has(file.path) && mayRemove(file));
         const isOld = ({ toMs }: { toMs: Millis }) => toMs < now - retention[`${level}Ms`];
         const damaged = folder.missing.damaged.filter(isOld);
-        isEarly ||= !removed.every(isOld);
+        const markers = removed.map(markerOf);
+        isEarly ||= !markers.every(isOld);
         try {
-          for (const file of [...removed, ...damaged.filter(mayRemove)]) folder.missing.addExpired(file);
+          folder.missing.forgetFuture(latestMs);
+          for (const file of [...markers, ...damaged.filter(mayRemove)]) folder.missing.addExpired(file);
         } finally {
           // A full disk may have no room for the marker.
           folder.remove(removed);
@@ -262,10 +271,10 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       for (const { name } of damaged.filter((old) => covers(folder.files, old)))
         ports.warn(`the damaged or lost file ${folder.path}/${name} was replaced by another broker's copy`);
     },
-    async tidy(now) {
+    async tidy(now, latestMs = now) {
       const allFiles = () => new Map(allFolders().flatMap(({ files }) => files.map((file) => [file.path, file])));
       const jobs = [
-        async () => expire(now),
+        async () => expire(now, latestMs),
         ...[...shards.keys()].flatMap((shard) => LEVELS.map((level) => () => mergeSmallFiles(shard, level))),
         () => readFiles(() => scrub(allFiles())),
       ];
@@ -300,12 +309,6 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       }),
     stop: () => engine.stop(),
   };
-}
-
-/** Makes each file seem as new as those before it, so that a file of late rows does not expire first. */
-function withAscendingTimes(files: readonly StoredFile[]): StoredFile[] {
-  let toMs = 0;
-  return files.map((file) => ({ ...file, toMs: (toMs = Math.max(toMs, file.toMs)) }));
 }
 
 const fileOf = (part: Part & { fromMs: Millis; toMs: Millis }, { checksum, bytes }: WrittenFile): SizedFile => ({

@@ -13,6 +13,7 @@ import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { createSeriesFilter } from '../../core/series-filter.ts';
+import { isAheadOf } from '../../core/trusted-time.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -50,6 +51,8 @@ export interface ShardHistory {
   readonly next: LogIndex;
   /** Reads new entries of the log. */
   follow(): void;
+  /** Only an entry can end a part. If the hour of the current one is over and none has come, this makes the leader add one. */
+  endHour(): void;
   /** Rows of these hosts that are not stored yet and have samples before this time, with only the series of these selectors. */
   recent(hosts: ReadonlySet<HostId>, beforeMs: Millis, metrics: readonly string[]): Promise<readonly HostRows[]>;
   stop(): void;
@@ -151,8 +154,13 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       if (firstLost === null && shard.firstReadable <= part.rowsFrom) return read();
       throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
     };
+    // If the leader's clock was far behind, rows that do not seem late may be in earlier files, too.
+    const lateBeforeMs = () => {
+      const storedMs = store.files(shard.id, 'raw').at(-1)?.toMs ?? 0;
+      return isAheadOf(storedMs, part.stampMs) ? storedMs + 1 : part.stampMs - lateMs;
+    };
     ports
-      .queueWrite(() => store.store(shard.id, part, async () => rows(), part.stampMs - lateMs))
+      .queueWrite(() => store.store(shard.id, part, async () => rows(), lateBeforeMs()))
       .then(
         () => {
           if (!stopped && machine.snapshot.context.reason !== '')
@@ -185,6 +193,9 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       return oldestMs === Number.POSITIVE_INFINITY ? (reader?.position ?? 0) + 1 : rowsFrom;
     },
     follow,
+    endHour() {
+      if (reader?.isBehind === false && cutter.endsAt(clock.now())) shard.markTime();
+    },
     async recent(hosts, beforeMs, metrics) {
       // The notification of the latest entries may still be on its way.
       follow();

@@ -7,13 +7,15 @@ import {
   checkHostLabels,
   checkSchema,
   type RejectedFrame,
+  type FrameContext,
 } from '../../core/frame-check.ts';
 import { type HostId, parseReportedHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
 import { sizeText } from '../../core/units.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { isAheadOf } from '../../core/trusted-time.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { HostHint } from '../shard/row-proposal.ts';
 import { recordBytes } from '../shard/rows-codec.ts';
@@ -47,6 +49,19 @@ export interface BatchCheck {
 }
 
 const { schemasPerSessionMax, schemaBytesPerSessionMax } = limits.ingest;
+
+/** Agents drop the rows that are rejected. So while the clock is in doubt, a row is accepted if its time may be right. */
+function acceptedTimes(clock: Clock, config: ClusterConfig): Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'> {
+  const { earliestMs, latestMs } = timeRange(clock);
+  const now = clock.now();
+  // A broker that starts with its clock behind does not know how long it was stopped.
+  const aheadMs = isAheadOf(latestMs, now) ? latestMs - now + limits.clock.aheadMaxMs : 0;
+  return {
+    now,
+    futureMaxMs: config['frames.futureMaxMs'] + aheadMs,
+    pastMaxMs: config['frames.pastMaxMs'] + (isAheadOf(now, earliestMs) ? now - earliestMs : 0),
+  };
+}
 
 export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): BatchCheck {
   const schemas = new Map<number, AnnouncedSchema>();
@@ -104,14 +119,13 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
         split.hint(hint);
         bytes += labelBytes(hint.labels);
       }
+      const times = acceptedTimes(ports.clock, config);
       for (const frame of batch.frames ?? []) {
         const checked = checkFrame(frame, {
           sessionHost: sessionHost,
           schema: (id) => schemas.get(id),
           intern: ports.schemas.intern,
-          now: ports.clock.now(),
-          futureMaxMs: config['frames.futureMaxMs'],
-          pastMaxMs: config['frames.pastMaxMs'],
+          ...times,
         });
         if (checked.verdict === 'rejected') {
           reject(checked);

@@ -13,6 +13,7 @@ import { parseRecordingRule, type RecordingRule } from '../../core/promql/record
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { durationText } from '../../core/units.ts';
+import { isAheadOf } from '../../core/trusted-time.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Route } from '../api/http-route.ts';
@@ -70,7 +71,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
     }
     for (const rule of rules().values()) {
       const due = Math.floor(clock.now() / rule.everyMs) * rule.everyMs;
-      if ((evaluatedAt.get(rule.name) ?? 0) >= due) continue;
+      const lastMs = evaluatedAt.get(rule.name) ?? 0;
+      if (lastMs >= due && !isAheadOf(lastMs, clock.now())) continue;
       evaluatedAt.set(rule.name, due);
       void evaluate(rule, due);
     }

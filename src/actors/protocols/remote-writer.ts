@@ -119,7 +119,8 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     }
     // The labels are sent once for all rows of a request, so a request has the rows of a few seconds.
     const waited = clock.now() - (waitingSince ?? 0);
-    if (waited >= collectMs) sendEvent('taken');
+    // If a clock was wrong, the time of an entry may be far ahead.
+    if (waited >= collectMs || waited < -collectMs) sendEvent('taken');
     else
       timer ??= clock.after(collectMs - waited, () => {
         timer = null;

@@ -45,7 +45,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
   const hostsPerScript = inCluster ? 1 : HOSTS_PER_SCRIPT;
 
   function run(writer: Writer, writes: readonly HostWrite[], done: Done<readonly RefusedWrite[]>): void {
-    const command = writeCommand(layout, writer, { ttl, now: now() }, writes);
+    const command = writeCommand(layout, writer, { ttl, now: writer.now ?? now() }, writes);
     const hosts = writes.map(({ host }) => host);
     const answered: ReplyCallback = (error, reply) => {
       // After a restart, a failover or SCRIPT FLUSH, the server does not know the script. EVAL loads it again.
@@ -70,7 +70,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
    * Updates the set of all hosts. The script cannot do that, because in a Cluster the set has its own slot. ZADD GT keeps the newest time,
    * so updates from several leaders can arrive in any order. `seen` is time, host, time, host and so on.
    */
-  function noteHosts(seen: readonly (string | number)[], done: Done<null>): void {
+  function noteHosts(seen: readonly (string | number)[], second: number, done: Done<null>): void {
     const { hosts } = layout;
     const isDue = clock.monotonic() - tidiedAt >= limits.redis.tidyMs;
     if (isDue) tidiedAt = clock.monotonic();
@@ -78,7 +78,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
       redisCommand('zadd', hosts, hosts, 'GT', ...seen),
       ...(isDue
         ? [
-            redisCommand('zremrangebyscore', hosts, hosts, '-inf', now() - ttl),
+            redisCommand('zremrangebyscore', hosts, hosts, '-inf', second - ttl),
             redisCommand('expire', hosts, hosts, ttl),
           ]
         : []),
@@ -87,7 +87,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
       if (error !== null) tidiedAt = Number.NEGATIVE_INFINITY;
       if (error?.message.startsWith('WRONGTYPE') !== true) return done(error, null);
       warn(`Redis: deleted ${hosts}, because it had an unexpected type`);
-      primary.send(redisCommand('del', hosts, hosts), () => noteHosts(seen, done));
+      primary.send(redisCommand('del', hosts, hosts), () => noteHosts(seen, second, done));
     });
   }
 
@@ -153,6 +153,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
       }
       noteHosts(
         writes.flatMap(({ host, lastSeen }) => [lastSeen, host]),
+        writer.now ?? now(),
         end,
       );
     },

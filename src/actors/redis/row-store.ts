@@ -12,6 +12,8 @@ import type { ClusterId, HostId, LogIndex, Term } from '../../core/ids.ts';
 export interface Writer {
   readonly cluster: ClusterId;
   readonly term: Term;
+  /** The time by which rows expire, in seconds since 1970; default: that of the store's clock. */
+  readonly now?: number;
 }
 
 /** The last log entry whose rows are written for a host, and the term of the writer. */

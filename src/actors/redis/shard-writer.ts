@@ -9,7 +9,7 @@ import type { AppliedEntry } from '../../core/frame.ts';
 import type { ClusterId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import { limits } from '../../core/limits.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { runRowWriter } from '../shard/run-row-writer.ts';
@@ -19,7 +19,7 @@ import type { LedShardWriter } from '../shard/shard-writers.ts';
 import { lastSeenOf, type Shard } from '../shard/shard.ts';
 import { HostDraft } from './host-draft.ts';
 import type { RowEncoder } from './row-json.ts';
-import type { RefusedWrite, RowPosition, RowStore } from './row-store.ts';
+import { type RefusedWrite, type RowPosition, type RowStore, type HostWrite } from './row-store.ts';
 import { blockedHost, withUnknownIndex, type WrittenHost, writtenUpTo } from './written-host.ts';
 
 export interface ShardWriterPorts {
@@ -66,9 +66,9 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   let otherCluster = '';
 
   /** Rows up to this time have expired. */
-  const oldest = (): Millis => clock.now() - ttlMs;
+  const oldest = (): Millis => timeRange(clock).earliestMs - ttlMs;
 
-  const lastSeen = (host: HostId): Millis => lastSeenOf(shard, host, clock.now());
+  const lastSeen = (host: HostId): Millis => lastSeenOf(shard, host, timeRange(clock).latestMs);
   /** True if the host has rows that have not expired. Brokers are left out: programs that read Redis expect only monitored hosts. */
   const isRecent = (host: HostId): boolean => !isOwnHost(host) && lastSeen(host) > oldest();
 
@@ -194,10 +194,24 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       const record = shard.hosts.get(draft.host);
       return draft.write({ after, record, lastSeen: Math.floor(lastSeen(draft.host) / 1000), existing: own, encoder });
     });
-    store.write({ cluster, term }, writes, (error, refused) => {
+    store.write({ cluster, term, now: expirySecond(writes) }, writes, (error, refused) => {
       if (error !== null) return fail(error);
       settle(refused);
     });
+  }
+
+  /**
+   * While the clock is in doubt, the rows show what time it is. The earliest possible time alone would be safe, too, but after a long stop
+   * the hosts' indexes would grow for a day.
+   */
+  function expirySecond(writes: readonly HostWrite[]): number {
+    const { earliestMs, latestMs } = timeRange(clock);
+    const shown = writes.reduce(
+      (least, { rows: own }) => Math.min(least, own.at(-1)?.second ?? least),
+      Number.POSITIVE_INFINITY,
+    );
+    const shownMs = Number.isFinite(shown) ? Math.min(shown * 1000, latestMs) : earliestMs;
+    return Math.floor(Math.max(earliestMs, shownMs) / 1000);
   }
 
   function settle(refused: readonly RefusedWrite[]): void {

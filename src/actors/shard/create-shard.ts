@@ -9,8 +9,10 @@ import type { AppliedEntry } from '../../core/frame.ts';
 import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
+import { isAheadOf, nextStamp } from '../../core/trusted-time.ts';
+import { MINUTE_MS } from '../../core/units.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
@@ -102,6 +104,8 @@ export function createShard(ports: ShardPorts): Shard {
     if (entry.kind === 'noop') return;
     const decoded = decode(entry);
     if (entry.kind === 'configuration') return applied.next(decoded);
+    if (Math.floor(decoded.stampMs / MINUTE_MS) !== Math.floor(lastStamp / MINUTE_MS))
+      window.forgetFuture(Math.max(decoded.stampMs, timeRange(clock).latestMs));
     lastStamp = decoded.stampMs;
     stamps.note(entry.index, decoded.stampMs);
     const changes = decoded.hosts.map((change) => hosts.apply(change, entry.index, decoded.stampMs));
@@ -118,7 +122,10 @@ export function createShard(ports: ShardPorts): Shard {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
       stamps.forgetBefore(firstIndex);
-      for (const host of hosts.drop(decoded.stampMs)) hostStates.close(host);
+      // All replicas go by the entry's time, unless the clock of its leader was wrong.
+      const { earliestMs } = timeRange(clock);
+      const now = isAheadOf(decoded.stampMs, earliestMs) ? earliestMs : decoded.stampMs;
+      for (const host of hosts.drop(now)) hostStates.close(host);
     }
     applied.next({ ...decoded, hosts: changes });
   }
@@ -172,11 +179,17 @@ export function createShard(ports: ShardPorts): Shard {
     get appliedIndex() {
       return appliedIndex;
     },
+    get stampMs() {
+      return lastStamp;
+    },
     restored,
     get firstReadable() {
       return raft.status.firstIndex;
     },
-    indexAt: (stampMs) => (stampMs > lastStamp ? appliedIndex + 1 : stamps.atOrBefore(stampMs)),
+    indexAt: (stampMs) =>
+      stampMs > lastStamp && stamps.marks.every((mark) => mark.stampMs < stampMs)
+        ? appliedIndex + 1
+        : stamps.atOrBefore(stampMs),
     readEntries(from, maxBytes, done) {
       // The log may have been removed.
       if (stopped) return clock.defer(() => done(unavailable(`${self} no longer has a replica of shard ${id}`), []));
@@ -200,6 +213,11 @@ export function createShard(ports: ShardPorts): Shard {
     },
     hideDeleted: (entry) => hosts.hideDeleted(entry),
     propose: (proposal, done) => proposer.propose(proposal, done),
+    markTime() {
+      // Readers of the log skip an entry without rows and hosts, also in version 0.1.0. So the entry repeats the record of a host.
+      const [host] = hosts.records.keys();
+      if (serving && host !== undefined) proposer.announce({ host, isRepeated: true });
+    },
     forget(host, done) {
       const { serving: leads, leader } = raft.status;
       const refuse = (outcome: Outcome<unknown>) => clock.defer(() => done(outcome));
@@ -242,7 +260,7 @@ class LoadMeter {
 
   add(samples: number, at: Millis): void {
     this.#perSecond = this.perSecond(at) + (samples * 1000) / DECAY_MS;
-    this.#at = Math.max(this.#at, at);
+    this.#at = nextStamp(this.#at, at);
   }
 
   perSecond(now: Millis): number {

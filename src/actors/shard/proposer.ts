@@ -13,7 +13,8 @@ import type { BrokerId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
 import { sizeText } from '../../core/units.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import { nextStamp } from '../../core/trusted-time.ts';
+import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';
 import type { WritableWindow } from './window/hot-window.ts';
@@ -46,7 +47,7 @@ export interface ProposerPorts {
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
-  /** The timestamp of the newest applied entry. Timestamps never decrease within a shard. */
+  /** The timestamp of the newest applied entry. Timestamps decrease only after a clock was wrong (`nextStamp`). */
   readonly lastStamp: () => Millis;
   readonly appliedIndex: () => LogIndex;
 }
@@ -71,7 +72,7 @@ const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out befo
 export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, window, schemas, clock } = ports;
   const inflight = createInflightRows<PendingEntry>();
-  const records = createHostRecords<PendingEntry>(ports.hosts);
+  const records = createHostRecords<PendingEntry>(ports.hosts, () => timeRange(clock).latestMs);
   const pendingEntries = new Set<PendingEntry>();
   const announcements = new Map<HostId, HostUpdate>();
   let waiting: Waiting[] = [];
@@ -162,7 +163,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
   }
 
   function launch(entry: PendingEntry, draft: EntryDraft): void {
-    stamp = Math.max(clock.now(), stamp, ports.lastStamp());
+    const now = clock.now();
+    stamp = Math.max(nextStamp(stamp, now), nextStamp(ports.lastStamp(), now));
     pendingEntries.add(entry);
     const timeout = clock.after(proposalTimeoutMs, () => {
       entry.overdue = true;

@@ -75,6 +75,8 @@ export interface Shard {
   /** Emits when a snapshot replaced the state. `applied` may skip the entries that it covers. */
   readonly restored: Observable<void>;
   readonly appliedIndex: LogIndex;
+  /** The timestamp of the newest applied entry. */
+  readonly stampMs: Millis;
   /** The oldest entry that `readEntries` can return. */
   readonly firstReadable: LogIndex;
   /** An entry at or shortly before the first one with a timestamp of at least `stampMs`; appliedIndex + 1 if there is none. */
@@ -89,6 +91,8 @@ export interface Shard {
   release(through: LogIndex, beforeMs: Millis): void;
   /** Drops known rows and proposes the others. Works only on the leader; otherwise the outcome is `notDone` and names the leader. */
   propose(proposal: RowProposal, done: (outcome: Outcome<unknown>) => void): void;
+  /** On the leader, adds an entry that changes nothing, so that the log shows the current time. This may fail. */
+  markTime(): void;
   /** Removes the rows of hosts that were deleted later. */
   hideDeleted(entry: AppliedEntry): AppliedEntry;
   /** Deletes a host that is offline, or has never sent a heartbeat. Works only on the leader. */

@@ -12,10 +12,12 @@
 //   4. While the disk accepts no writes, rows are kept in memory, in the same order and with a limit of their own. A host must keep
 //      reporting when its disk is full.
 //   5. The acknowledged position is saved without a sync. After a loss of power some records are sent again, and the brokers ignore them.
+//   6. A jump in the times of the records does not make earlier ones too old (core/trusted-time.ts).
 import { assert } from '../../core/assert.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import type { Millis } from '../../core/ids.ts';
+import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { createMemoryFile } from './memory-file.ts';
@@ -85,6 +87,18 @@ interface Segment {
   closed: boolean;
 }
 
+/** Counts the time that the records show, without their jumps. Null if there are no records. */
+function countedFrom(segments: readonly Segment[]): TrustedTime | null {
+  let time: TrustedTime | null = null;
+  let lastMs = Number.POSITIVE_INFINITY;
+  for (const { newestMs } of segments.flatMap(({ places }) => places)) {
+    const elapsedMs = isAheadOf(newestMs, lastMs) ? 0 : Math.max(0, newestMs - lastMs);
+    time = advanceTrusted(time ?? trustedAt(newestMs), newestMs, elapsedMs);
+    lastMs = newestMs;
+  }
+  return time;
+}
+
 /** @throws VedetteError if the directory is in use by another process, or cannot be read or written. */
 export function openQueue(ports: QueuePorts): SampleQueue {
   const { disk, directory, clock, crc32c, warn } = ports;
@@ -103,6 +117,8 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   /** The time at which the disk last refused a write; null if the last write succeeded. */
   let refusedAt: Millis | null = null;
   let ackedRefused = false;
+  let time = countedFrom(segments);
+  let countedAt = clock.monotonic();
   dropAcked();
 
   function readAcked(): number {
@@ -195,9 +211,10 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   function enforceLimits(now: Millis): void {
     const { queueAgeMaxMs, queueBytesMax, queueMemoryBytesMax } = ports.limits;
     for (;;) {
-      const newest = segments[0]?.places.at(-1);
-      if (newest === undefined || segments.length === 1) break;
-      const tooOld = now - newest.newestMs > queueAgeMaxMs;
+      const places = segments[0]?.places ?? [];
+      if (places.length === 0 || segments.length === 1) break;
+      // The last record is not the newest one if the clock was set back.
+      const tooOld = places.findLast(({ newestMs }) => now - newestMs <= queueAgeMaxMs) === undefined;
       if (!tooOld && totalBytes() <= queueBytesMax) break;
       drop(0, tooOld ? 'they are too old' : 'the queue is full');
     }
@@ -273,7 +290,10 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   return {
     append(record, rows, newestMs, durable = true) {
       assert(record.length > 0, 'a record must not be empty');
-      enforceLimits(newestMs);
+      const at = clock.monotonic();
+      time = advanceTrusted(time ?? trustedAt(newestMs), newestMs, time === null ? 0 : at - countedAt);
+      countedAt = at;
+      enforceLimits(rangeBetween(time, newestMs).earliestMs);
       const bytes = new Uint8Array(HEADER_BYTES + record.length);
       const view = new DataView(bytes.buffer);
       view.setUint32(4, record.length, true);

@@ -29,6 +29,7 @@ import { createDocuments, type Documents } from './documents.ts';
 import type { LogIndex, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { vedette } from '../proto.ts';
+import { nextStamp } from '../trusted-time.ts';
 
 const ENTRY_FORMAT = 1;
 const SNAPSHOT_FORMAT = 1;
@@ -42,6 +43,8 @@ export interface AgreedConfig {
 
 export interface ControlState extends Omit<AgreedMembers, 'change' | 'restore' | 'encode'> {
   readonly config: AgreedConfig;
+  /** The timestamp of the newest entry. */
+  readonly stampMs: Millis;
   /** The number of client sessions (control-sessions.ts). */
   readonly sessions: number;
   readonly events: Pick<ClusterEvents, 'observed' | 'all'>;
@@ -100,7 +103,10 @@ export function createControlState(
   const members = createAgreedMembers();
   let sessions = sessionsFrom([]);
   let config: AgreedConfig = { version: 0, values: {} };
+  /** Sessions expire by this time. It never goes back, because brokers of all versions must agree on it. */
   let time: Millis = 0;
+  /** The time that people see. It goes back after a wrong clock. */
+  let stampMs: Millis = 0;
   let events = createClusterEvents();
   let documents = createDocuments();
   let alerts = createAlertLog();
@@ -113,6 +119,7 @@ export function createControlState(
     members.restore(saved);
     config = { version: saved.configVersion ?? 0, values: { ...saved.configValues } };
     time = saved.timeMs ?? 0;
+    stampMs = time;
     events = createClusterEvents(
       saved.observed ? observationFromProto(saved.observed) : null,
       eventsFromProto(saved.events ?? []),
@@ -140,7 +147,7 @@ export function createControlState(
     if (changed !== null) return changed;
     if (entry.configChanged) return setConfig(entry.configChanged);
     if (entry.observed) {
-      events.observe(index, time, observationFromProto(entry.observed), (broker) => members.brokers.has(broker));
+      events.observe(index, stampMs, observationFromProto(entry.observed), (broker) => members.brokers.has(broker));
       return doneResult();
     }
     if (entry.documentChanged) return documents.change(index, entry.documentChanged);
@@ -154,7 +161,7 @@ export function createControlState(
       return doneResult();
     }
     if (entry.audited) {
-      audit.add(index, time, entry.audited);
+      audit.add(index, stampMs, entry.audited);
       return doneResult();
     }
     if (entry.sessionOpened) {
@@ -191,6 +198,9 @@ export function createControlState(
     get config() {
       return config;
     },
+    get stampMs() {
+      return stampMs;
+    },
     get sessions() {
       return sessions.count;
     },
@@ -213,6 +223,7 @@ export function createControlState(
       );
       const entry = vedette.v1.ControlEntry.decode(payload.subarray(1));
       time = Math.max(time, entry.stampMs ?? 0);
+      stampMs = nextStamp(time, entry.stampMs || time);
       sessions.expire(time);
       return applyOnce(index, entry);
     },

@@ -1,5 +1,6 @@
 // Chooses the files to remove: by the age of their newest sample, then by the size of all files together.
 import type { Millis } from '../ids.ts';
+import { isImpossible } from '../trusted-time.ts';
 import type { SizedFile } from './merge-plan.ts';
 
 export interface Retention {
@@ -16,6 +17,21 @@ export interface KeptFiles<File extends SizedFile = SizedFile> {
   readonly raw: readonly File[];
   /** Files with rollups of minutes. */
   readonly minute: readonly File[];
+}
+
+/**
+ * Gives the files of one shard, in the order of their entries, the times by which they expire.
+ * - A file with rows from the future counts as old as the next file without any. Otherwise it would keep all later files.
+ * - A file counts as new as those before it, so that a file of late rows does not expire first.
+ */
+export function withExpiryTimes<File extends SizedFile>(files: readonly File[], latestMs: Millis): File[] {
+  const isPossible = ({ toMs }: File) => !isImpossible(toMs, latestMs);
+  let toMs = 0;
+  return files.map((file, at) => {
+    const ownMs = isPossible(file) ? file.toMs : (files.slice(at).find(isPossible)?.toMs ?? latestMs);
+    toMs = Math.max(toMs, ownMs);
+    return { ...file, toMs };
+  });
 }
 
 /** To save space, samples are removed before rollups, and the oldest files first. */

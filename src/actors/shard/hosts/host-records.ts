@@ -3,6 +3,7 @@
 import type { AgentAddress, HostChange, HostRecord, HostState } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
+import { isAheadOf } from '../../../core/trusted-time.ts';
 import { sameAgents } from './host-agents.ts';
 
 /** Changes of a host's record. Missing fields stay the same. */
@@ -13,6 +14,8 @@ export interface HostUpdate {
   readonly lastSeenMs?: Millis;
   readonly clockSkewMs?: Millis;
   readonly duplicates?: readonly AgentAddress[];
+  /** Writes an existing record to the log even if nothing has changed. */
+  readonly isRepeated?: boolean;
 }
 
 export interface HostRecords<Entry> {
@@ -25,17 +28,23 @@ export interface HostRecords<Entry> {
   clear(): void;
 }
 
-export function createHostRecords<Entry>(committed: ReadonlyMap<HostId, HostRecord>): HostRecords<Entry> {
+/** @param latestMs the latest time that it can be now. */
+export function createHostRecords<Entry>(
+  committed: ReadonlyMap<HostId, HostRecord>,
+  latestMs: () => Millis,
+): HostRecords<Entry> {
   const pending = new Map<HostId, { readonly entry: Entry; readonly record: HostRecord }>();
   return {
     pendingEntry: (host) => pending.get(host)?.entry,
-    change({ host, ...update }, now, entry) {
+    change({ host, isRepeated = false, ...update }, now, entry) {
       const committedRecord = committed.get(host);
       const before = pending.get(host)?.record ?? committedRecord;
       const newHost = { host, state: 'unseen', labels: {}, firstSeenMs: now, lastSeenMs: now, clockSkewMs: 0 } as const;
       const hasReturned = before?.state === 'retired' && update.state !== undefined && update.state !== 'retired';
-      const record: HostRecord = { ...(before ?? newHost), ...update, ...(hasReturned ? { firstSeenMs: now } : {}) };
-      if (before !== undefined && sameRecord(before, record)) return null;
+      // Queries hide what is older than `firstSeenMs`, so it must not stay in the future after a wrong clock.
+      const isFirst = hasReturned || (before !== undefined && isAheadOf(before.firstSeenMs, latestMs()));
+      const record: HostRecord = { ...(before ?? newHost), ...update, ...(isFirst ? { firstSeenMs: now } : {}) };
+      if (before === undefined ? isRepeated : !isRepeated && sameRecord(before, record)) return null;
       const stateKept = committedRecord?.state === record.state && !pending.has(host);
       pending.set(host, { entry, record });
       return { ...record, stateKept };

@@ -5,6 +5,7 @@
 import type { AppliedEntry, HostChange, HostRecord } from '../../../core/frame.ts';
 import type { HostId, LogIndex, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
+import { isAheadOf } from '../../../core/trusted-time.ts';
 
 export interface HostTable {
   readonly records: ReadonlyMap<HostId, HostRecord>;
@@ -30,9 +31,10 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
       const stateKept = before?.state === change.state;
       const isForgotten = change.state === 'retired' && !stateKept;
       const forgottenIndex = isForgotten ? index : before?.forgottenIndex;
+      const sinceMs = (stateKept ? before.stateSinceMs : undefined) ?? stampMs;
       const record: HostRecord = {
         ...change,
-        stateSinceMs: (stateKept ? before.stateSinceMs : undefined) ?? stampMs,
+        stateSinceMs: isAheadOf(sinceMs, stampMs) ? stampMs : sinceMs,
         ...(forgottenIndex === undefined ? {} : { forgottenIndex }),
       };
       records.set(change.host, record);

@@ -12,6 +12,8 @@ import { CHUNK_ROWS } from '../../../core/compute/slab.ts';
 import type { HostRows, Schema, SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { pack, unpack } from '../../../core/series-codec.ts';
+import { limits } from '../../../core/limits.ts';
+import { isImpossible } from '../../../core/trusted-time.ts';
 import type { HotWindow, WindowColumn, WindowRead } from '../shard.ts';
 import type { Chunk, ChunkOwner } from './chunk.ts';
 import { readSeries, schemasIn } from './read-series.ts';
@@ -62,6 +64,8 @@ export interface WritableWindow extends HotWindow {
   valuesAt(host: HostId, time: Millis): ((key: string) => number) | null;
   /** Removes all rows of a host. */
   forget(host: HostId): void;
+  /** Keeps rows that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
+  forgetFuture(latestMs: Millis): void;
   /** The current contents, unaffected by later changes. The oldest blocks are left out if all their rows are before `fromMs`. */
   capture(fromMs?: Millis): readonly CapturedHost[];
   /** Starts to restore a captured host. Its rows follow. */
@@ -147,6 +151,16 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
       contents.hosts.delete(host);
       for (const { bytes } of window.chunks) contents.bytes -= bytes;
       budget.drop([window]);
+    },
+    forgetFuture(latestMs) {
+      for (const window of contents.hosts.values()) {
+        if (window.floor !== null && isImpossible(window.floor, latestMs)) window.floor = latestMs;
+        if (!isImpossible(window.newest, latestMs)) continue;
+        window.newest = window.chunks.reduce((newest, chunk) => {
+          const rows = lowerBound(chunk, latestMs + limits.clock.aheadMaxMs);
+          return rows === 0 ? newest : Math.max(newest, chunk.time(rows - 1));
+        }, window.floor ?? Number.NEGATIVE_INFINITY);
+      }
     },
     capture: (fromMs = Number.NEGATIVE_INFINITY) =>
       [...contents.hosts].map(([host, { chunks, newest, floor }]) => {

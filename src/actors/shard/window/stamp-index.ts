@@ -2,7 +2,7 @@
 import type { LogIndex, Millis } from '../../../core/ids.ts';
 
 export interface StampIndex {
-  /** Notes the timestamp of an entry. Timestamps never decrease. */
+  /** Notes the timestamp of an entry. Timestamps decrease only after a clock was wrong. */
   note(index: LogIndex, stampMs: Millis): void;
   /** An entry at or shortly before the first one with a timestamp of at least `stampMs`. */
   atOrBefore(stampMs: Millis): LogIndex;
@@ -47,14 +47,9 @@ export function createStampIndex(firstSpacing: number, marksMax: number): StampI
       sinceLastMark = 0;
     },
     atOrBefore(stampMs) {
-      let low = 0;
-      let high = marks.length;
-      while (low < high) {
-        const middle = (low + high) >> 1;
-        if ((marks[middle]?.stampMs ?? 0) < stampMs) low = middle + 1;
-        else high = middle;
-      }
-      return marks[low - 1]?.index ?? marks[0]?.index ?? 1;
+      // The marks may be out of order. Then the first match makes a reader get too many entries rather than too few.
+      const found = marks.findIndex((mark) => mark.stampMs >= stampMs);
+      return marks[(found < 0 ? marks.length : found) - 1]?.index ?? marks[0]?.index ?? 1;
     },
   };
 }

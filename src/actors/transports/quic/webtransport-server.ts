@@ -130,7 +130,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     for (const quic of openConnections) quic.keepAlive();
   });
   const renewing = repeat(clock, checkCertificateMs, () => {
-    if (clock.now() - madeAt < renewCertificateMs) return;
+    if (clock.now() >= madeAt && clock.now() - madeAt < renewCertificateMs) return;
     madeAt = clock.now();
     renew().catch((error: unknown) => warn(`the certificate for QUIC cannot be renewed: ${describeError(error)}`));
   });

@@ -1,0 +1,198 @@
+// A wrong clock destroys nothing. Complete brokers run on virtual time; a leap of both their clocks stands for hours that really pass.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import { hostRows } from '../support/rows.ts';
+import { allReady, answerOf, commit, listHosts, readRows, startAgent, stopSettled } from '../support/scenes.ts';
+
+const test = suite('a wrong clock');
+const [FIRST, SECOND] = ['broker-1', 'broker-2'] as BrokerId[] as [BrokerId, BrokerId];
+const MONTH_MS = 30 * DAY_MS;
+const START = Date.UTC(2026, 11, 17, 12, 10);
+const LOAD = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' } as const;
+/** Long enough for every periodic job, with the intervals below. */
+const A_WHILE = 2_000;
+
+Object.assign(limits.history, { tidyMs: 500 });
+Object.assign(limits.clock ?? {}, { saveMs: 500 });
+
+async function start(options: Partial<WorldOptions> = {}): Promise<World> {
+  const brokers = options.brokers ?? 1;
+  const history = { history: true, retentionMs: 7 * DAY_MS };
+  const cluster = createWorld({
+    brokers,
+    shards: 1,
+    replicas: brokers,
+    seed: 1,
+    startMs: START,
+    ...history,
+    ...options,
+  });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all are ready', allReady(cluster));
+  return cluster;
+}
+
+async function pass(cluster: World, ms: number): Promise<void> {
+  for (const id of cluster.ids) cluster.clockOf(id).leap(ms);
+  await cluster.advance(A_WHILE);
+}
+
+async function restart(cluster: World, id: BrokerId, change: { skewMs: number; fresh?: boolean }): Promise<void> {
+  cluster.crash(id);
+  cluster.start(id, change);
+  await cluster.until('it is back', allReady(cluster));
+  await cluster.advance(A_WHILE);
+}
+
+const write = (cluster: World, time: number) => commit(cluster, hostRows('a', [LOAD], [time], [1]));
+const storedTimes = (cluster: World, id = FIRST) =>
+  cluster.parts(id).flatMap(({ rows }) => rows.flatMap(({ timestamps }) => timestamps));
+const leaderOf = (cluster: World) =>
+  cluster.ids.find((id) => cluster.broker(id).shards.get(0)?.raft.status.serving) ?? FIRST;
+const said = (cluster: World) => cluster.warnings.filter((line) => line.includes('the clock')).join('\n');
+
+/** A cluster with one file, which has a row at `START`. It is an hour later now. */
+async function withFile(options: Partial<WorldOptions> = {}): Promise<World> {
+  const cluster = await start(options);
+  await write(cluster, START);
+  await pass(cluster, HOUR_MS);
+  await write(cluster, START + HOUR_MS);
+  await cluster.until('all have the file', () => cluster.ids.every((id) => cluster.parts(id).length > 0));
+  await cluster.advance(A_WHILE);
+  return cluster;
+}
+
+test('a shard whose hosts are silent writes its last hour, and then nothing more', async () => {
+  const cluster = await start({ brokers: 3 });
+  await write(cluster, START);
+  await pass(cluster, HOUR_MS);
+  await cluster.until(
+    'all have the file',
+    () => cluster.ids.every((id) => storedTimes(cluster, id)[0] === START),
+    5_000,
+  );
+  const applied = () => cluster.broker(FIRST).shards.get(0)?.appliedIndex;
+  const before = applied();
+  await cluster.advance(A_WHILE);
+  assert.is(applied(), before);
+  assert.is(said(cluster), '');
+});
+
+test('a leader whose clock is a month ahead removes no file, and all replicas cut the same files afterwards', async () => {
+  const cluster = await withFile({ brokers: 3 });
+  const wrong = leaderOf(cluster);
+  cluster.clockOf(wrong).jump(MONTH_MS);
+  await write(cluster, START + HOUR_MS + 1);
+  await cluster.advance(A_WHILE);
+  assert.ok(storedTimes(cluster, wrong).includes(START));
+  assert.match(
+    said(cluster),
+    new RegExp(`^${wrong}: the clock says 2027-01-16T.*30 d later than this broker expected`),
+  );
+
+  cluster.clockOf(wrong).jump(-MONTH_MS);
+  for (const hours of [1, 2]) {
+    await write(cluster, START + hours * HOUR_MS + 2);
+    await pass(cluster, HOUR_MS);
+    await cluster.until(
+      'the hour is in a file',
+      () => storedTimes(cluster).includes(START + hours * HOUR_MS + 2),
+      5_000,
+    );
+  }
+  await cluster.advance(A_WHILE);
+  const [ends, ...others] = cluster.ids.map((id) => cluster.parts(id).map(({ last }) => last));
+  assert.equal(others, [ends, ends]);
+  assert.match(said(cluster), 'the clock is trusted again');
+});
+
+test('a broker that starts with a wrong clock removes no file, for hours and across restarts', async () => {
+  const cluster = await withFile();
+  for (let starts = 1; starts <= 3; starts++) {
+    await restart(cluster, FIRST, { skewMs: MONTH_MS + starts * 6 * HOUR_MS });
+    await pass(cluster, 6 * HOUR_MS);
+    assert.ok(storedTimes(cluster).includes(START), `after start ${starts}`);
+  }
+  assert.match(said(cluster), 'Unless the broker was stopped for that long, set the clock');
+});
+
+test('a broker that was stopped for a month removes old files after it has run for a day', async () => {
+  const cluster = await withFile();
+  await restart(cluster, FIRST, { skewMs: MONTH_MS });
+  await pass(cluster, 13 * HOUR_MS);
+  await restart(cluster, FIRST, { skewMs: MONTH_MS + 20 * HOUR_MS });
+  assert.ok(storedTimes(cluster).includes(START));
+  await pass(cluster, 12 * HOUR_MS);
+  assert.equal(storedTimes(cluster), []);
+});
+
+test('a broker with an empty disk and a wrong clock goes by the time of its cluster', async () => {
+  const cluster = await withFile({ brokers: 3 });
+  const follower = leaderOf(cluster) === FIRST ? SECOND : FIRST;
+  await restart(cluster, follower, { skewMs: MONTH_MS, fresh: true });
+  await cluster.until('it has written the file', () => cluster.parts(follower).length > 0);
+  await cluster.advance(A_WHILE);
+  assert.ok(storedTimes(cluster, follower).includes(START));
+});
+
+for (const skewMs of [MONTH_MS, -MONTH_MS])
+  test(`a broker that starts ${skewMs / DAY_MS} days off takes the rows of agents, and Redis keeps them`, async () => {
+    const cluster = await start({ redis: true });
+    await cluster.advance(A_WHILE);
+    await restart(cluster, FIRST, { skewMs });
+    const { agent, warnings } = startAgent(cluster, 'web-1', 1);
+    await cluster.advance(3_000);
+    const [rows] = await stopSettled(cluster, [agent]);
+    assert.equal(warnings, []);
+    assert.is(cluster.broker(FIRST).storage()?.rowsWritten, rows);
+    await restart(cluster, FIRST, { skewMs: 0 });
+    assert.is((await readRows(cluster, 'web-1', 0)).length, rows);
+  });
+
+test('silences and recording rules go on when the clock is right again', async () => {
+  const cluster = await start();
+  const { alerts, recordingRules } = cluster.broker(FIRST);
+  await answerOf(cluster, 'a silence', alerts.putSilence('work', { hosts: ['*'], for: '1h' }, undefined));
+  await answerOf(cluster, 'a rule', recordingRules.put('one', { promql: '1', every: '5s' }));
+  cluster.clockOf(FIRST).jump(MONTH_MS);
+  await cluster.advance(11_000);
+  cluster.clockOf(FIRST).jump(-MONTH_MS);
+  await cluster.advance(6_000);
+  assert.is(alerts.silences().length, 1);
+  assert.ok(Math.abs((recordingRules.runs.get('one')?.atMs ?? 0) - cluster.clock.now()) < 10_000);
+});
+
+test('a host that first reported while the clock was ahead has its true rows and times afterwards', async () => {
+  const cluster = await start();
+  cluster.clockOf(FIRST).jump(MONTH_MS);
+  await commit(cluster, hostRows('web-1', [LOAD], [START + MONTH_MS], [1]));
+  cluster.clockOf(FIRST).jump(-MONTH_MS);
+  const { agent } = startAgent(cluster, 'web-1', 1);
+  await cluster.advance(3_000);
+  const [rows] = await stopSettled(cluster, [agent]);
+  assert.is((await readRows(cluster, 'web-1', 0)).length, rows);
+  const latest = cluster.client(cluster.addresses[0] ?? '').getMetrics({ hostId: 'web-1' });
+  const [latestMs = 0] = (await answerOf(cluster, 'the latest row', latest)).frame?.timestampsMs ?? [];
+  const [host] = await listHosts(cluster);
+  for (const time of [latestMs, Number(host?.firstSeen?.seconds) * 1000, Number(host?.stateSince?.seconds) * 1000])
+    assert.ok(Math.abs(time - START) < 60_000, new Date(time).toISOString());
+});
+
+test('a deleted host is remembered although the clock jumps ahead', async () => {
+  const cluster = await start();
+  const shard = cluster.broker(FIRST).shards.get(0);
+  await commit(cluster, hostRows('gone', [LOAD], [START], [1]));
+  shard?.forget('gone' as HostId, () => {});
+  await cluster.advance(100);
+  cluster.clockOf(FIRST).jump(MONTH_MS);
+  // Records are removed at every 1,024th entry.
+  for (let row = 0; row < 1_024; row++) await write(cluster, START + row);
+  assert.is(shard?.hosts.get('gone' as HostId)?.state, 'retired');
+});
+
+test.run();
