@@ -15,10 +15,10 @@ const MONTH_MS = 30 * DAY_MS;
 const START = Date.UTC(2026, 11, 17, 12, 10);
 const LOAD = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' } as const;
 /** Long enough for every periodic job, with the intervals below. */
-const A_WHILE = 2_000;
+const A_WHILE = 1_200;
 
 Object.assign(limits.history, { tidyMs: 500 });
-Object.assign(limits.clock ?? {}, { saveMs: 500 });
+Object.assign(limits.clock, { saveMs: 500 });
 
 async function start(options: Partial<WorldOptions> = {}): Promise<World> {
   const brokers = options.brokers ?? 1;
@@ -34,6 +34,7 @@ async function start(options: Partial<WorldOptions> = {}): Promise<World> {
   });
   for (const id of cluster.ids) cluster.start(id);
   await cluster.until('all are ready', allReady(cluster));
+  await cluster.advance(500);
   return cluster;
 }
 
