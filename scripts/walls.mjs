@@ -2,7 +2,7 @@
 //
 //   1  src/machines and src/core do no I/O; machines do not invoke, spawn or send to actors
 //   4  only src/cli and scenarios/engine/live create transports, and only transports import packages for networks and servers
-//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports none of them;
+//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the types of the HTTP API;
 //      the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
@@ -29,6 +29,8 @@ const ACTORS = [
 const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/promql/', 'src/actors/alerts/'];
 const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|reader(?!\/reader\.ts))\//;
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
+/** The pages may import this file with `import type`, which leaves nothing in their bundle. */
+const API_TYPES = 'src/actors/api/table/json.ts';
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
@@ -98,7 +100,9 @@ const withoutComments = (text) =>
 
 function checkPackage(file, line, target) {
   const pure = PURE_PACKAGES[folderOf(file)];
-  if (target.startsWith('protobufjs')) {
+  if (file.startsWith('web/') && /^zod\b/.test(target)) {
+    complain(file, line, `law 6: web must not import ${target}`);
+  } else if (target.startsWith('protobufjs')) {
     if (file.startsWith('src/') && !PROTO_FILES.test(file))
       complain(file, line, `law 1: only src/core/proto*.ts may import ${target}`);
   } else if (pure !== undefined && !pure.includes(target)) {
@@ -109,8 +113,8 @@ function checkPackage(file, line, target) {
 }
 
 function checkFile(file, line, target, isTypes) {
-  if (file.startsWith('web/') && !target.startsWith('web/'))
-    complain(file, line, `law 6: web must not import ${target}`);
+  if (file.startsWith('web/') && !target.startsWith('web/') && !(isTypes && target === API_TYPES))
+    complain(file, line, `law 6: web must not import ${target}; only "import type" from ${API_TYPES} is allowed`);
   const folder = folderOf(file);
   if (folder === undefined) return;
   const targetFolder = folderOf(target);

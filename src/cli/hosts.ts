@@ -40,7 +40,7 @@ async function deleteHost(values: Values, hostId: string): Promise<number> {
 }
 
 async function listHosts(values: Values): Promise<number> {
-  const answer = (await askCluster(values, (ask) => ask('/api/v1/hosts'))) as HostsAnswer;
+  const answer = await askCluster(values, (ask) => ask('GET /api/v1/hosts'));
   if (values.switch('json')) process.stdout.write(jsonLine(answer));
   else process.stdout.write(textOf(answer, Date.now()));
   return 0;
@@ -48,7 +48,7 @@ async function listHosts(values: Values): Promise<number> {
 
 function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const rows = hosts.map(({ hostId, state, current, lastSeen, shard, owner }) => {
-    const seen = lastSeen === null ? 'never' : `${ageText(now - lastSeen)} ago`;
+    const seen = `${ageText(now - lastSeen)} ago`;
     const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
     return [cell(hostId), cell(current ? state : `was ${state}`, style), cell(seen), cell(shard), cell(owner)];
   });

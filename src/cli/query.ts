@@ -2,7 +2,7 @@ import { didYouMean } from '../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
 import { parseDate, parseDuration } from '../core/units.ts';
-import { type Ask, askCluster, brokersFlag } from './cluster/ask-cluster.ts';
+import { type Ask, askCluster, brokersFlag, type Unencoded } from './cluster/ask-cluster.ts';
 import { credentialFlags } from './common/connect.ts';
 import { isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
 import type { Command, Values } from './common/flags.ts';
@@ -10,6 +10,7 @@ import { type Paint, paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
 import { sinceFlag, stepFlag, timeRange } from './common/time-range.ts';
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
+import type { Json } from '../actors/api/table/json.ts';
 
 const STEP = '10s';
 
@@ -29,19 +30,7 @@ export const queryCommand: Command = {
   run: runQuery,
 };
 
-export interface HostSeries {
-  readonly timestamps: readonly number[];
-  readonly complete: boolean;
-  readonly incompleteReason?: string;
-  /** Names in the query that the host does not report. */
-  readonly warnings?: readonly string[];
-  readonly columns: readonly {
-    readonly metric: string;
-    readonly labels: Readonly<Record<string, string>>;
-    readonly unit: string;
-    readonly values: readonly number[];
-  }[];
-}
+export type HostSeries = Unencoded<Omit<Json<'HostMetrics'>, 'hostId'>>;
 
 async function runQuery(values: Values): Promise<number> {
   const [host, ...metrics] = values.words;
@@ -108,7 +97,7 @@ interface Result {
 type Query = Readonly<Record<string, string>> & { readonly metrics: string };
 
 async function askFor(ask: Ask, host: string, query: Query, fn: string): Promise<Result> {
-  return { fn, series: (await ask('/api/v1/hosts/{id}/metrics', { ...query, fn }, host)) as HostSeries };
+  return { fn, series: await ask('GET /api/v1/hosts/{id}/metrics', { params: { id: host }, query: { ...query, fn } }) };
 }
 
 /** Takes the rate of counters, and the average of everything else. */
@@ -177,9 +166,9 @@ function nameOf({ metric, labels }: { metric: string; labels: Readonly<Record<st
 }
 
 async function hostNames(ask: Ask): Promise<string[]> {
-  const { hosts } = (await ask('/api/v1/hosts')) as { hosts: { hostId: string; state: string }[] };
+  const { hosts } = await ask('GET /api/v1/hosts');
   const isOnline = ({ state }: { state: string }) => state === 'online';
-  return hosts.sort((a, b) => Number(isOnline(b)) - Number(isOnline(a))).map(({ hostId }) => hostId);
+  return hosts.toSorted((a, b) => Number(isOnline(b)) - Number(isOnline(a))).map(({ hostId }) => hostId);
 }
 
 /** Replaces a NOT_FOUND error with a usage error that suggests a similar host name. */

@@ -2,15 +2,10 @@
 import { countText } from '../core/units.ts';
 import { bar, isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
 import type { Paint } from './common/paint.ts';
+import type { Json } from '../actors/api/table/json.ts';
+import type { Unencoded } from './cluster/ask-cluster.ts';
 
-export interface TopAnswer {
-  readonly rows: readonly { readonly hostId: string; readonly value: number }[];
-  readonly hostsConsidered: number;
-  readonly complete: boolean;
-  readonly incompleteReason?: string;
-  /** The reasons why there are no rows, such as an unknown name. */
-  readonly warnings?: readonly string[];
-}
+export type TopAnswer = Unencoded<Json<'TopK'>>;
 
 export interface TopView {
   readonly title: string;

@@ -42,8 +42,7 @@ async function runTop(values: Values): Promise<number> {
   const chosen = values.optional('fn');
   const k = parseCount(values.text('k'), 'k', 1, limits.compute.topMax);
   return askCluster(values, async (ask) => {
-    const topBy = (fn: string) =>
-      ask('/api/v1/topk', { metric, fn, start: `-${since}`, k: String(k) }) as Promise<TopAnswer>;
+    const topBy = (fn: string) => ask('GET /api/v1/topk', { query: { metric, fn, start: `-${since}`, k: String(k) } });
     let fn = chosen ?? 'avg';
     let answer = await topBy(fn);
     // The answer does not include the unit and kind of the metric, so read them from the rows of the first host.
@@ -110,18 +109,19 @@ const unitOf = (fn: string, unit: string): string => (fn === 'count' ? '' : `${u
 
 async function askTrend(ask: Ask, query: Readonly<Record<string, string>>, { rows }: TopAnswer): Promise<Trend> {
   if (rows.length === 0) return new Map();
-  const answer = await ask('/api/v1/aggregate', {
-    ...query,
-    by: 'host',
-    hosts: rows.map(({ hostId }) => hostId).join(),
+  const { series } = await ask('GET /api/v1/aggregate', {
+    query: {
+      ...query,
+      by: 'host',
+      hosts: rows.map(({ hostId }) => hostId).join(),
+    },
   });
-  const { series } = answer as { series: { group: { host: string }; timestamps: number[]; values: number[] }[] };
   // The response leaves out steps without samples. So each value is placed at its own time.
   const times = [...new Set(series.flatMap(({ timestamps }) => timestamps))].sort((a, b) => a - b);
   return new Map(
     series.map(({ group, timestamps, values }) => {
       const valueByTime = new Map(timestamps.map((time, at) => [time, values[at] ?? Number.NaN]));
-      return [group.host, times.map((time) => valueByTime.get(time) ?? Number.NaN)];
+      return [group['host'] ?? '', times.map((time) => valueByTime.get(time) ?? Number.NaN)];
     }),
   );
 }

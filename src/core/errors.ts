@@ -84,7 +84,7 @@ const WRITE_PROBLEMS: Readonly<Record<string, string>> = {
 /** Describes an error of a file that a user has named; null for other errors. @param path used if the error has no path. */
 export function fileProblem(error: unknown, path?: string): string | null {
   if (!(error instanceof Error && 'code' in error)) return null;
-  const { code, path: source = path, dest = source } = error as NodeJS.ErrnoException & { readonly dest?: string };
+  const { code, path: source = path, dest = source } = error as { code?: string; path?: string; dest?: string };
   if (code === undefined) return null;
   // If a file was copied, `dest` is the one that was written.
   const [file, problem] = code in WRITE_PROBLEMS ? [dest, WRITE_PROBLEMS[code]] : [source, FILE_PROBLEMS[code]];

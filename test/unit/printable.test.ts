@@ -13,7 +13,7 @@ const HOSTILE = '\x1b]0;PWNED\x07 \x9b2J \u202e\r\n\x7f';
 const UNSAFE = /[\p{Cc}\u202e]/u;
 
 test('labels and units of an agent are shown without their control characters', () => {
-  const column = { metric: 'm', labels: { a: HOSTILE }, unit: HOSTILE, values: [1] };
+  const column = { metric: 'm', labels: { a: HOSTILE }, unit: HOSTILE, kind: 'gauge' as const, values: [1] };
   const lines = querySeries('title', { complete: true, columns: [column] }, 300, paintFor({ isTTY: false }));
   assert.not.match(lines.join(''), UNSAFE);
   assert.match(lines.join(''), '\\u001b]0;PWNED\\u0007');

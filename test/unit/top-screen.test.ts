@@ -10,7 +10,7 @@ const test = suite('figures on a terminal');
 const plain = paintFor({ isTTY: true }, { NO_COLOR: '1' });
 const rows = (values: Record<string, number>) =>
   Object.entries(values)
-    .map(([hostId, value]) => ({ hostId, value }))
+    .map(([hostId, value]) => ({ hostId, value, samples: 1, other: false }))
     .sort((a, b) => b.value - a.value);
 
 test('hosts keep their places until one is clearly ahead of another', () => {
@@ -77,6 +77,7 @@ test('lines fit into 80 columns, and have no colours with NO_COLOR', () => {
     metric: 'system.network.packet.dropped',
     labels: { device, direction: 'receive' },
     unit: '{packet}',
+    kind: 'gauge' as const,
     values: Array.from({ length: 360 }, (_, at) => at),
   }));
   const query = querySeries('web-1', { complete: true, columns }, 80, plain);
@@ -88,7 +89,15 @@ test('lines fit into 80 columns, and have no colours with NO_COLOR', () => {
 
 test('the trend of a query is blank where the host has no samples, and keeps short peaks', () => {
   const timestamps = [...Array(40).keys()].map((at) => (at < 20 ? at : at + 80) * 1_000);
-  const columns = [{ metric: 'depth', labels: {}, unit: '', values: timestamps.map((_, at) => [9, 0, 5, 5][at] ?? 1) }];
+  const columns = [
+    {
+      metric: 'depth',
+      labels: {},
+      unit: '',
+      kind: 'gauge' as const,
+      values: timestamps.map((_, at) => [9, 0, 5, 5][at] ?? 1),
+    },
+  ];
   const answer = withEmptySteps({ complete: true, timestamps, columns }, { startMs: 0, endMs: 120_000, stepMs: 1_000 });
   assert.match(querySeries('web-1', answer, 120, plain, 'max').at(-1) ?? '', /█▅▁{8} {40}▁{10}/);
 });

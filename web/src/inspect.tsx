@@ -3,16 +3,13 @@ import { createResource, Show } from 'solid-js';
 import { render } from 'solid-js/web';
 import { BareFrame } from './frame/bare-frame.tsx';
 import { Inspector } from './pages/inspector/inspector.tsx';
-import { createRecordingSource, type Recording } from './pages/inspector/recording-source.ts';
-import type { Chart } from './pages/inspector/source.ts';
+import { createRecordingSource } from './pages/inspector/recording-source.ts';
 import { request } from './parts/api.ts';
 
-const loadChart = (name: string) => request<Chart>(`/api/v1/charts/${encodeURIComponent(name)}`);
+const loadChart = (name: string) => request('GET /api/v1/charts/{name}', { params: { name } });
 
 function Page() {
-  const [source] = createResource(async () =>
-    createRecordingSource(await request<Recording>('/api/v1/recording'), loadChart),
-  );
+  const [source] = createResource(async () => createRecordingSource(await request('GET /api/v1/recording'), loadChart));
   return (
     <BareFrame title="Recording">
       <Show when={source.error}>

@@ -18,6 +18,7 @@ const TYPES: Readonly<Record<string, string>> = {
   array: 'a list',
   tuple: 'a list',
   object: 'an object',
+  record: 'an object',
 };
 const UNITS: Readonly<Record<string, string>> = { string: ' characters long', array: ' items long' };
 

@@ -7,7 +7,7 @@ import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
 import { dashboardRoute, relayRoute } from '../api/route.ts';
-import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
+import { entryOf, type RouteKey, routeKeys, splitKey } from '../api/table/routes.ts';
 import { fillPath } from '../api/http-path.ts';
 import type { Json } from '../api/table/json.ts';
 
@@ -36,13 +36,13 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
    * Returns the first response that is not a refusal (403), or else a refusal: a remote broker may refuse a change that one on this host
    * accepts. Only requests that read are sent to a second broker while the first one is slow.
    */
-  async function ask(path: string, change?: ChangeRequest): Promise<unknown> {
+  async function ask(key: RouteKey, path: string, change?: ChangeRequest): Promise<unknown> {
     const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
     let refusal: HttpReply | null = null;
     let unknown: VedetteError | null = null;
     async function askOne({ httpAddress }: { readonly httpAddress: string }): Promise<HttpReply> {
       const answer = await fetchJson(httpAddress, path, change).catch((error: unknown) => {
-        unknown = unknownOutcome(change?.method, path, error);
+        unknown = unknownOutcome(key, error);
         throw unknown ?? error;
       });
       if (answer.status !== FORBIDDEN) return answer;
@@ -67,6 +67,7 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
     const [method, path] = splitKey(key);
     return relayRoute(key, ({ params, query, caller, body }) =>
       ask(
+        key,
         fillPath(path, params, entryOf(key).query === undefined ? {} : query),
         // For a change, the brokers check the rights of the user, never those of the dashboard.
         method === 'GET' ? undefined : { method, body, token: caller?.tokenText ?? null },

@@ -1,19 +1,13 @@
 // Some requests create something new each time. If one may have reached a broker, it must not be sent to another.
 import { describeError, VedetteError } from '../../core/errors.ts';
-import type { Route } from '../api/http-route.ts';
-import { compilePath } from '../api/http-path.ts';
-import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
+import { entryOf, type RouteKey } from '../api/table/routes.ts';
 
 /**
  * Returns the error for the user if a failed request may have created something; null if the next broker can be tried.
  * @param error the error of `FetchJson`.
  */
-export function unknownOutcome(method: Route['method'] | undefined, path: string, error: unknown): VedetteError | null {
-  const key = routeKeys.find((each) => {
-    const [itsMethod, pattern] = splitKey(each);
-    return itsMethod === method && compilePath(pattern)(path) !== null;
-  });
-  const howToCheck = key === undefined ? undefined : entryOf(key).ifOutcomeUnknown;
+export function unknownOutcome(key: RouteKey, error: unknown): VedetteError | null {
+  const howToCheck = entryOf(key).ifOutcomeUnknown;
   const isUnsent = error instanceof VedetteError && error.code === 'UNAVAILABLE';
   if (howToCheck === undefined || isUnsent) return null;
   return new VedetteError(

@@ -1,5 +1,4 @@
 // `vedette audit`: lists the changes that admins made.
-import type { AuditRecord } from '../../core/control/audit-log.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
@@ -17,7 +16,7 @@ export const auditCommand: Command = {
   },
   async run(values) {
     const ask = await findBrokers(values);
-    const answer = (await ask('/api/v1/audit')) as { readonly changes: readonly AuditRecord[] };
+    const answer = await ask('GET /api/v1/audit');
     const rows = answer.changes.map(({ atMs, who, what }) => [
       cell(new Date(atMs).toLocaleString('sv')),
       cell(who),

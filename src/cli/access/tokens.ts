@@ -1,5 +1,5 @@
 // `vedette tokens`: creates, lists and revokes the tokens that identify people, agents and programs.
-import { idIn, type Token } from '../../actors/access/tokens.ts';
+import { idIn } from '../../actors/access/tokens.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
@@ -9,6 +9,7 @@ import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
+import type { Json } from '../../actors/api/table/json.ts';
 
 type Action = (ask: AskBrokers, values: Values, id: string | undefined) => Promise<object>;
 
@@ -44,36 +45,28 @@ export const tokensCommand: Command = {
   },
 };
 
-const PATH = '/api/v1/tokens';
-
-interface Created {
-  readonly id: string;
-  readonly token: string;
-}
-interface Listed {
-  readonly tokens: readonly Omit<Token, 'hash'>[];
-}
+type Created = Json<'CreatedToken'>;
+type Listed = Json<'TokenList'>;
 
 async function create(ask: AskBrokers, values: Values): Promise<Created> {
   const role = values.optional('role');
   if (role === undefined) throw invalidArgument('role', 'which role? --role viewer, --role agent or --role admin');
   const hosts = (values.optional('hosts') ?? '').split(',').filter((host) => host !== '');
-  const created = (await ask(PATH, {
-    method: 'POST',
-    body: { role, name: values.optional('name'), hosts },
-  })) as Created;
+  // The brokers check the role.
+  const body = { role, name: values.optional('name'), hosts } as Json<'NewToken'>;
+  const created = await ask('POST /api/v1/tokens', { body });
   if (role === 'agent' && hosts.length === 0) hint('This token may report for every host. To limit it, use --hosts');
   return created;
 }
 
 async function list(ask: AskBrokers): Promise<Listed> {
-  return (await ask(PATH)) as Listed;
+  return ask('GET /api/v1/tokens');
 }
 
 /** @param given the id, or the whole token. */
 async function revoke(ask: AskBrokers, _: Values, given = ''): Promise<{ readonly id: string }> {
   const id = idIn(given) ?? given;
-  return (await ask(`${PATH}/${encodeURIComponent(id)}`, { method: 'DELETE', body: undefined })) as { id: string };
+  return ask('DELETE /api/v1/tokens/{id}', { params: { id } });
 }
 
 function textOf(answer: object): string {

@@ -1,14 +1,7 @@
 // `vedette alerts`: lists alerts, checks and tests rules, manages silences, and sends a test message.
 import { statSync } from 'node:fs';
 import { stringify } from 'yaml';
-import type {
-  Alerts,
-  ReceiverAnswer,
-  RuleAnswer,
-  RuleTest,
-  SilenceAnswer,
-  StoredSilence,
-} from '../../actors/alerts/alerts.ts';
+import type { Body, Json } from '../../actors/api/table/json.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { countText } from '../../core/units.ts';
@@ -68,7 +61,7 @@ const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yello
 
 async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = (await ask('/api/v1/alerts')) as ReturnType<Alerts['list']>;
+  const answer = await ask('GET /api/v1/alerts');
   if (values.switch('json')) print(jsonLine(answer));
   else if (answer.alerts.length === 0) print('There are no active alerts.\n');
   else
@@ -91,7 +84,7 @@ async function list(values: Values): Promise<number> {
 /** Prints the rules that people have stored, as a file for `apply`. */
 async function printRules(values: Values): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = (await ask('/api/v1/alerts/rules')) as { readonly rules: readonly RuleAnswer[] };
+  const answer = await ask('GET /api/v1/alerts/rules');
   const own = answer.rules.filter(({ builtIn }) => !builtIn);
   const rules = Object.fromEntries(own.map(({ name, rule }) => [name, { ...rule, name: undefined }]));
   print(values.switch('json') ? jsonLine(answer) : stringify({ rules }));
@@ -123,17 +116,19 @@ async function apply(values: Values, words: readonly string[]): Promise<number> 
   const { rules, receivers, recording, problems } = fileOf(words, 'apply');
   if (problems.length > 0) return 1;
   const ask = await findBrokers(values);
-  const paths = { 'alerts/receivers': receivers, 'alerts/rules': rules, 'recording-rules': recording };
-  for (const [path, documents] of Object.entries(paths))
+  const kinds = [
+    ['PUT /api/v1/alerts/receivers/{name}', receivers],
+    ['PUT /api/v1/alerts/rules/{name}', rules],
+    ['PUT /api/v1/recording-rules/{name}', recording],
+  ] as const;
+  for (const [key, documents] of kinds)
     for (const [name, body] of Object.entries(documents)) {
-      const answer = await ask(`/api/v1/${path}/${encodeURIComponent(name)}`, { method: 'PUT', body }).catch(
-        (error: unknown) => {
-          if (!(error instanceof VedetteError)) throw error;
-          throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
-        },
-      );
+      const answer = await ask(key, { params: { name }, body: body as Body<typeof key> }).catch((error: unknown) => {
+        if (!(error instanceof VedetteError)) throw error;
+        throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
+      });
       print(`${name} is stored\n`);
-      const { warnings = [] } = answer as { readonly warnings?: readonly string[] };
+      const warnings = 'warnings' in answer ? answer.warnings : [];
       for (const warning of warnings) hint(`warning: ${name}: ${warning}`);
     }
   return 0;
@@ -148,13 +143,13 @@ async function test(values: Values, words: readonly string[]): Promise<number> {
   const file = isFile ? fileOf(words, 'test') : null;
   if (file !== null && file.problems.length > 0) return 1;
   const ask = await findBrokers(values);
-  const stored = async () => ((await ask(`/api/v1/alerts/rules/${encodeURIComponent(name)}`)) as RuleAnswer).rule;
+  const stored = async () => (await ask('GET /api/v1/alerts/rules/{name}', { params: { name } })).rule;
   const rules = file?.rules ?? { [name]: await stored() };
   const since = values.text('since');
-  const results: Record<string, RuleTest> = {};
+  const results: Record<string, Json<'RuleTest'>> = {};
   for (const [rule, written] of Object.entries(rules)) {
     const body = { ...(written as object), since };
-    const result = (await ask('/api/v1/alerts/test', { method: 'POST', body })) as RuleTest;
+    const result = await ask('POST /api/v1/alerts/test', { body });
     results[rule] = result;
     for (const warning of result.warnings) hint(`warning: ${rule}: ${warning}`);
     if (values.switch('json')) continue;
@@ -184,7 +179,7 @@ async function silence(values: Values, [host, rule, extra]: readonly string[]): 
   const ask = await findBrokers(values);
   const rules = rule === undefined ? [] : [rule];
   const body = { hosts: [host], rules, for: values.text('for'), why: values.optional('why') ?? '' };
-  const answer = (await ask('/api/v1/silences', { method: 'POST', body })) as StoredSilence;
+  const answer = await ask('POST /api/v1/silences', { body });
   const what = rule === undefined ? host : `${rule} of ${host}`;
   print(values.switch('json') ? jsonLine(answer) : `${what} is silenced until ${timeText(answer.until)}\n`);
   hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
@@ -194,7 +189,7 @@ async function silence(values: Values, [host, rule, extra]: readonly string[]): 
 
 async function silences(values: Values): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = (await ask('/api/v1/silences')) as { readonly silences: readonly SilenceAnswer[] };
+  const answer = await ask('GET /api/v1/silences');
   if (values.switch('json')) print(jsonLine(answer));
   else if (answer.silences.length === 0) print('Nothing is silenced.\n');
   else
@@ -220,7 +215,7 @@ async function unsilence(values: Values, [id, extra]: readonly string[]): Promis
       'vedette alerts unsilence takes the id of a silence; vedette alerts silences lists them',
     );
   const ask = await findBrokers(values);
-  const answer = await ask(`/api/v1/silences/${encodeURIComponent(id)}`, { method: 'DELETE', body: undefined });
+  const answer = await ask('DELETE /api/v1/silences/{name}', { params: { name: id } });
   print(values.switch('json') ? jsonLine(answer) : `the silence ${id} has ended\n`);
   return 0;
 }
@@ -229,7 +224,7 @@ async function deleteRule(values: Values, [name, extra]: readonly string[]): Pro
   if (name === undefined || extra !== undefined)
     throw invalidArgument('words', 'vedette alerts delete takes the name of a rule');
   const ask = await findBrokers(values);
-  const answer = await ask(`/api/v1/alerts/rules/${encodeURIComponent(name)}`, { method: 'DELETE', body: undefined });
+  const answer = await ask('DELETE /api/v1/alerts/rules/{name}', { params: { name } });
   print(values.switch('json') ? jsonLine(answer) : `${name} is deleted\n`);
   return 0;
 }
@@ -237,13 +232,13 @@ async function deleteRule(values: Values, [name, extra]: readonly string[]): Pro
 /** Sends a test message to the named receiver, or to all. */
 async function notifyTest(values: Values, [name]: readonly string[]): Promise<number> {
   const ask = await findBrokers(values);
-  const { receivers } = (await ask('/api/v1/alerts/receivers')) as { readonly receivers: readonly ReceiverAnswer[] };
+  const { receivers } = await ask('GET /api/v1/alerts/receivers');
   const names = name === undefined ? receivers.map((receiver) => receiver.name) : [name];
   if (names.length === 0) hint('there are no receivers: add one on the page Alerts, or with vedette alerts apply FILE');
   let failed = 0;
   for (const receiver of names) {
     try {
-      await ask(`/api/v1/alerts/receivers/${encodeURIComponent(receiver)}/test`, { method: 'POST', body: {} });
+      await ask('POST /api/v1/alerts/receivers/{name}/test', { params: { name: receiver }, body: {} });
       print(`sent a test message to ${receiver}\n`);
     } catch (error) {
       failed++;

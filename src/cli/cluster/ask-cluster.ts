@@ -11,6 +11,7 @@ import { createRealClock } from '../../streams/real-clock.ts';
 import { adminCredentialsOf } from '../common/connect.ts';
 import type { Flag, Values } from '../common/flags.ts';
 import { randomName } from '../common/process.ts';
+import type { Answer, CallArguments } from '../../actors/api/table/json.ts';
 
 export const brokersFlag: Flag = {
   value: 'ADDR,…',
@@ -18,8 +19,23 @@ export const brokersFlag: Flag = {
   help: 'gRPC addresses of one or more brokers',
 };
 
-/** Calls a GET route. @param path the path of the route, with `{id}` not filled in. @param id the value of `{id}`. @throws VedetteError */
-export type Ask = (path: string, query?: Readonly<Record<string, string>>, id?: string) => Promise<unknown>;
+/** An answer that was not encoded as JSON. A missing value is NaN in it, not null. */
+export type Unencoded<T> = T extends object
+  ? {
+      readonly [Field in keyof T]: Field extends 'value'
+        ? number
+        : Field extends 'values'
+          ? readonly number[]
+          : Unencoded<T[Field]>;
+    }
+  : T;
+
+type QueryKey = `GET /api/v1/${'hosts' | 'hosts/{id}/metrics' | 'aggregate' | 'topk'}`;
+
+/** @throws VedetteError */
+export type Ask = <Key extends QueryKey>(key: Key, ...call: CallArguments<Key>) => Promise<Unencoded<Answer<Key>>>;
+
+type Texts = Readonly<Record<string, string>>;
 
 export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T>): Promise<T> {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
@@ -28,10 +44,12 @@ export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T
   const pool = createBrokerPool({ seeds, clients: clients.get, clock, random: createRandom(randomName()) });
   const routes: readonly Route[] = [...hostRoutes(pool), ...queryRoutes(pool, clock)];
   try {
-    return await use(async (path, query = {}, id = '') => {
-      const route = routes.find((each) => each.path === path && each.method === 'GET');
-      assert(route !== undefined, `there is a route ${path}`);
-      return route.handle({ params: { id }, query: new URLSearchParams(query), headers: {}, body: undefined });
+    return await use(async <Key extends QueryKey>(key: Key, ...[call]: CallArguments<Key>) => {
+      const { params = {}, query } = (call ?? {}) as { params?: Texts; query?: Texts };
+      const route = routes.find(({ method, path }) => `${method} ${path}` === key);
+      assert(route !== undefined, `there is a route ${key}`);
+      const answer = await route.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
+      return answer as Unencoded<Answer<Key>>;
     });
   } finally {
     pool.stop();

@@ -1,9 +1,11 @@
 // Sends requests to the HTTP address of any broker that answers and accepts them.
-import type { Route } from '../../actors/api/http-route.ts';
+import { fillPath } from '../../actors/api/http-path.ts';
+import type { Answer, CallArguments, Json, RouteAt } from '../../actors/api/table/json.ts';
+import { splitKey } from '../../actors/api/table/routes.ts';
 import { unknownOutcome } from '../../actors/dashboard/unknown-outcome.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
-import { describeError, type ErrorCode, unavailable, VedetteError } from '../../core/errors.ts';
+import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { parseAddresses } from '../../core/units.ts';
 import { adminCredentialsOf } from './connect.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -13,8 +15,9 @@ import type { Values } from './flags.ts';
 const LIST_BROKERS_DEADLINE_MS = 2_000;
 const FORBIDDEN = 403;
 
-/** @param change the method and body of a request that changes something; without it, the request is a GET. */
-export type AskBrokers = (path: string, change?: { method: Route['method']; body: unknown }) => Promise<unknown>;
+export type AskBrokers = <Key extends RouteAt<'broker'>>(key: Key, ...call: CallArguments<Key>) => Promise<Answer<Key>>;
+
+type Texts = Readonly<Record<string, string>>;
 
 /**
  * @param seeds gRPC addresses of some brokers.
@@ -48,17 +51,21 @@ export async function findBrokers(values: Values): Promise<AskBrokers> {
   const brokers = await listBrokers(parseAddresses(values.text('brokers'), 'brokers'), credentials);
   const addresses = brokers.flatMap(({ httpAddress }) => httpAddress || []);
   const fetchJson = createFetchJson(credentials);
-  return async (path, change) => {
+  return async <Key extends RouteAt<'broker'>>(key: Key, ...[call]: CallArguments<Key>) => {
+    const { params, query, body: sent } = (call ?? {}) as { params?: Texts; query?: Texts; body?: object };
+    const [method, pattern] = splitKey(key);
+    const path = fillPath(pattern, params, query);
+    const change = method === 'GET' ? undefined : { method, body: sent };
     let problem: unknown = null;
     for (const address of addresses) {
       try {
         const { status, body } = await fetchJson(address, path, change);
-        if (status < 400) return body;
+        if (status < 400) return body as Answer<Key>;
         problem = errorIn(body);
         // Without tokens, a broker accepts changes only from its own host, so try the next one after a 403.
         if (status !== FORBIDDEN) break;
       } catch (error) {
-        const unknown = unknownOutcome(change?.method, path, error);
+        const unknown = unknownOutcome(key, error);
         if (unknown !== null) throw unknown;
         problem = unavailable(`${address} does not answer: ${describeError(error)}`);
       }
@@ -68,6 +75,6 @@ export async function findBrokers(values: Values): Promise<AskBrokers> {
 }
 
 function errorIn(body: unknown): VedetteError {
-  const { code, message, field } = (body as { error: { code: ErrorCode; message: string; field?: string } }).error;
+  const { code, message, field } = (body as Json<'Failure'>).error;
   return new VedetteError(code, message, field === undefined ? {} : { field });
 }

@@ -6,15 +6,10 @@ import { describeError } from '../../core/errors.ts';
 import { createFetchJson } from '../common/fetch-json.ts';
 import { programVersion } from '../common/process.ts';
 import type { Finding } from './doctor.ts';
+import type { Json } from '../../actors/api/table/json.ts';
 
 const TIMEOUT_MS = 3_000;
 const CLOCK_OFF_MS = 1_000;
-
-/** The answer of GET /api/v1/version. */
-interface VersionAnswer {
-  readonly version: string;
-  readonly nowMs: number;
-}
 
 /** @param needsHttp false if only an agent is installed here: it uses only the gRPC ports of the brokers. */
 export async function checkBrokers(
@@ -55,7 +50,7 @@ export async function checkBrokers(
         const { body, status } = await fetchJson(httpAddress, '/api/v1/version');
         // The broker read its clock at some time during the request, so assume the middle.
         const localMs = (began + Date.now()) / 2;
-        if (status === 200) findings.push(...compare(id, body as VersionAnswer, localMs));
+        if (status === 200) findings.push(...compare(id, body as Json<'Version'>, localMs));
         else
           findings.push({
             about: 'version',
@@ -93,7 +88,7 @@ function unreachable(id: string, address: string, error: unknown): Finding {
   return { ...finding, advice: 'If it is running, check the firewalls between the two hosts' };
 }
 
-function compare(id: string, { version, nowMs }: VersionAnswer, localMs: number): Finding[] {
+function compare(id: string, { version, nowMs }: Json<'Version'>, localMs: number): Finding[] {
   const offsetMs = nowMs - localMs;
   const own = programVersion();
   const offText = `the clock of ${id} is ${(Math.abs(offsetMs) / 1000).toFixed(1)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} this one`;

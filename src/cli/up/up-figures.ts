@@ -1,5 +1,6 @@
 // Reads the figures for the screen from the HTTP API of the brokers.
 import type { StorageStatus } from '../../actors/api/admin-service.ts';
+import type { Json } from '../../actors/api/table/json.ts';
 
 export interface Figures {
   /** The leader of the control group. */
@@ -15,15 +16,8 @@ export interface Figures {
 
 export const noFigures: Figures = { leader: null, leads: new Map(), rowsPerSecond: null, hosts: null, storage: '' };
 
-interface StatusAnswer {
-  readonly leader: string | null;
-  readonly shards: readonly { readonly leader: string | null }[];
-  readonly storage: StorageStatus;
-}
-interface MetricsAnswer {
-  readonly ackedRows: number;
-  readonly hosts: number;
-}
+type StatusAnswer = Json<'ClusterStatus'>;
+type MetricsAnswer = Json<'BrokerFigures'>;
 
 const TIMEOUT_MS = 800;
 

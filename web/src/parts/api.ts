@@ -1,4 +1,9 @@
-// HTTP requests to the dashboard.
+// HTTP requests to the dashboard. Their types come from the table of routes.
+import type { Answer, Call, CallArguments, Json, RouteAt } from '../../../src/actors/api/table/json.ts';
+
+export type { Call, CallArguments, Json };
+export type RouteKey = RouteAt<'dashboard' | 'inspect'>;
+export type AnswerOf<Key extends RouteKey> = Answer<Key, 'dashboard'>;
 
 /** An error response of the server. */
 export class ApiError extends Error {
@@ -9,6 +14,8 @@ export class ApiError extends Error {
   }
 }
 
+type Texts = Readonly<Record<string, string>>;
+
 const UNAUTHENTICATED = 401;
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
@@ -18,11 +25,11 @@ export const isTransient = (error: unknown): boolean =>
   error instanceof ApiError && ['UNREACHABLE', 'UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
 
 /** @throws ApiError with the message of the server; with the code UNREACHABLE if the dashboard does not respond. */
-export async function request<Answer>(
-  path: string,
-  method: 'GET' | 'DELETE' | 'PUT' | 'POST' = 'GET',
-  body?: object,
-): Promise<Answer> {
+export async function request<Key extends RouteKey>(key: Key, ...[call]: CallArguments<Key>): Promise<AnswerOf<Key>> {
+  const { params = {}, query, body } = (call ?? {}) as { params?: Texts; query?: Texts; body?: object };
+  const [method = '', pattern = ''] = key.split(' ');
+  const search = query === undefined ? '' : `?${new URLSearchParams(query)}`;
+  const path = pattern.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? '')) + search;
   let response: Response;
   try {
     const json = { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };

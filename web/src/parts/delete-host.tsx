@@ -40,7 +40,7 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
   async function remove(event: Event): Promise<void> {
     event.preventDefault();
     try {
-      await request(`/api/v1/hosts/${encodeURIComponent(props.hostId)}`, 'DELETE');
+      await request('DELETE /api/v1/hosts/{id}', { params: { id: props.hostId } });
     } catch (error) {
       setProblem(messageOf(error));
       return;

@@ -1,11 +1,7 @@
 // Elections in the recorded transitions of Raft members.
+import type { Json } from './api.ts';
 
-export interface Transition {
-  /** Milliseconds since 1970, by the clock of the member's broker. */
-  readonly at: number;
-  readonly from: string;
-  readonly to: string;
-}
+export type Transition = Pick<Json<'Transition'>, 'at' | 'from' | 'to'>;
 
 export const isLeading = (state: string): boolean => state.startsWith('leader');
 export const isElection = ({ from, to }: Transition): boolean => isLeading(to) && !isLeading(from);

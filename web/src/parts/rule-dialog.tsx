@@ -2,9 +2,9 @@
 // lately.
 import { createEffect, createMemo, createSignal, For, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
-import { type Alert, reloadAlerts, type Rule } from '../store/alerts.ts';
+import { reloadAlerts, type Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf, selectorOf } from '../store/metrics.ts';
-import { ApiError, messageOf, request } from './api.ts';
+import { type Json, ApiError, messageOf, request } from './api.ts';
 import { count, spanText } from './format.ts';
 import { ruleName } from './rule-name.ts';
 import './rule-dialog.css';
@@ -20,11 +20,7 @@ export interface RuleDraft {
   readonly rule?: Rule;
 }
 
-interface Tested {
-  readonly fired: readonly Pick<Alert, 'hostId' | 'firedMs'>[];
-  readonly hosts: number;
-  readonly warnings: readonly string[];
-}
+type Tested = Json<'RuleTest'>;
 
 /** `there`: a PromQL query without a threshold. Whatever it returns causes an alert. */
 type Condition = 'above' | 'below' | 'there';
@@ -97,7 +93,8 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     when() === 'there'
       ? { when: undefined, threshold: undefined, recover: undefined }
       : { when: when(), threshold: threshold() / scale(), recover: recover() / scale() };
-  const rule = createMemo(() => ({ ...before, ...watched(), ...limits(), for: span() }));
+  // JSON leaves out the fields that are undefined.
+  const rule = createMemo(() => ({ ...before, ...watched(), ...limits(), for: span() }) as Json<'NewRule'>);
   const inputError = () => {
     if (when() === 'there') return null;
     if (Number.isNaN(threshold())) return 'Enter a threshold.';
@@ -119,7 +116,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     if (inputError() !== null || body.promql === '' || isFact(body.metric ?? '')) return;
     let isOutdated = false;
     const timer = setTimeout(() => {
-      request<Tested>('/api/v1/alerts/test', 'POST', body).then(
+      request('POST /api/v1/alerts/test', { body }).then(
         (answer) => !isOutdated && setTested(answer),
         (error: Error) => !isOutdated && setProblem(error.message),
       );
@@ -153,7 +150,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     try {
       // With version 0, a new rule never replaces another one that has the same name.
       const body = before === undefined ? { ...rule(), version: 0 } : rule();
-      await request(`/api/v1/alerts/rules/${encodeURIComponent(name())}`, 'PUT', body);
+      await request('PUT /api/v1/alerts/rules/{name}', { params: { name: name() }, body });
     } catch (error) {
       const isTaken = error instanceof ApiError && error.code === 'ABORTED';
       setProblem(isTaken ? `There is already a rule ${name()}. You can edit it on the Alerts page.` : messageOf(error));

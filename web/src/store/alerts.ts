@@ -1,57 +1,14 @@
 // The alerts of the cluster, which are requested every few seconds. docs/alerts.md describes the responses.
 import { createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
-import { request } from '../parts/api.ts';
+import { type Json, request } from '../parts/api.ts';
 
-export interface Rule {
-  readonly name: string;
-  /** A query instead of `metric`, `fn` and `hosts`. */
-  readonly promql?: string;
-  readonly metric: string;
-  readonly fn: string;
-  readonly window: string;
-  readonly hosts: readonly string[];
-  readonly labels: Readonly<Record<string, string>>;
-  /** These three are missing if the rule is a query without a threshold. */
-  readonly when?: 'above' | 'below';
-  readonly threshold?: number;
-  readonly recover?: number;
-  readonly for: string;
-  /** If set, the rule compares the value that is predicted for this time ahead, such as `1d`. */
-  readonly ahead?: string;
-  readonly message: string;
-  readonly why: string;
-  readonly to: readonly string[];
-  readonly off: boolean;
-}
-
-export interface Alert {
-  readonly id: string;
-  readonly rule: string;
-  /** The host, the broker, or `cluster`. */
-  readonly hostId: string;
-  readonly state: 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
-  readonly beganMs: number;
-  /** The time at which it entered its state. */
-  readonly sinceMs: number;
-  /** 0 if it has not fired. */
-  readonly firedMs: number;
-  readonly text: string;
-  readonly why: string;
-  /** Receivers that were notified. */
-  readonly notified: readonly string[];
-  /** The rule as it is now; null if it was deleted. */
-  readonly ruleNow: Rule | null;
-}
-
-interface Answer {
-  readonly alerts: readonly Alert[];
-  readonly past: readonly Alert[];
-}
+export type Rule = Json<'Rule'>;
+export type Alert = Json<'Alert'>;
 
 const EVERY_MS = 5_000;
 
-const [store, setStore] = createStore<Answer>({ alerts: [], past: [] });
+const [store, setStore] = createStore<Json<'AlertList'>>({ alerts: [], past: [], complete: false });
 const [isLoaded, setLoaded] = createSignal(false);
 export { isLoaded };
 
@@ -65,7 +22,7 @@ export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hos
 export async function reloadAlerts(): Promise<void> {
   try {
     // Keeps the objects of alerts that have not changed, so that their cards and charts stay.
-    setStore(reconcile(await request<Answer>('/api/v1/alerts'), { key: 'id' }));
+    setStore(reconcile(await request('GET /api/v1/alerts'), { key: 'id' }));
     setLoaded(true);
   } catch {
     // The next request may succeed.

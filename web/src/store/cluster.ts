@@ -1,6 +1,6 @@
 // The health of the cluster. It is polled every few seconds, and more often while something is wrong.
 import { createSignal } from 'solid-js';
-import { ApiError, request } from '../parts/api.ts';
+import { type Json, ApiError, request } from '../parts/api.ts';
 import { isSubscribed, lastArrival } from '../stream/connection.ts';
 
 export interface ClusterHealth {
@@ -13,33 +13,13 @@ export interface ClusterHealth {
   readonly brokersUp: number;
   readonly shards: number;
   readonly shardsLed: number;
-  readonly storage: Storage | null;
+  readonly storage: Json<'StorageStatus'> | null;
   /** The reason why no rows arrive although there is a quorum; '' if they do, or if the brokers give none. */
   readonly missing: string;
 }
 
-/** The storage of rows, and whether it works: a Redis, or `embedded` if there are only the brokers' own disks. */
-interface Storage {
-  readonly kind: string;
-  readonly state: string;
-  readonly reason: string;
-}
-
-interface Status {
-  readonly leader: string | null;
-  readonly brokers: readonly { readonly state: string }[];
-  readonly shards: readonly { readonly leader: string | null }[];
-  readonly storage: Storage;
-  readonly retention?: Retention;
-}
-
 /** The times for which samples and the rollups of minutes are kept. */
-export interface Retention {
-  readonly samplesMs: number;
-  readonly minutesMs: number;
-  /** The disk space for both; 0 if there is no limit. */
-  readonly bytesMax: number;
-}
+export type Retention = Json<'Retention'>;
 
 const HEALTHY_POLL_MS = 5_000;
 const UNHEALTHY_POLL_MS = 1_000;
@@ -66,7 +46,7 @@ export const isClusterUnavailable = () => clusterHealth().state === 'none' || cl
 
 export const hasMajority = () => 2 * clusterHealth().brokersUp > clusterHealth().brokers;
 
-function healthOf({ leader, brokers, shards, storage }: Status): ClusterHealth {
+function healthOf({ leader, brokers, shards, storage }: Json<'ClusterStatus'>): ClusterHealth {
   const shardsLed = shards.filter((shard) => shard.leader !== null).length;
   const state = shardsLed === shards.length ? 'quorum' : leader === null && shardsLed === 0 ? 'none' : 'partial';
   const brokersUp = brokers.filter((broker) => broker.state === 'up').length;
@@ -75,13 +55,13 @@ function healthOf({ leader, brokers, shards, storage }: Status): ClusterHealth {
 
 async function ask(): Promise<ClusterHealth> {
   try {
-    const status = await request<Status>('/api/v1/cluster/status');
+    const status = await request('GET /api/v1/cluster/status');
     setRetention(status.retention ?? null);
     const health = healthOf(status);
     const isQuiet = isSubscribed() && Date.now() - Math.max(lastArrival(), openedAt) > SILENT_MS;
     if (health.state !== 'quorum' || !isQuiet) return health;
     // A shard has a leader again, but may not be able to answer yet.
-    const { reason } = await request<{ reason: string }>('/api/v1/hosts');
+    const { reason } = await request('GET /api/v1/hosts');
     return { ...health, missing: reason };
   } catch (error) {
     // If the dashboard does not respond, the state of the brokers is unknown, and the page shows a lost connection instead. And brokers are not

@@ -39,7 +39,7 @@ const METRICS = [
 ];
 
 /** Kept while another page is open, so that going back shows the same hosts at once, at the same scroll position. */
-const [hosts, setHosts] = createStore<Host[]>([]);
+const [hosts, setHosts] = createStore<readonly Host[]>([]);
 const [isLoaded, setLoaded] = createSignal(false);
 const live = new Map<string, GrowingRows>();
 
@@ -51,7 +51,7 @@ export function createFleet(): Fleet {
 
   async function load(): Promise<void> {
     try {
-      const answer = await request<{ hosts: Host[]; complete: boolean }>('/api/v1/hosts');
+      const answer = await request('GET /api/v1/hosts');
       batch(() => {
         setHosts(reconcile(answer.hosts, { key: 'hostId' }));
         // An incomplete, empty list does not mean that there are no hosts.

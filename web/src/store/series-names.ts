@@ -3,7 +3,6 @@ import { type Accessor, createEffect, createSignal, onCleanup } from 'solid-js';
 import { request } from '../parts/api.ts';
 import { subscribe } from '../stream/connection.ts';
 import type { Series } from '../stream/rows.ts';
-import type { Host } from './host.ts';
 import type { Metric } from './metrics.ts';
 
 export interface SeriesName {
@@ -58,7 +57,7 @@ export function useSeriesNames(): Accessor<readonly SeriesName[]> {
   let isGone = false;
 
   async function ask(): Promise<void> {
-    const { hosts } = await request<{ hosts: readonly Host[] }>('/api/v1/hosts');
+    const { hosts } = await request('GET /api/v1/hosts');
     const sampled = spread(hosts, HOSTS_SAMPLED).map(({ hostId }) => hostId);
     if (isGone || sampled.length === 0) return;
     const silent = new Set(sampled);

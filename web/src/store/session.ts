@@ -1,19 +1,16 @@
 // The token with which this browser has logged in. There is none if the dashboard needs no login.
 import { createSignal } from 'solid-js';
-import { request } from '../parts/api.ts';
+import { type Json, request } from '../parts/api.ts';
 
-interface OwnToken {
-  readonly id: string;
-  readonly role: string;
-}
+type OwnToken = Json<'Session'>['token'];
 
-const [token, setToken] = createSignal<OwnToken | null>(null);
+const [token, setToken] = createSignal<OwnToken>(null);
 let isRequested = false;
 
-export function ownToken(): OwnToken | null {
+export function ownToken(): OwnToken {
   if (!isRequested) {
     isRequested = true;
-    request<{ readonly token: OwnToken | null }>('/api/v1/session').then(
+    request('GET /api/v1/session').then(
       (session) => setToken(session.token),
       () => {
         isRequested = false;

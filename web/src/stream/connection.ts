@@ -16,6 +16,7 @@ import {
 } from './link.ts';
 import { createRepeats, type Repeats } from './repeats.ts';
 import type { Rows } from './rows.ts';
+import type { Json } from '../parts/api.ts';
 
 export interface SubscribeOptions {
   readonly hosts: readonly string[];
@@ -39,13 +40,9 @@ export interface TopQuery {
   readonly other: boolean;
 }
 
-export interface TopResult {
+export interface TopResult extends Json<'TopK'> {
   /** The time of the query, by the dashboard's clock. */
   readonly atMs: number;
-  readonly rows: readonly { readonly hostId: string; readonly value: number; readonly other: boolean }[];
-  readonly hostsConsidered: number;
-  readonly complete: boolean;
-  readonly incompleteReason?: string;
 }
 
 /** A metric, aggregated by group and time step: `aggregate` in docs/protocol.md. */
@@ -59,13 +56,7 @@ export interface AggregateQuery {
   readonly everyMs: number;
 }
 
-export interface AggregateResult {
-  readonly series: readonly {
-    readonly group: Readonly<Record<string, string>>;
-    readonly timestamps: readonly number[];
-    readonly values: readonly (number | null)[];
-  }[];
-}
+export type AggregateResult = Json<'Aggregate'>;
 
 type Options = SubscribeOptions | TopQuery | AggregateQuery;
 

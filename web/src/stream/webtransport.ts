@@ -2,15 +2,7 @@
 // docs/protocol.md describes it.
 import { createMessageReader, writeMessage } from './message-frames.ts';
 import type { Transport, TransportEvents } from './transport.ts';
-
-type Offer =
-  | {
-      readonly available: true;
-      readonly port: number;
-      readonly path: string;
-      readonly certificateHash: string;
-    }
-  | { readonly available: false; readonly reason: string };
+import type { Json } from '../parts/api.ts';
 
 /** Browsers offer WebTransport only to pages from this machine or over HTTPS. */
 export const hasWebTransport = typeof WebTransport === 'function';
@@ -24,7 +16,7 @@ export function openWebTransport(events: TransportEvents, refused: (reason: stri
   async function open(): Promise<void> {
     const response = await fetch('/api/v1/webtransport');
     if (!response.ok) throw new Error(response.statusText);
-    const offer = (await response.json()) as Offer;
+    const offer = (await response.json()) as Json<'WebTransportOffer'>;
     if (!offer.available) refused(offer.reason);
     if (!offer.available || isOver) return;
     // The dashboard may listen on IPv4 only, and browsers try only one address.

@@ -140,12 +140,8 @@ export const clusterSchemas = {
   Config: z.object({ version, config: z.record(text, z.number()).describe('The values of all keys.') }),
   NewConfig: z.object({
     version,
-    // The keys are checked by the code that checks them for gRPC.
-    config: z.unknown().meta({
-      type: 'object',
-      additionalProperties: { type: 'number' },
-      description: 'Missing keys get their defaults.',
-    }),
+    // `checkConfig` checks the keys and values, as it does for gRPC.
+    config: z.record(text, z.unknown().meta({ type: 'number' })).describe('Missing keys get their defaults.'),
   }),
   SnapshotRequest: z.object({ group }),
   Snapshot: z.object({ group: text, index: count.describe('The last entry in the snapshot.') }),

@@ -8,11 +8,11 @@ const Host = z.object({
   stateSince: time.nullable(),
   current: z.boolean().describe('False if this is the last known state.'),
   labels,
-  firstSeen: time.nullable(),
-  lastSeen: time.nullable(),
+  firstSeen: time,
+  lastSeen: time,
   shard: count,
   owner: text.describe("The broker that leads the host's shard."),
-  clockSkewMs: z.number(),
+  clockSkewMs: z.number().describe("Says how far the host's clock is ahead of the broker's."),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),

@@ -11,10 +11,6 @@ const CHAIN = ['pending', 'firing', 'recovering'] as const;
 const SECONDS = 900;
 const STEP_MS = 10_000;
 
-interface Aggregate {
-  readonly series: readonly { readonly timestamps: readonly number[]; readonly values: readonly (number | null)[] }[];
-}
-
 /** False if there is nothing to draw: the rule was deleted, or uses a fact that the brokers know (`vedette.…`) instead of samples. */
 const isSampled = ({ ruleNow }: Alert) =>
   ruleNow !== null && (ruleNow.promql !== undefined || !ruleNow.metric.startsWith('vedette.'));
@@ -92,22 +88,13 @@ export function AlertCard(props: {
   );
 }
 
-interface Matrix {
-  readonly data: {
-    readonly result: readonly {
-      readonly metric: Readonly<Record<string, string>>;
-      readonly values: readonly (readonly [seconds: number, value: string])[];
-    }[];
-  };
-}
-
 /** The points of the series whose `instance` is this host. If there is none, and the query returns just one series, uses that one. */
 async function queryPoints(query: string, hostId: string) {
   const end = Math.floor(Date.now() / STEP_MS) * (STEP_MS / 1000);
-  const range = new URLSearchParams({ query, start: String(end - SECONDS), end: String(end), step: '10' });
-  const { data } = await request<Matrix>(`/prometheus/api/v1/query_range?${range}`).catch(
-    (): Matrix => ({ data: { result: [] } }),
-  );
+  const range = { query, start: String(end - SECONDS), end: String(end), step: '10' };
+  const { data } = await request('GET /prometheus/api/v1/query_range', { query: range }).catch(() => ({
+    data: { result: [] },
+  }));
   const ofHost = data.result.find(({ metric }) => metric['instance'] === hostId);
   const { values } = ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { values: [] };
   return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
@@ -123,8 +110,8 @@ function RecentValues(props: { alert: Alert }) {
     const { metric = '', fn = 'avg', promql } = ruleNow ?? {};
     if (promql !== undefined) return queryPoints(promql, hostId);
     const hosts = hostId === 'cluster' ? (ruleNow?.hosts.join() ?? '') : hostId;
-    const query = new URLSearchParams({ metric, fn, hosts, step: '10s', start: '-15m' });
-    const { series } = await request<Aggregate>(`/api/v1/aggregate?${query}`).catch((): Aggregate => ({ series: [] }));
+    const query = { metric, fn, hosts, step: '10s', start: '-15m' };
+    const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
     const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
     return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
   });

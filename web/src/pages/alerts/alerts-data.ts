@@ -1,32 +1,22 @@
 // Rules, silences and receivers, in the form of `GET /api/v1/alerts/rules`, `alerts/receivers` and `silences`.
 import { batch, createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
-import { isTransient, messageOf, request } from '../../parts/api.ts';
-import { reloadAlerts, type Rule } from '../../store/alerts.ts';
+import {
+  type Json,
+  type AnswerOf,
+  type Call,
+  type CallArguments,
+  isTransient,
+  messageOf,
+  request,
+  type RouteKey,
+} from '../../parts/api.ts';
+import { reloadAlerts } from '../../store/alerts.ts';
 import { poll } from '../cluster/poll.ts';
 
-export interface RuleAnswer {
-  readonly name: string;
-  readonly version: number;
-  readonly builtIn: boolean;
-  readonly rule: Rule;
-  readonly warnings: readonly string[];
-}
-
-export interface Silence {
-  readonly id: string;
-  readonly hosts: readonly string[];
-  readonly rules: readonly string[];
-  readonly until: number;
-  readonly why: string;
-}
-
-export interface Receiver {
-  readonly name: string;
-  readonly kind: string;
-  /** The URL without its secret part. */
-  readonly url: string;
-}
+export type RuleAnswer = Json<'RuleAnswer'>;
+export type Silence = Json<'Silence'>;
+export type Receiver = Json<'Receiver'>;
 
 interface AlertSettings {
   rules: readonly RuleAnswer[];
@@ -46,9 +36,9 @@ export function createAlertsData() {
   async function load(): Promise<void> {
     try {
       const [rulesAnswer, silencesAnswer, receiversAnswer] = await Promise.all([
-        request<{ rules: RuleAnswer[] }>('/api/v1/alerts/rules'),
-        request<{ silences: Silence[] }>('/api/v1/silences'),
-        request<{ receivers: Receiver[] }>('/api/v1/alerts/receivers'),
+        request('GET /api/v1/alerts/rules'),
+        request('GET /api/v1/silences'),
+        request('GET /api/v1/alerts/receivers'),
       ]);
       batch(() => {
         setLoadProblem(null);
@@ -65,14 +55,13 @@ export function createAlertsData() {
    * Makes a change, and shows its result. Returns the response, or null if it failed.
    * @param showProblem shows an error message, or clears it; by default at the top of the page.
    */
-  async function change<Answer extends object>(
-    path: string,
-    method: 'PUT' | 'POST' | 'DELETE',
-    body?: object,
+  async function change<Key extends RouteKey>(
+    key: Key,
+    call: Call<Key>,
     showProblem: (problem: string | null) => void = setChangeProblem,
-  ): Promise<Answer | null> {
+  ): Promise<AnswerOf<Key> | null> {
     try {
-      const answer = await request<Answer>(path, method, body);
+      const answer = await request(key, ...([call] as CallArguments<Key>));
       showProblem(null);
       return answer;
     } catch (error) {

@@ -26,13 +26,14 @@ function Alerts() {
       return total === 0 ? [] : [`${total} ${state}`];
     }).join(', ');
   const silence = ({ hostId, rule }: Alert) =>
-    data.change('/api/v1/silences', 'POST', { hosts: [hostId], rules: [rule], for: '1h' });
+    data.change('POST /api/v1/silences', { body: { hosts: [hostId], rules: [rule], for: '1h' } });
 
   /** The silences that cover only this alert or only its host. Users end wider ones in the list of silences. */
   const silencesOf = ({ hostId, rule }: Alert) =>
     data.silences().filter(({ hosts, rules }) => hosts.join() === hostId && [rule, ''].includes(rules.join()));
   async function endSilences(alert: Alert): Promise<void> {
-    for (const { id } of silencesOf(alert)) await data.change(`/api/v1/silences/${encodeURIComponent(id)}`, 'DELETE');
+    for (const { id } of silencesOf(alert))
+      await data.change('DELETE /api/v1/silences/{name}', { params: { name: id } });
   }
 
   const silencedUntil = () =>

@@ -60,7 +60,6 @@ function conditionText({ promql, fn, metric, window, hosts, when, threshold, for
 
 export function Rules(props: { data: AlertsData; onEdit: (rule: Rule) => void }) {
   const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
-  const path = (name: string) => `/api/v1/alerts/rules/${encodeURIComponent(name)}`;
   return (
     <section class="card part">
       <header>
@@ -91,7 +90,10 @@ export function Rules(props: { data: AlertsData; onEdit: (rule: Rule) => void })
                       {...onlyAdmin()}
                       aria-label={`Switch ${entry.name} ${entry.rule.off ? 'on' : 'off'}`}
                       onClick={() =>
-                        void props.data.change(path(entry.name), 'PUT', { ...entry.rule, off: !entry.rule.off })
+                        void props.data.change('PUT /api/v1/alerts/rules/{name}', {
+                          params: { name: entry.name },
+                          body: { ...entry.rule, off: !entry.rule.off },
+                        })
                       }
                     >
                       {entry.rule.off ? 'off' : 'on'}
@@ -104,7 +106,7 @@ export function Rules(props: { data: AlertsData; onEdit: (rule: Rule) => void })
                         aria-label={`Delete ${entry.name}`}
                         onClick={() =>
                           confirm(`Delete the rule ${entry.name}?`) &&
-                          void props.data.change(path(entry.name), 'DELETE')
+                          void props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })
                         }
                       >
                         ×
@@ -135,7 +137,7 @@ export function Silences(props: { data: AlertsData }) {
         .filter(Boolean),
       for: span(),
     };
-    const answer = await props.data.change<{ warnings: string[] }>('/api/v1/silences', 'POST', silence);
+    const answer = await props.data.change('POST /api/v1/silences', { body: silence });
     setWarnings(answer?.warnings ?? []);
     if (answer !== null) setHostsText('');
   }
@@ -157,7 +159,7 @@ export function Silences(props: { data: AlertsData }) {
               class="plain"
               {...onlyAdmin()}
               aria-label={`End the silence of ${all(hosts, 'all hosts')}`}
-              onClick={() => void props.data.change(`/api/v1/silences/${encodeURIComponent(id)}`, 'DELETE')}
+              onClick={() => void props.data.change('DELETE /api/v1/silences/{name}', { params: { name: id } })}
             >
               ×
             </button>
@@ -193,18 +195,18 @@ export function Receivers(props: { data: AlertsData }) {
   const [name, setName] = createSignal('');
   const [url, setUrl] = createSignal('');
   const [problem, setProblem] = createSignal<string | null>(null);
-  const path = (receiver: string) => `/api/v1/alerts/receivers/${encodeURIComponent(receiver)}`;
 
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
-    const receiver = { url: url(), dashboard: location.origin };
-    if (!(await props.data.change(path(name()), 'PUT', receiver, setProblem))) return;
+    const call = { params: { name: name() }, body: { url: url(), dashboard: location.origin } };
+    if (!(await props.data.change('PUT /api/v1/alerts/receivers/{name}', call, setProblem))) return;
     setName('');
     setUrl('');
   }
   async function test(receiver: string): Promise<void> {
     setSent('');
-    if (await props.data.change(`${path(receiver)}/test`, 'POST', {}, setProblem)) setSent(receiver);
+    const call = { params: { name: receiver }, body: {} };
+    if (await props.data.change('POST /api/v1/alerts/receivers/{name}/test', call, setProblem)) setSent(receiver);
   }
 
   return (
@@ -236,7 +238,8 @@ export function Receivers(props: { data: AlertsData }) {
               {...onlyAdmin()}
               aria-label={`Delete ${entry.name}`}
               onClick={() =>
-                confirm(`Delete the receiver ${entry.name}?`) && void props.data.change(path(entry.name), 'DELETE')
+                confirm(`Delete the receiver ${entry.name}?`) &&
+                void props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: { name: entry.name } })
               }
             >
               ×

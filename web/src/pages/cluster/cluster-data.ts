@@ -1,54 +1,16 @@
 // Reads the state of the cluster: `GET /api/v1/cluster/status` and `nodes` in docs/protocol.md, and the connections between brokers.
 import { batch, createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
-import { isTransient, messageOf, request } from '../../parts/api.ts';
+import { type Json, isTransient, messageOf, request } from '../../parts/api.ts';
 import type { Host } from '../../store/host.ts';
 import { poll } from './poll.ts';
 
-export interface Broker {
-  readonly id: string;
-  readonly state: string;
-  readonly grpc: string;
-  readonly http: string;
-  /** The role in the control group. */
-  readonly role: string;
-  readonly membership: 'joining' | 'member' | 'away' | 'leaving';
-  /** Groups whose acknowledged entries this broker may have lost. */
-  readonly storageUncertain: readonly string[];
-  readonly leads: readonly number[];
-  readonly replicas: readonly number[];
-}
-
-export interface Shard {
-  readonly id: number;
-  readonly leader: string | null;
-  readonly replicas: readonly string[];
-  readonly moving?: {
-    readonly to: readonly string[];
-    readonly from: readonly string[];
-    readonly fetching: readonly string[];
-  };
-}
-
-interface Status {
-  readonly clusterId: string;
-  readonly term: number;
-  readonly leader: string | null;
-  readonly shards: readonly Shard[];
-  /** Recent events of the brokers, from the state of the control group. */
-  readonly events: readonly { readonly atMs: number; readonly state: string; readonly message: string }[];
-  readonly storage: { readonly kind: string; readonly state: string; readonly reason: string };
-}
+export type Broker = Json<'NodeStatus'>;
+export type Shard = Json<'ShardStatus'>;
+type Status = Json<'ClusterStatus'>;
 
 /** One side's view of the connection between two brokers. */
-export interface Link {
-  readonly from: string;
-  readonly to: string;
-  readonly state: string;
-  readonly since: number;
-  /** The round-trip time. Null if unknown. */
-  readonly latencyMs: number | null;
-}
+export type Link = Json<'LinkStatus'>;
 
 export interface ClusterData {
   readonly brokers: readonly Broker[];
@@ -72,10 +34,10 @@ export function createClusterData() {
   async function load(): Promise<void> {
     try {
       const [status, { nodes }, { links }, { hosts }] = await Promise.all([
-        request<Status>('/api/v1/cluster/status'),
-        request<{ nodes: Broker[] }>('/api/v1/cluster/nodes'),
-        request<{ links: Link[] }>('/api/v1/cluster/links'),
-        request<{ hosts: Host[] }>('/api/v1/hosts'),
+        request('GET /api/v1/cluster/status'),
+        request('GET /api/v1/cluster/nodes'),
+        request('GET /api/v1/cluster/links'),
+        request('GET /api/v1/hosts'),
       ]);
       batch(() => {
         setData('status', reconcile(status));

@@ -19,23 +19,19 @@ export interface Member {
   readonly transitions: readonly Transition[];
 }
 
-interface Detail {
-  readonly state: string;
-  readonly since: number;
-  readonly transitions: readonly Transition[];
-  readonly context: {
-    readonly term: number;
-    readonly leader: string | null;
-    readonly configurations: readonly { readonly configuration: { readonly voters: readonly string[] } }[];
-    readonly campaign: { readonly votes: Readonly<Record<string, boolean>> } | null;
-  };
+/** The fields of the Raft statechart's context that the page reads. */
+interface Context {
+  readonly term: number;
+  readonly leader: string | null;
+  readonly configurations: readonly { readonly configuration: { readonly voters: readonly string[] } }[];
+  readonly campaign: { readonly votes: Readonly<Record<string, boolean>> } | null;
 }
 
 async function ask(id: string): Promise<Member | null> {
   try {
-    const path = `/api/v1/machines/${encodeURIComponent(`${id}/raft/control`)}`;
-    const { state, since, transitions, context } = await request<Detail>(path);
-    const { term, leader, campaign, configurations } = context;
+    const params = { id: `${id}/raft/control` };
+    const { state, since, transitions, context } = await request('GET /api/v1/machines/{id}', { params });
+    const { term, leader, campaign, configurations } = context as Context;
     const votes = Object.entries(campaign?.votes ?? {}).flatMap(([voter, isYes]) => (isYes ? [voter] : []));
     const voters = configurations.at(-1)?.configuration.voters ?? [];
     return { id, state, since, term, leader, votes, voters, transitions };

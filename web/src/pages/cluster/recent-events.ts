@@ -60,7 +60,9 @@ export function recentEvents(
 ): RecentEvent[] {
   const ofHosts = hosts.flatMap(({ hostId: id, state, stateSince: at }): RecentEvent[] => {
     const [words, , tone] = HOST_WORDS[state] ?? [];
-    return words === undefined || tone === undefined ? [] : [{ at, text: `${id} ${words}`, tone, host: { id, state } }];
+    return words === undefined || tone === undefined || at === null
+      ? []
+      : [{ at, text: `${id} ${words}`, tone, host: { id, state } }];
   });
   const all = [...before, ...leaderChanges(members), ...brokerChanges(links), ...shardChanges(status), ...ofHosts];
   const distinct = new Map(all.map((event) => [`${event.at} ${event.text}`, event]));

@@ -39,8 +39,7 @@ export interface HostSource {
 
 /** @param metrics the selectors of the series to load; if empty, all are loaded. */
 export function createHostSource(hostId: string, metrics: readonly string[]): HostSource {
-  const path = `/api/v1/hosts/${encodeURIComponent(hostId)}`;
-  const selected = `metrics=${metrics.join()}`;
+  const selected = { metrics: metrics.join() };
   const rows = createHostRows(LIVE_SECONDS + 60);
   const [version, setVersion] = createSignal(0);
   const [host, setHost] = createSignal<Host | null>(null);
@@ -50,7 +49,7 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
 
   async function load(): Promise<void> {
     try {
-      setHost(await request<Host>(path));
+      setHost(await request('GET /api/v1/hosts/{id}', { params: { id: hostId } }));
       setUnknown(false);
       setProblem(null);
     } catch (error) {
@@ -65,7 +64,7 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
     if (fillState !== 'missing') return;
     fillState = 'asked';
     try {
-      let recent = await askRows(hostId, `${selected}&start=-${LIVE_SECONDS}s`);
+      let recent = await askRows(hostId, { ...selected, start: `-${LIVE_SECONDS}s` });
       if (recent.timestamps.length === 0) recent = await lastRows();
       fillState = 'here';
       if (recent.timestamps.length === 0) return;
@@ -81,7 +80,9 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
   async function lastRows(): Promise<Rows> {
     const newest = await askRows(hostId, selected);
     const [end] = newest.timestamps;
-    return end === undefined ? newest : askRows(hostId, `${selected}&start=${end - LIVE_SECONDS * 1000}&end=${end}`);
+    return end === undefined
+      ? newest
+      : askRows(hostId, { ...selected, start: `${end - LIVE_SECONDS * 1000}`, end: `${end}` });
   }
 
   const options: SubscribeOptions = {

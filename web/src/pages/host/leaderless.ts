@@ -50,14 +50,10 @@ export function useLeaderless(shard: Accessor<number | null>, everyMs = ASK_EVER
   const [times, setTimes] = createSignal<readonly Gap[]>([]);
 
   async function ask(group: string): Promise<void> {
-    const { machines } = await request<{ machines: readonly { id: string }[] }>(
-      `/api/v1/machines?kind=raft&q=${group}`,
-    );
+    const { machines } = await request('GET /api/v1/machines', { query: { kind: 'raft', q: group } });
     const members = machines.filter(({ id }) => id.endsWith(`/raft/${group}`));
     const details = await Promise.all(
-      members.map(({ id }) =>
-        request<{ transitions: readonly Transition[] }>(`/api/v1/machines/${encodeURIComponent(id)}`),
-      ),
+      members.map(({ id }) => request('GET /api/v1/machines/{id}', { params: { id } })),
     );
     setTimes(
       leaderless(

@@ -2,10 +2,10 @@
 //
 //   table     the averages of the steps
 //   extremes  the lowest and highest values within the steps, so that a short peak stays visible
-import { request } from '../../parts/api.ts';
+import { type Call, request } from '../../parts/api.ts';
 import { createHostRows, type HostRows, type Table } from '../../store/host-rows.ts';
 import type { MetricFacts } from './metric-lines.ts';
-import type { Rows, Series } from '../../stream/rows.ts';
+import type { Rows } from '../../stream/rows.ts';
 
 const STEPS = 600;
 /** The maximum number of short steps for counters, whose peaks show only in shorter steps. The brokers refuse more than 11,000. */
@@ -27,13 +27,7 @@ export interface PastRange {
   readonly step: number;
 }
 
-interface Answer {
-  readonly timestamps: readonly number[];
-  readonly columns: readonly (Omit<Series, 'isCounter'> & {
-    readonly kind: 'gauge' | 'counter';
-    readonly values: readonly (number | null)[];
-  })[];
-}
+type Query = NonNullable<Call<'GET /api/v1/hosts/{id}/metrics'>['query']>;
 
 /** Widens a range to whole steps of at least `least` seconds. `isByMinutes` is true if only one-minute rollups remain of that time. */
 export function pastRange([from, to]: readonly [number, number], isByMinutes: boolean, least = 1): PastRange {
@@ -48,7 +42,7 @@ function stepFor(seconds: number, isByMinutes: boolean): number {
 
 /** @param metrics the selectors of the series; '' selects all. */
 export function askPast(hostId: string, metrics: string, { start, end, step }: PastRange): Promise<HostRows> {
-  return ask(hostId, `fn=avg&step=${step}s&metrics=${metrics}`, start, end);
+  return ask(hostId, { fn: 'avg', step: `${step}s`, metrics }, start, end);
 }
 
 /** The series of one metric. */
@@ -57,7 +51,7 @@ export const askMetric = (
   name: string,
   fn: 'rate' | 'avg' | 'min' | 'max',
   { start, end, step }: PastRange,
-) => ask(hostId, `fn=${fn}&step=${step}s&metrics=${name}`, start, end);
+) => ask(hostId, { fn, step: `${step}s`, metrics: name }, start, end);
 
 /** All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for now. */
 export async function askMetricNames(
@@ -65,8 +59,8 @@ export async function askMetricNames(
   end: number | null,
   within: number,
 ): Promise<Map<string, MetricFacts>> {
-  const range = end === null ? `start=-${within}s` : `start=${(end - within) * 1000}&end=${end * 1000 - 1}`;
-  const { columns } = await request<Answer>(`${pathOf(hostId)}?fn=last&${range}`);
+  const range = end === null ? { start: `-${within}s` } : between(end - within, end);
+  const { columns } = await askColumns(hostId, { fn: 'last', ...range });
   const names = new Set(columns.map(({ metric }) => metric));
   /** Remote write does not say that the sum and the count of a histogram or summary are counters. */
   const isTotal = (metric: string) => {
@@ -82,9 +76,9 @@ export async function askExtremes(hostId: string, { start, end, step }: PastRang
   if (step === 1) return [];
   const fine = step < MINUTE ? 1 : Math.ceil((end - start) / FINE_STEPS / MINUTE) * MINUTE;
   const [low, high, counters] = await Promise.all([
-    ask(hostId, `fn=min&step=${step}s&metrics=${GAUGES}`, start, end),
-    ask(hostId, `fn=max&step=${step}s&metrics=${GAUGES}`, start, end),
-    ask(hostId, `fn=last&step=${fine}s&metrics=${COUNTERS}`, start, end),
+    ask(hostId, { fn: 'min', step: `${step}s`, metrics: GAUGES }, start, end),
+    ask(hostId, { fn: 'max', step: `${step}s`, metrics: GAUGES }, start, end),
+    ask(hostId, { fn: 'last', step: `${fine}s`, metrics: COUNTERS }, start, end),
   ]);
   return [
     [low, high],
@@ -92,18 +86,21 @@ export async function askExtremes(hostId: string, { start, end, step }: PastRang
   ];
 }
 
-async function ask(hostId: string, query: string, start: number, end: number): Promise<HostRows> {
-  const found = await askRows(hostId, `${query}&start=${start * 1000}&end=${end * 1000 - 1}`);
+async function ask(hostId: string, query: Query, start: number, end: number): Promise<HostRows> {
+  const found = await askRows(hostId, { ...query, ...between(start, end) });
   const rows = createHostRows(Number.POSITIVE_INFINITY);
   if (found.timestamps.length > 0) rows.add(found);
   return rows;
 }
 
-const pathOf = (hostId: string) => `/api/v1/hosts/${encodeURIComponent(hostId)}/metrics`;
+/** Converts seconds to a range that leaves out its end. */
+const between = (start: number, end: number): Query => ({ start: `${start * 1000}`, end: `${end * 1000 - 1}` });
+
+const askColumns = (id: string, query: Query) => request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query });
 
 /** Marks no series as a counter, because the brokers may have turned its values into rates. */
-export async function askRows(hostId: string, query: string): Promise<Rows> {
-  const { timestamps, columns } = await request<Answer>(`${pathOf(hostId)}?${query}`);
+export async function askRows(hostId: string, query: Query): Promise<Rows> {
+  const { timestamps, columns } = await askColumns(hostId, query);
   return {
     hostId,
     timestamps,

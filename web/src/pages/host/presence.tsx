@@ -25,7 +25,7 @@ export function Presence(props: { host: Host; onChoose: (range: Range) => void }
     return Math.floor(serverNow() / 1000 / STEP) * STEP;
   });
   const load = () =>
-    void askRows(props.host.hostId, `metrics=system.uptime&fn=last&step=${STEP}s&start=-${DAY}s`).then(
+    void askRows(props.host.hostId, { metrics: 'system.uptime', fn: 'last', step: `${STEP}s`, start: `-${DAY}s` }).then(
       ({ timestamps }) => setMinutes(timestamps.map((time) => time / 1000)),
       // The next request may work. Meanwhile, the strip stays as it is.
       () => {},

@@ -3,14 +3,14 @@ import { createResource, createSignal, Match, onMount, Show, Switch } from 'soli
 import { Portal } from 'solid-js/web';
 import { request } from '../../parts/api.ts';
 import { onlyAdmin } from '../../store/session.ts';
-import { type Install, installScript } from './install-script.ts';
+import { installScript } from './install-script.ts';
 import './add-host.css';
 
 const COPIED_MS = 2_000;
 const isLocal = (address: string) => /^(127\.|localhost|\[::1\])/.test(address);
 
 export function AddHostSteps() {
-  const [install] = createResource(() => request<Install>('/api/v1/install'));
+  const [install] = createResource(() => request('GET /api/v1/install'));
   const [token, setToken] = createSignal('');
   const [problem, setProblem] = createSignal('');
   const [copied, setCopied] = createSignal(false);
@@ -18,9 +18,7 @@ export function AddHostSteps() {
 
   async function createToken(): Promise<void> {
     try {
-      setToken(
-        (await request<{ token: string }>('/api/v1/tokens', 'POST', { role: 'agent', name: 'Add a host' })).token,
-      );
+      setToken((await request('POST /api/v1/tokens', { body: { role: 'agent', name: 'Add a host' } })).token);
       setProblem('');
     } catch (error) {
       setProblem((error as Error).message);

@@ -88,7 +88,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
         start: `-${window.seconds}s`,
       };
       try {
-        take(await request<AggregateResult>(`/api/v1/aggregate?${new URLSearchParams(query)}`));
+        take(await request('GET /api/v1/aggregate', { query }));
       } catch (error) {
         if (!isTransient(error)) setProblem(messageOf(error));
       }

@@ -1,14 +1,7 @@
 // The shell commands that install an agent on a host.
+import type { Json } from '../../parts/api.ts';
 
-/** The answer of GET /api/v1/install. */
-export interface Install {
-  /** Addresses for agents. */
-  readonly brokers: readonly string[];
-  /** The processor architectures, such as x64, for which the dashboard has an archive of the program. */
-  readonly processors: readonly string[];
-  /** The certificate of the authority, which agents need; null if connections are not encrypted. */
-  readonly authority: string | null;
-}
+export type Install = Json<'Install'>;
 
 /**
  * If the dashboard has no archive, the commands run an agent from a checkout. Otherwise they download and install it, stop at the first

@@ -1,10 +1,10 @@
 // The statecharts of the running cluster. The processes are asked only while the page is open.
 import { createMemo, createSignal } from 'solid-js';
-import { messageOf, request } from '../../parts/api.ts';
+import { type Json, messageOf, request } from '../../parts/api.ts';
 import { browserNow } from '../../parts/now.ts';
 import { poll } from '../cluster/poll.ts';
 import type { Chart, Fault, Message, Source } from './source.ts';
-import { withoutProcess, processOf, type Track, type Transition } from './track.ts';
+import { withoutProcess, processOf, type Track } from './track.ts';
 
 const LIST_EVERY_MS = 1_000;
 const TRANSITIONS_EVERY_MS = 300;
@@ -41,10 +41,8 @@ function faultsOf({ id, kind, state, since, transitions }: Track): Fault[] {
   return BROKEN.test(state) ? [...ended, { kind: state, on, from: since, to: null }] : ended;
 }
 
-interface Summary extends Pick<Track, 'id' | 'kind' | 'machine' | 'state' | 'since'> {}
-interface Recorded extends Transition {
-  readonly id: string;
-}
+type Summary = Json<'MachineSummary'>;
+type Recorded = Json<'RecordedTransition'>;
 
 /** Adds the transition to the track, unless it is already there, or older than the last one. */
 function withTransition(track: Track, { at, event, from, to }: Recorded): Track {
@@ -103,7 +101,7 @@ export function createLiveSource(): Source {
     () => LIST_EVERY_MS,
     async () => {
       try {
-        const answer = await request<{ machines: Summary[]; complete: boolean }>('/api/v1/machines');
+        const answer = await request('GET /api/v1/machines');
         takeList(answer.machines, answer.complete);
         setProblem(
           answer.complete ? null : 'A process does not answer: its statecharts are shown as they were last seen.',
@@ -117,8 +115,8 @@ export function createLiveSource(): Source {
     () => TRANSITIONS_EVERY_MS,
     async () => {
       if (tracks().size === 0) return;
-      const path = `/api/v1/transitions?within=${hasHistory ? RECENT : HISTORY}`;
-      const answer = await request<{ transitions: Recorded[] }>(path).catch(() => null);
+      const query = { within: hasHistory ? RECENT : HISTORY };
+      const answer = await request('GET /api/v1/transitions', { query }).catch(() => null);
       if (answer === null) return;
       hasHistory = true;
       const next = new Map(tracks());
@@ -137,8 +135,8 @@ export function createLiveSource(): Source {
   poll(
     () => MESSAGES_EVERY_MS,
     async () => {
-      const path = `/api/v1/messages?within=${MESSAGES_WITHIN}`;
-      const answer = await request<{ from: number; messages: Message[] }>(path).catch(() => null);
+      const query = { within: MESSAGES_WITHIN };
+      const answer = await request('GET /api/v1/messages', { query }).catch(() => null);
       if (answer === null) return;
       const { from } = answer;
       const before = messages().filter(({ sentAt }) => sentAt < from && sentAt > from - KEPT_MS);
@@ -159,15 +157,15 @@ export function createLiveSource(): Source {
     chart(name) {
       let chart = charts.get(name);
       if (chart === undefined) {
-        chart = request<Chart>(`/api/v1/charts/${encodeURIComponent(name)}`);
+        chart = request('GET /api/v1/charts/{name}', { params: { name } });
         chart.catch(() => charts.delete(name));
         charts.set(name, chart);
       }
       return chart;
     },
     context: (id) =>
-      request<{ context: Record<string, unknown> }>(`/api/v1/machines/${encodeURIComponent(id)}`).then(
-        ({ context }) => context,
+      request('GET /api/v1/machines/{id}', { params: { id } }).then(
+        ({ context }) => context as Record<string, unknown>,
         () => null,
       ),
   };

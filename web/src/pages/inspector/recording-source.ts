@@ -1,17 +1,9 @@
 // A recording, from `GET /api/v1/recording` or from the lab.
-import type { Chart, Fault, Message, Source } from './source.ts';
+import type { Chart, Source } from './source.ts';
 import type { Track, Transition } from './track.ts';
+import type { Json } from '../../parts/api.ts';
 
-export interface Recording {
-  readonly title: string;
-  readonly from: number;
-  readonly to: number;
-  readonly machines: readonly Pick<Track, 'id' | 'kind' | 'machine'>[];
-  readonly transitions: readonly (Transition & { readonly id: string })[];
-  readonly messages: readonly Message[];
-  readonly faults: readonly Fault[];
-  readonly messagesLeftOut: number;
-}
+export type Recording = Json<'Recording'>;
 
 export function tracksOf({ machines, transitions }: Pick<Recording, 'machines' | 'transitions'>): Map<string, Track> {
   const byId = new Map<string, Transition[]>(machines.map(({ id }) => [id, []]));

@@ -1,19 +1,9 @@
 // The source of the inspector's data: the live cluster (live-source.ts), a recording (recording-source.ts), or the lab.
 import type { Track } from './track.ts';
+import type { Json } from '../../parts/api.ts';
 
-/** A chart in the response to `GET /api/v1/charts/{name}`. */
-export interface Chart {
-  readonly machine: string;
-  readonly root: ChartBox;
-  readonly arrows: readonly { readonly from: string; readonly to: string }[];
-  readonly svg: string;
-}
-export interface ChartBox {
-  /** The path of a state; '' is the machine itself. */
-  readonly id: string;
-  readonly kind: string;
-  readonly children: readonly ChartBox[];
-}
+export type Chart = Json<'DrawnChart'>;
+export type ChartBox = Json<'Box'>;
 
 export interface Fault {
   readonly kind: string;
@@ -24,16 +14,7 @@ export interface Fault {
   readonly to: number | null;
 }
 
-export interface Message {
-  /** Names of processes. */
-  readonly from: string;
-  readonly to: string;
-  readonly type: string;
-  readonly term: number;
-  readonly sentAt: number;
-  /** Null if it was lost. */
-  readonly arrivedAt: number | null;
-}
+export type Message = Json<'Message'>;
 
 export interface Source {
   /** True if more data is to come. Otherwise it is a recording. */

@@ -1,22 +1,9 @@
 // The history of one machine: from the live cluster, a recording or the lab.
+import type { Json } from '../../parts/api.ts';
 
-export interface Transition {
-  /** Milliseconds since 1970, by the clock of its process. */
-  readonly at: number;
-  readonly event: string;
-  /** Paths of the active states, separated by commas: `leader.serving`. '': the machine was not running. */
-  readonly from: string;
-  readonly to: string;
-}
+export type Transition = Json<'Transition'>;
 
-export interface Track {
-  readonly id: string;
-  readonly kind: string;
-  /** The name of its chart. */
-  readonly machine: string;
-  /** The newest known state. */
-  readonly state: string;
-  readonly since: number;
+export interface Track extends Json<'MachineSummary'> {
   /** Oldest first. */
   readonly transitions: readonly Transition[];
 }

@@ -2,7 +2,8 @@
 
 export interface Scored {
   readonly hostId: string;
-  readonly value: number;
+  /** Null if it is not finite. */
+  readonly value: number | null;
 }
 
 /** A bar moves up if its value is higher than that of the bar above it by this fraction. */
@@ -14,7 +15,7 @@ const CLEAR_MARGIN = 0.03;
  */
 export function nextPlaces(before: readonly string[], ranked: readonly Scored[]): string[] {
   const ranks = new Map(ranked.map(({ hostId }, rank) => [hostId, rank]));
-  const values = new Map(ranked.map(({ hostId, value }) => [hostId, value]));
+  const values = new Map(ranked.map(({ hostId, value }) => [hostId, value ?? 0]));
   const places = before.filter((hostId) => ranks.has(hostId));
   ranked.forEach(({ hostId }, rank) => {
     if (!places.includes(hostId)) places.splice(rank, 0, hostId);

@@ -223,7 +223,7 @@ function Top() {
                 <span>the others</span>
                 <span class="track">
                   <Show when={!isSummed()}>
-                    <i style={{ transform: `scaleX(${Math.min(1, Math.max(0, rest().value / top()))})` }} />
+                    <i style={{ transform: `scaleX(${Math.min(1, Math.max(0, (rest().value ?? 0) / top()))})` }} />
                   </Show>
                 </span>
                 <span class="figure">{scale().format(rest().value)}</span>

@@ -1,14 +1,12 @@
 // Crashes, freezes and heals brokers, and polls their state: `/api/v1/faults` in docs/protocol.md.
 import { createSignal } from 'solid-js';
-import { messageOf, request } from '../../../parts/api.ts';
+import { type Json, messageOf, request } from '../../../parts/api.ts';
 import { poll } from '../poll.ts';
 
 export type Fault = 'crash' | 'freeze' | 'heal';
 export type Condition = 'well' | 'starting' | 'crashed' | 'frozen';
 
-interface Answer {
-  readonly brokers: readonly { readonly id: string; readonly state: string }[];
-}
+type Answer = Json<'BreakableBrokers'>;
 
 const EVERY_MS = 1_000;
 
@@ -41,7 +39,7 @@ export function createFaults(): Faults {
     () => EVERY_MS,
     async () => {
       const before = changes;
-      const answer = await request<Answer>('/api/v1/faults').catch(() => null);
+      const answer = await request('GET /api/v1/faults').catch(() => null);
       // A response to a request from before the change is outdated.
       if (answer !== null && before === changes) take(answer);
     },
@@ -53,7 +51,7 @@ export function createFaults(): Faults {
     async inject(id, fault) {
       changes++;
       try {
-        take(await request<Answer>(`/api/v1/faults/${encodeURIComponent(id)}`, 'PUT', { fault }));
+        take(await request('PUT /api/v1/faults/{id}', { params: { id }, body: { fault } }));
         setProblem(null);
         return true;
       } catch (error) {

@@ -1,0 +1,208 @@
+// watchdog: 120s
+// A real broker and a real dashboard answer as the table of routes says, and describe themselves in OpenAPI.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { compress } from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { fillPath } from '../../src/actors/api/http-path.ts';
+import type { Server } from '../../src/actors/api/table/entry.ts';
+import type { Answer, Call, CallArguments, Json } from '../../src/actors/api/table/json.ts';
+import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../src/actors/api/table/routes.ts';
+import { schemas } from '../../src/actors/api/table/schemas.ts';
+import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('the table of routes');
+
+const HOST = 'web-1';
+const METRIC = 'system.memory.utilization';
+/** These routes have tests of their own: a WebSocket, and two that pack the whole program. */
+const NOT_CALLED: readonly RouteKey[] = ['GET /api/v1/stream', 'GET /api/v1/install', 'GET /download/{processor}'];
+
+type Texts = Readonly<Record<string, string>>;
+
+let cluster: ClusterProcess;
+const webhook = createServer((_, response) => response.end());
+
+/** Its calls fail unless status, body and answer are as the table says. */
+function clientOf(server: Server) {
+  const called = new Set<RouteKey>();
+
+  async function send(
+    key: RouteKey,
+    path: string,
+    type: string,
+    body?: string | Uint8Array<ArrayBuffer>,
+  ): Promise<unknown> {
+    const { statuses = [200], answer, dashboardAnswer, answerType } = entryOf(key);
+    const response = await fetch((server === 'broker' ? `http://${cluster.http[0]}` : cluster.url) + path, {
+      method: splitKey(key)[0],
+      redirect: 'manual',
+      ...(body !== undefined && { headers: { 'Content-Type': type }, body }),
+    });
+    const text = await response.text();
+    assert.ok(statuses.includes(response.status), `${key}: ${response.status} ${text}`);
+    called.add(key);
+    const name = (server === 'dashboard' ? dashboardAnswer : undefined) ?? answer;
+    if (name === undefined) return assert.match(response.headers.get('Content-Type') ?? '', answerType ?? 'text/plain');
+    const given: unknown = JSON.parse(text);
+    // zod removes the fields that a schema lacks.
+    assert.equal(given, schemas[name].parse(given), `${key} has fields that ${name} lacks`);
+    return given;
+  }
+
+  function call<Key extends RouteKey>(key: Key, ...[parts]: CallArguments<Key>): Promise<Answer<Key>> {
+    const { params, query, body } = (parts ?? {}) as { params?: Texts; query?: Texts; body?: object };
+    const path = fillPath(splitKey(key)[1], params, query);
+    return send(key, path, 'application/json', JSON.stringify(body)) as Promise<Answer<Key>>;
+  }
+
+  const post = (key: RouteKey, type: string, body: string | Uint8Array<ArrayBuffer>) =>
+    send(key, splitKey(key)[1], type, body);
+  const form = (key: RouteKey, fields: Texts) =>
+    post(key, 'application/x-www-form-urlencoded', new URLSearchParams(fields).toString());
+  return { server, call, post, form, called };
+}
+type Client = ReturnType<typeof clientOf>;
+
+const [broker, dashboard] = [clientOf('broker'), clientOf('dashboard')];
+
+test.before(async () => {
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
+  cluster = await startCluster('--brokers 1 --replicas 1 --shards 1 --hosts 1 --allow-faults'.split(' '));
+  const body = { metric: METRIC, hosts: [HOST], threshold: 0 };
+  await broker.call('PUT /api/v1/alerts/rules/{name}', { params: { name: 'always' }, body });
+});
+test.after(async () => {
+  webhook.close();
+  await cluster.stop();
+});
+
+async function readHosts({ call }: Client): Promise<void> {
+  const params = { id: HOST };
+  const query = { metric: METRIC, fn: 'max', hosts: 'web-*', labels: '', start: '-5m', end: '' };
+  await until('there are rows', async () => (await call('GET /api/v1/topk', { query })).rows.length > 0, 30_000);
+  await call('GET /api/v1/topk', { query: { ...query, k: '1', order: 'asc', other: 'true' } });
+  await call('GET /api/v1/aggregate', { query: { ...query, by: 'host,nonsense', step: '10s' } });
+  await call('GET /api/v1/hosts');
+  await call('GET /api/v1/hosts/{id}', { params });
+  await call('GET /api/v1/hosts/{id}/metrics', { params });
+  await call('GET /api/v1/hosts/{id}/metrics', { params, query: { metrics: `${METRIC},nonsense`, step: '10s' } });
+  await call('POST /api/v1/query/batch', { body: { requests: [{ hostId: HOST }, { hostId: 'nobody' }] } });
+}
+
+async function manageCluster({ call }: Client): Promise<void> {
+  await call('GET /api/v1/cluster/nodes/{id}', { params: { id: 'broker-1' } });
+  await call('PUT /api/v1/cluster/config', { body: await call('GET /api/v1/cluster/config') });
+  await call('POST /api/v1/cluster/snapshot', { body: { group: 'control' } });
+  await call('POST /api/v1/cluster/transfer', { body: { group: 'control', to: 'broker-1' } });
+  const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });
+  await broker.call('GET /api/v1/tokens');
+  await broker.call('GET /api/v1/tokens/known');
+  await broker.call('DELETE /api/v1/tokens/{id}', { params: { id } });
+}
+
+async function manageAlerts({ call }: Client): Promise<void> {
+  const params = { name: 'own' };
+  const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
+  // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
+  const receiver: Required<Json<'NewReceiver'>> = { url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own' };
+  const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'version'>> = {
+    ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
+    ...{ when: 'above', threshold: '0 %', recover: 0, for: '0s', ahead: '1h', message: '', why: '', to: [], off: true },
+  };
+  const silence: Required<Json<'NewSilence'>> = {
+    ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks' },
+  };
+  const recording: Required<Json<'NewRecordingRule'>> = { promql: 'vector(1)', every: '1h', labels: { a: 'b' } };
+
+  await call('PUT /api/v1/alerts/receivers/{name}', { params, body: receiver });
+  await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { url } });
+  await call('POST /api/v1/alerts/receivers/{name}/test', { params, body: {} });
+  await call('PUT /api/v1/alerts/rules', { body: { ...rule, version: 0 } });
+  await call('PUT /api/v1/alerts/rules/{name}', { params, body: { promql: 'up == 0' } });
+  await call('GET /api/v1/alerts/rules/{name}', { params });
+  await call('POST /api/v1/alerts/test', { body: { metric: METRIC, threshold: 0, since: '5m' } });
+  await call('POST /api/v1/silences', { body: silence });
+  await call('PUT /api/v1/silences/{name}', { params, body: { rules: ['own'], for: '1h' } });
+  await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
+  await call('GET /api/v1/recording-rules/{name}', { params });
+  await until('an alert is active', async () => (await call('GET /api/v1/alerts')).alerts.length > 0, 30_000);
+  for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
+    await call(`GET /api/v1/${list}`);
+  await call('GET /prometheus/api/v1/rules');
+  await call('GET /prometheus/api/v1/alerts');
+  for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
+    await call(`DELETE /api/v1/${list}/{name}`, { params });
+}
+
+async function speakProtocols({ server, call, post, form }: Client): Promise<void> {
+  const now = Math.floor(Date.now() / 1000);
+  const selector = `{instance="${HOST}"}`;
+  const fields = { query: `count(${selector})`, 'match[]': selector, start: `${now - 60}`, end: `${now}`, step: '1' };
+  for (const path of ['query', 'query_range', 'query_exemplars', 'format_query', 'series', 'labels'] as const) {
+    await call(`GET /prometheus/api/v1/${path}`, { query: fields });
+    await form(`POST /prometheus/api/v1/${path}`, fields);
+  }
+  for (const query of ['1', '"a"', `${selector}[1m]`]) await call('GET /prometheus/api/v1/query', { query: { query } });
+  await call('GET /prometheus/api/v1/label/{name}/values', { params: { name: 'instance' }, query: { limit: '1' } });
+  await post('POST /prometheus/api/v1/write', 'application/x-protobuf', Uint8Array.from(compress(new Uint8Array())));
+
+  const dataPoints = [now, 1].map((seconds) => ({ timeUnixNano: `${seconds}000000000`, asDouble: 1 }));
+  const resource = { attributes: [{ key: 'host.name', value: { stringValue: server } }] };
+  const resourceMetrics = [{ resource, scopeMetrics: [{ metrics: [{ name: 'a', gauge: { dataPoints } }] }] }];
+  await post('POST /otlp/v1/metrics', 'application/json', JSON.stringify({ resourceMetrics }));
+  // This host has sent no heartbeat, so it can be deleted.
+  await call('DELETE /api/v1/hosts/{id}', { params: { id: server } });
+}
+
+async function inspect({ call }: Client): Promise<void> {
+  const { machine } = await call('GET /api/v1/machines/{id}', { params: { id: 'broker-1/broker' } });
+  await call('GET /api/v1/charts/{name}', { params: { name: machine } });
+}
+
+for (const client of [broker, dashboard]) {
+  test(`a ${client.server} answers as the table says`, async () => {
+    for (const story of [readHosts, manageCluster, manageAlerts, speakProtocols, inspect]) await story(client);
+  });
+}
+
+test('the routes for members, faults and logging in answer as the table says', async () => {
+  const params = { name: 'memory' };
+  await broker.call('PUT /api/v1/faults/{name}', { params, body: { forMs: 60_000, memoryBytes: 2 ** 40 } });
+  await broker.call('DELETE /api/v1/faults/{name}', { params });
+  await dashboard.call('PUT /api/v1/faults/{id}', { params: { id: 'broker-1' }, body: { fault: 'heal' } });
+  await dashboard.form('POST /login', { token: '' });
+  await dashboard.form('POST /logout', {});
+  for (const { server, call } of [broker, dashboard]) {
+    const grpc = cluster.brokers[server === 'broker' ? 1 : 2] ?? '';
+    await call('POST /api/v1/cluster/nodes', { body: { id: `new-${server}`, grpc } });
+    await call('GET /api/v1/cluster/status');
+    await call('GET /api/v1/cluster/links');
+    await call('DELETE /api/v1/cluster/nodes/{id}', { params: { id: `new-${server}` } });
+  }
+});
+
+test('every other route of the table is a GET without parameters, and answers as the table says', async () => {
+  for (const { server, call, called } of [broker, dashboard])
+    for (const key of routeKeys) {
+      if (!isServedBy(server, key) || called.has(key) || NOT_CALLED.includes(key)) continue;
+      assert.ok(/^GET [^{]*$/.test(key), `add a call of ${key} to this test`);
+      await call(key, {} as Call<RouteKey>);
+    }
+});
+
+test('each server describes its own routes in OpenAPI', async () => {
+  for (const { server, call } of [broker, dashboard]) {
+    const { openapi, paths } = await call('GET /api/v1/openapi.json');
+    const described = Object.entries(paths as Record<string, object>).flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
+    );
+    assert.is(openapi, '3.1.0');
+    assert.equal(described.toSorted(), routeKeys.filter((key) => isServedBy(server, key)).toSorted());
+  }
+});
+
+test.run();
