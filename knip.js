@@ -19,6 +19,7 @@ export default ({ production = false }) => ({
     ...ships.map((path) => `${path}!`),
     'scripts/*.mjs',
     'test/run.ts',
+    'test/compatibility/record-*.ts',
     'test/support/open-handles.ts',
     'test/mutation/main.ts',
     'test/mutation/worker.ts',

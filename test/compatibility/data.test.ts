@@ -1,0 +1,94 @@
+// What a release has stored opens whole: this version reads from its fixtures what the release itself read (docs/compatibility.md).
+// watchdog: 180s
+import { strict as assert } from 'node:assert';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import { HERE, RELEASES, run, THIS_CHECKOUT } from './program.ts';
+import { report } from './report.ts';
+import { framesFrom } from './stored/rows.ts';
+import * as stage from './stored/stage.ts';
+import { fieldsOf, Names } from './survey/names.ts';
+
+const { MINUTE, NOW } = stage;
+
+/** Removes from `actual` the fields that `expected` lacks, because later versions may add some. */
+function limitedTo(expected: unknown, actual: unknown): unknown {
+  if (typeof expected !== 'object' || typeof actual !== 'object' || expected === null || actual === null) return actual;
+  if (Array.isArray(actual)) return actual.map((item, at) => limitedTo(Reflect.get(expected, at), item));
+  return Object.fromEntries(
+    Object.entries(expected).map(([key, item]) => [key, limitedTo(item, Reflect.get(actual, key))]),
+  );
+}
+
+const assertHas = (actual: unknown, expected: unknown) => assert.deepEqual(limitedTo(expected, actual), expected);
+
+for (const release of RELEASES) {
+  const file = (name: string) => join(HERE, release, name);
+  const contents = JSON.parse(readFileSync(file('contents.json'), 'utf8')) as stage.Contents;
+
+  async function assertWhole(broker: stage.Broker): Promise<void> {
+    const documents = await stage.documentsOf(broker, contents.token);
+    assertHas(documents, contents.documents);
+    assert.deepEqual(Object.keys(documents['hosts'] as object).sort(), Object.keys(contents.samples).sort());
+    assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
+    for (const [host, answers] of Object.entries(contents.samples))
+      for (const [query, samples] of Object.entries(answers))
+        assert.deepEqual({ host, query, ...(await stage.samplesOf(broker, host, query)) }, { host, query, ...samples });
+  }
+
+  test(`a broker opens the directory of ${release}, and continues its series`, async () => {
+    const program = stage.at(THIS_CHECKOUT, NOW);
+    const data = stage.unpack(file('broker.tar.gz'));
+    const first = await stage.startBroker(program, data);
+    // An agent sends rows again if their acknowledgement was lost in the upgrade. These are in a snapshot, and in the log.
+    for (const startMs of [NOW - 15 * MINUTE, NOW - 7 * MINUTE]) await report(first.grpc, framesFrom(startMs, 6));
+    await assertWhole(first).finally(() => first.stop());
+
+    // The second start finds what the first one has migrated.
+    const second = await stage.startBroker(program, data);
+    try {
+      await assertWhole(second);
+      const counts = () => stage.samplesOf(second, 'db-1', `start=${NOW - stage.DAY}&end=${NOW + MINUTE}&fn=count`);
+      const before = await counts();
+      await report(second.grpc, framesFrom(NOW + 20_000, 1));
+      const count = (text = '') => Number(text.split(' ')[1]);
+      await second.until('each series has one more sample', async () =>
+        Object.entries(await counts()).every(([name, text]) => count(text) === count(before[name]) + 1),
+      );
+    } finally {
+      await second.stop();
+    }
+  });
+
+  test(`SQL reads the Parquet files of ${release}`, async () => {
+    assertHas(await stage.sqlRows(stage.at(THIS_CHECKOUT, NOW), stage.unpack(file('broker.tar.gz'))), contents.sql);
+  });
+
+  test(`a backup of ${release} is restored, and an agent sends the queue of ${release} to it`, async () => {
+    const program = stage.at(THIS_CHECKOUT, NOW);
+    const broker = await stage.restoreBroker(program, stage.unpack(file('backup.tar.gz')));
+    try {
+      await assertWhole(broker);
+      const { query, samples } = contents.queued;
+      assert.deepEqual(await stage.sendQueue(program, broker, stage.unpack(file('agent.tar.gz')), query), samples);
+    } finally {
+      await broker.stop();
+    }
+  });
+
+  test(`a recording of ${release} opens`, async () => {
+    const recording = await stage.openRecording({ checkout: THIS_CHECKOUT }, file('scenario.recording'));
+    assert.deepEqual(stage.digestOf(recording), contents.recording);
+  });
+
+  test(`a scenario file of ${release} runs, and its verdict has the same fields`, async () => {
+    const [promised, found] = [new Names(), new Names()];
+    promised.add('the verdict', contents.verdict);
+    const verdict = await run({ checkout: THIS_CHECKOUT }, 'scenario', 'run', file('scenario.yaml'), '--json');
+    found.add('the verdict', fieldsOf(JSON.parse(verdict)));
+    assert.deepEqual(promised.missingIn(found), []);
+  });
+}
+
+test.run();

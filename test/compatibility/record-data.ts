@@ -1,0 +1,214 @@
+// Lets a release write its fixtures: `node --import tsx test/compatibility/record-data.ts CHECKOUT`, with a built checkout of it. Needs GNU tar.
+//
+// One broker runs at four times, so that its directory has rows in every place: only in rollups, in files of samples, in a snapshot, and only
+// in the log. Half of its documents are in a snapshot, and half in the log. It is then killed, as by a loss of power.
+import { strict as assert } from 'node:assert';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { json, releaseIn, request, run, start } from './program.ts';
+import { type Frame, report } from './report.ts';
+import { framesFrom, HOSTS } from './stored/rows.ts';
+import * as stage from './stored/stage.ts';
+import { fieldsOf } from './survey/names.ts';
+
+const { ADVERTISED, at, DAY, HOUR, MINUTE, NOW } = stage;
+const { checkout, folder } = releaseIn(process.argv[2]);
+const work = tempDirectory('fixtures');
+const data = join(work, 'broker');
+const written: Frame[] = [];
+mkdirSync(folder, { recursive: true });
+
+function pack(name: string): string {
+  const archive = join(folder, `${name}.tar.gz`);
+  // A lock names a process of this machine.
+  const anonymous = [
+    '--exclude=lock',
+    '--owner=0',
+    '--group=0',
+    '--numeric-owner',
+    '--sort=name',
+    `--mtime=@${NOW / 1000}`,
+  ];
+  execFileSync('tar', ['--sparse', ...anonymous, '-czf', archive, '-C', join(work, name), '.']);
+  return archive;
+}
+
+async function write(broker: stage.Broker, startMs: number): Promise<void> {
+  const frames = framesFrom(startMs, 6);
+  await report(broker.grpc, frames, { region: 'eu', note: 'a,b="c"\\' });
+  written.push(...frames);
+}
+
+async function snapshot({ api }: stage.Broker): Promise<void> {
+  for (const group of ['control', 'shard-0', 'shard-1']) await json(`${api}/cluster/snapshot`, 'POST', { group });
+}
+
+const hasFiles = (kind: string, timeMs: number) =>
+  [0, 1].every((shard) =>
+    readdirSync(join(data, `history/${kind}/shard-${shard}`)).some((name) => {
+      const hour = new Date(timeMs).toISOString().replaceAll('-', '').slice(0, 11);
+      return name.includes(hour) && name.endsWith('.parquet');
+    }),
+  );
+
+async function putDocuments({ api }: stage.Broker, name: string): Promise<string> {
+  await json(`${api}/alerts/receivers/${name}`, 'PUT', { url: stage.RECEIVER, dashboard: 'http://dashboard.invalid' });
+  await json(`${api}/alerts/rules/own-${name}`, 'PUT', {
+    ...{ metric: 'odd.labels{zone=z}', hosts: ['db-*'], labels: { region: 'eu' }, fn: 'max', window: '5m' },
+    ...{
+      threshold: '4 GiB',
+      recover: '3 GiB',
+      for: '10m',
+      message: '{host} has "{value}"',
+      why: 'a reason',
+      to: [name],
+    },
+  });
+  await json(`${api}/alerts/rules/own-${name}-promql`, 'PUT', { promql: 'odd_labels{path="a,b"} < 0', for: '5m' });
+  await json(`${api}/silences`, 'POST', { hosts: [`${name}-*`], rules: ['cpu-high'], for: '7d', why: 'new disks' });
+  await json(`${api}/recording-rules/${name}:absent`, 'PUT', {
+    promql: 'sum(unknown)',
+    every: '1h',
+    labels: { team: name },
+  });
+  await json(`${api}/tokens`, 'POST', { role: 'agent', name, hosts: ['web-*'] });
+  return (await json<{ token: string }>(`${api}/tokens`, 'POST', { role: 'admin', name })).token;
+}
+
+async function setSetting({ api }: stage.Broker, key: string, value: number): Promise<void> {
+  const { version, config } = await json<{ version: number; config: object }>(`${api}/cluster/config`);
+  await json(`${api}/cluster/config`, 'PUT', { version, config: { ...config, [key]: value } });
+}
+
+async function writeBroker(): Promise<string> {
+  const times = [NOW - 10 * DAY, NOW - 3 * HOUR, NOW - HOUR, NOW - 5 * MINUTE];
+  let token = '';
+  for (const [index, timeMs] of times.entries()) {
+    const program = at(checkout, timeMs);
+    const founding = index === 0 ? ['--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1'] : [];
+    const broker = await stage.startBroker(program, data, ...founding);
+    const { api } = broker;
+    await write(broker, timeMs - 10 * MINUTE);
+    const before = times[index - 1];
+    if (before !== undefined) await broker.until('the hour before is in files', () => hasFiles('minute', before));
+    if (index === 1) await broker.until('old samples have expired', () => !hasFiles('raw', times[0] ?? 0));
+    if (index === 2) {
+      token = await putDocuments(broker, 'ops');
+      await json(`${api}/alerts/rules/cpu-high`, 'PUT', { threshold: '97 %' });
+      await setSetting(broker, 'frames.futureMaxMs', 123_000);
+    }
+    await snapshot(broker);
+    if (index === 3) {
+      await write(broker, timeMs - 2 * MINUTE);
+      await putDocuments(broker, 'dev');
+      await setSetting(broker, 'agents.heartbeatMs', 7_000);
+      await report(
+        broker.grpc,
+        framesFrom(timeMs - MINUTE, 1)
+          .slice(0, 1)
+          .map((frame) => ({ ...frame, hostId: 'gone' })),
+      );
+      await json(`${api}/hosts/gone`, 'DELETE');
+      const firing = { metric: 'queue.length', hosts: ['db-1'], threshold: 1, window: '1h', to: ['ops'] };
+      for (const name of ['own-firing', 'own-ended']) await json(`${api}/alerts/rules/${name}`, 'PUT', firing);
+      const alerts = () => json<Record<'alerts' | 'past', { rule: string; notified: string[] }[]>>(`${api}/alerts`);
+      const isTold = ({ rule, notified }: { rule: string; notified: string[] }) =>
+        rule.startsWith('own-') && notified.length > 0;
+      await broker.until('two alerts are sent', async () => (await alerts()).alerts.filter(isTold).length === 2);
+      await json(`${api}/alerts/rules/own-ended`, 'DELETE');
+      await broker.until('one has ended', async () => (await alerts()).past.some(isTold));
+      // A backup compares the times of files with the clock, so it runs with the real one.
+      await run({ checkout }, 'backup', join(work, 'backup'), '--data', data);
+    }
+    await broker.stop(index === 3 ? 'SIGKILL' : 'SIGTERM');
+  }
+  return token;
+}
+
+/** An agent samples its host and a service, and reaches no broker. */
+async function writeQueue(): Promise<void> {
+  const base = await freePortBase(3);
+  const address = (offset: number) => `127.0.0.1:${base + offset}`;
+  const page = 'odd_labels{path="a,b=\\"c\\"\\\\"} 1.5\n# TYPE jobs_total counter\njobs_total 7\n';
+  const service = createServer((_, response) => response.end(page)).listen(base + 1, '127.0.0.1');
+  await once(service, 'listening');
+  const agent = start(
+    at(checkout, NOW - 20 * MINUTE, { FIXTURE_PROC: '1' }),
+    ...['agent', '--host-id', 'queued', '--data', join(work, 'agent'), '--brokers', address(2), '--http', address(3)],
+    ...['--scrape', `app=http://${address(1)}/metrics`, '--scrape-interval', '1s'],
+  );
+  await agent.until('it has queued rows', async () =>
+    /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address(3)}/metrics`)).text()),
+  );
+  await agent.stop();
+  service.close();
+}
+
+const SCENARIO = `name: the leader crashes
+cluster: { brokers: 3, shards: 1 }
+for: 4s
+steps:
+  - { at: 1s, fault: crash, target: leader, for: 1s }
+expect:
+  - { nothing-lost: true }
+`;
+
+const token = await writeBroker();
+await writeQueue();
+const [scenario, recordingFile] = [join(folder, 'scenario.yaml'), join(folder, 'scenario.recording')];
+writeFileSync(scenario, SCENARIO);
+const verdict: unknown = JSON.parse(
+  await run({ checkout }, 'scenario', 'run', scenario, '--record', recordingFile, '--json'),
+);
+
+const program = at(checkout, NOW);
+const copy = stage.unpack(pack('broker'));
+const sql = await stage.sqlRows(program, copy);
+const broker = await stage.startBroker(program, copy);
+const documents = await stage.documentsOf(broker, token);
+const RAW = `start=${NOW - DAY}&end=${NOW - 1}`;
+const hourly = (fn: string) => `start=${NOW - 11 * DAY - 30 * MINUTE}&end=${NOW + 30 * MINUTE - 1}&step=1h&fn=${fn}`;
+const samples: stage.Contents['samples'] = {};
+for (const host of HOSTS) {
+  const queries = [RAW, ...(host === 'db-1' ? ['count', 'sum', 'min', 'max', 'last'] : ['sum']).map(hourly)];
+  samples[host] = {};
+  for (const query of queries) samples[host][query] = await stage.samplesOf(broker, host, query);
+
+  // The answers of the release are the measure for later versions, so they must be what was sent.
+  const sent: Record<string, string[]> = {};
+  for (const { timestampsMs, columns } of written.filter(({ hostId }) => hostId === host))
+    for (const column of columns)
+      timestampsMs.forEach((ms, row) => {
+        if (ms > NOW - DAY && !Number.isNaN(column.values[row]))
+          (sent[stage.nameOf(column)] ??= []).push(`${ms - NOW} ${column.values[row]}`);
+      });
+  assert.deepEqual(
+    samples[host][RAW],
+    Object.fromEntries(Object.entries(sent).map(([name, all]) => [name, all.join()])),
+  );
+}
+await broker.stop();
+
+const restored = await stage.restoreBroker(program, stage.unpack(pack('backup')));
+const query = `start=${NOW - HOUR}&end=${NOW - 1}`;
+const queued = { query, samples: await stage.sendQueue(program, restored, stage.unpack(pack('agent')), query) };
+await restored.stop();
+
+const recording = stage.digestOf(await stage.openRecording(program, recordingFile));
+// The keys of `machines` are ids.
+const verdictFields = [...new Set(fieldsOf(verdict))].filter((name) => !name.startsWith('machines.'));
+const contents: stage.Contents = {
+  token,
+  documents,
+  samples,
+  sql,
+  queued,
+  recording,
+  verdict: verdictFields,
+};
+writeFileSync(join(folder, 'contents.json'), `${JSON.stringify(contents, null, 1)}\n`);
