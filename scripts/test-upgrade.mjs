@@ -1,44 +1,44 @@
-// `npm run test:upgrade`: upgrades a cluster under load from the last release to this version: one broker after another, then a dashboard and an
-// agent. It checks that no row is missing. Without a release, it starts from the previous commit.
+// `npm run test:upgrade`: upgrades a cluster under load from release 0.1.0 to this version: one broker after another, then a dashboard and an
+// agent. It checks that no row is missing.
 //
-//   npm run test:upgrade -- v0.1.0   starts from this tag or commit
+//   npm run test:upgrade -- COMMIT      starts from this tag or commit
+//   npm run test:upgrade -- DIRECTORY   starts from this built checkout
 import './setup.mjs';
 import { spawn, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
-const old = join(work, 'old');
+/** Release 0.1.0. Only a whole hash can be fetched. */
+const RELEASE = '394a52f3408a3fae983c5a176e1e29e84dc4d7fe';
 const HOSTS = 20;
 const BROKERS = ['b1', 'b2', 'b3'];
 const LOAD_SECONDS = 15;
-const portOf = (id, base) => base + BROKERS.indexOf(id);
-const grpcOf = (id) => `127.0.0.1:${portOf(id, 27411)}`;
-const httpOf = (id) => `127.0.0.1:${portOf(id, 27511)}`;
+// This module exists only after the set-up, so it cannot be imported above.
+const { freePortBase } = await import(join(root, 'dist/scenarios/engine/live/ports.js'));
+const base = await freePortBase(7);
+const portOf = (id, first) => base + first + BROKERS.indexOf(id);
+const grpcOf = (id) => `127.0.0.1:${portOf(id, 1)}`;
+const httpOf = (id) => `127.0.0.1:${portOf(id, 4)}`;
 const all = BROKERS.map(grpcOf).join();
-const DASHBOARD = '127.0.0.1:27611';
+const DASHBOARD = `127.0.0.1:${base + 7}`;
 /** The host of the agent. The others are synthetic, and their process is not upgraded. */
 const AGENT = 'upgraded';
 
 const running = new Map();
 process.on('exit', () => {
   for (const child of running.values()) child.kill('SIGKILL');
-  spawnSync('git', ['worktree', 'remove', '--force', old], { cwd: root });
   rmSync(work, { recursive: true, force: true });
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
 
-const sleep = (seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+const sleep = (seconds) => new Promise((done) => setTimeout(done, seconds * 1000));
 const say = (text) => process.stdout.write(`${text}\n`);
 
-function git(...args) {
-  const { status, stdout, stderr } = spawnSync('git', args, { cwd: root, encoding: 'utf8' });
-  if (status !== 0) throw new Error(`git ${args.join(' ')}: ${stderr}`);
-  return stdout.trim();
-}
+const git = (...args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' });
 
 function start(name, program, ...args) {
   const child = spawn(process.execPath, [join(program, 'bin/vedette.mjs'), ...args], {
@@ -54,8 +54,8 @@ function start(name, program, ...args) {
 }
 
 const stop = (name) =>
-  new Promise((resolve) => {
-    running.get(name).once('exit', resolve);
+  new Promise((done) => {
+    running.get(name).once('exit', done);
     running.get(name).kill('SIGTERM');
   });
 
@@ -92,23 +92,42 @@ async function missing(hostId) {
   return { rows: times.length, missing: expected - times.length, last: times.at(-1) };
 }
 
-function findRelease() {
-  if (process.argv[2] !== undefined) return process.argv[2];
-  const { status, stdout } = spawnSync('git', ['describe', '--tags', '--abbrev=0'], { cwd: root, encoding: 'utf8' });
-  return status === 0 ? stdout.trim() : 'HEAD~1';
+/** A shallow clone lacks old commits, so they are fetched. */
+function findCommit(name) {
+  const has = () => git('cat-file', '-e', `${name}^{commit}`).status === 0;
+  if (has()) return name;
+  say(`fetching ${name}`);
+  // In a complete clone, --depth would cut off the history.
+  const depth = git('rev-parse', '--is-shallow-repository').stdout?.trim() === 'true' ? ['--depth=1'] : [];
+  const fetched = git('fetch', ...depth, 'origin', name);
+  if (fetched.status === 0) return 'FETCH_HEAD';
+  say(`This clone lacks ${name}, and cannot fetch it: ${fetched.error?.message ?? fetched.stderr.trim()}`);
+  say('Run `git fetch --unshallow`, or name a built checkout of the release: npm run test:upgrade -- DIRECTORY');
+  return process.exit(2);
 }
 
-const release = findRelease();
-say(`building ${release} (${git('log', '-1', '--format=%h %s', release)})`);
-git('worktree', 'add', '--detach', '--force', old, release);
-const lock = 'package-lock.json';
-// If the packages are the same, copy them instead of installing them again.
-if (
-  readFileSync(join(root, lock), 'utf8') === readFileSync(join(old, lock), 'utf8') &&
-  existsSync(join(root, 'node_modules'))
-)
-  cpSync(join(root, 'node_modules'), join(old, 'node_modules'), { recursive: true, verbatimSymlinks: true });
-if (spawnSync(process.execPath, ['scripts/setup.mjs'], { cwd: old, stdio: 'inherit' }).status !== 0) process.exit(1);
+/** @returns the directory of the built program. */
+function build(name) {
+  const commit = findCommit(name);
+  say(`building ${git('log', '-1', '--format=%h %s', commit).stdout.trim()}`);
+  const [directory, archive] = [join(work, 'old'), join(work, 'old.tar')];
+  const must = (command, args, cwd) => {
+    if (spawnSync(command, args, { cwd, stdio: 'inherit' }).status !== 0) process.exit(1);
+  };
+  must('git', ['archive', '--prefix=old/', '--output', archive, commit], root);
+  must('tar', ['-xf', archive], work);
+  const lockOf = (checkout) => readFileSync(join(checkout, 'package-lock.json'), 'utf8');
+  // If the packages are the same, copy them instead of installing them again.
+  if (lockOf(root) === lockOf(directory))
+    cpSync(join(root, 'node_modules'), join(directory, 'node_modules'), { recursive: true, verbatimSymlinks: true });
+  must(process.execPath, ['scripts/setup.mjs'], directory);
+  return directory;
+}
+
+const release = process.argv[2] ?? RELEASE;
+// npm runs scripts in the root of the repository; INIT_CWD is the directory of the user.
+const given = resolve(process.env.INIT_CWD ?? '.', release);
+const old = existsSync(join(given, 'bin/vedette.mjs')) ? given : build(release);
 
 const began = Date.now();
 for (const id of BROKERS) startBroker(id, old);
