@@ -53,9 +53,10 @@ function stampOf(name) {
   return fs.existsSync(stamp) ? fs.readFileSync(stamp, 'utf8') : '';
 }
 
-function run(command, args) {
+function run(command, args, variables) {
   return spawnSync(command, args, {
     cwd: root,
+    env: Object.assign({}, process.env, variables),
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
     maxBuffer: 64 * 1024 * 1024,
@@ -114,7 +115,9 @@ function install() {
   const args = ['ci', '--include=dev', '--no-audit', '--no-fund'].concat(retryFlags);
   // Use the running npm if there is one, and the one in PATH otherwise.
   const isNpm = npm !== undefined && /npm-cli\.[cm]?js$/.test(npm);
-  const result = isNpm ? run(process.execPath, [npm].concat(args)) : run('npm', args);
+  // The first variable is for prepare.mjs. The others undo flags that were meant for an npm that has started this script.
+  const variables = { VEDETTE_SETUP_IS_INSTALLING: '1', npm_config_global: 'false', npm_config_dry_run: 'false' };
+  const result = isNpm ? run(process.execPath, [npm].concat(args), variables) : run('npm', args, variables);
   if (result.status === 0) return null;
   if (result.error && result.error.code === 'ENOENT')
     return 'npm is not on PATH. It comes with Node: https://nodejs.org/';

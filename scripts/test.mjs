@@ -7,6 +7,7 @@ import { spawn, spawnSync } from 'child_process';
 import { accessSync, constants, readdirSync, readFileSync } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
+import { isChosen } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const words = process.argv.slice(2);
@@ -67,18 +68,10 @@ function installPackage(name, debian) {
   process.exit(1);
 }
 
-/** These folders take minutes, and run only if an argument starts with their path (`npm run test:redis`). test/run.ts has the same list. */
-const SLOW = ['test/redis', 'test/prometheus'];
-
 function chosenFiles() {
   return readdirSync(join(root, 'test'), { recursive: true })
     .map((name) => join('test', String(name)))
-    .filter((file) => file.endsWith('.test.ts'))
-    .filter((file) => {
-      const slow = SLOW.find((folder) => file.startsWith(folder));
-      if (slow !== undefined) return words.some((word) => word.startsWith(slow) && file.includes(word));
-      return words.length === 0 || words.some((word) => file.includes(word));
-    });
+    .filter((file) => isChosen(file, words));
 }
 
 for (const file of chosenFiles()) {

@@ -10,14 +10,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isChosen } from '../scripts/test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--in='));
 const directory = resolve(
   process.argv.find((word) => word.startsWith('--in='))?.slice('--in='.length) ?? join(root, 'test'),
 );
-/** These tests take minutes. They run only if an argument names their folder (`npm run test:redis`). scripts/test.mjs has the same list. */
-const SLOW = ['test/redis', 'test/prometheus'];
 const AT_ONCE = 2;
 const WATCHDOG_SECONDS = 60;
 /** With coverage, everything takes longer. */
@@ -46,14 +45,8 @@ const running = new Set<ChildProcess>();
 
 function discover(): string[] {
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.test.ts'))
     .map((name) => join(directory, name))
-    .filter((file) => {
-      const name = relative(root, file);
-      const slow = SLOW.find((folder) => name.startsWith(folder));
-      if (slow !== undefined) return words.some((word) => word.startsWith(slow) && name.includes(word));
-      return words.length === 0 || words.some((word) => name.includes(word));
-    });
+    .filter((file) => isChosen(relative(root, file), words));
   // Long files start first, so that none runs alone at the end.
   return files.sort((a, b) => watchdogOf(b) - watchdogOf(a) || (a < b ? -1 : 1));
 }

@@ -24,14 +24,18 @@ export interface ClusterProcess {
   stop(): Promise<number | null>;
 }
 
-export async function startCluster(args: readonly string[] = []): Promise<ClusterProcess> {
+/** @param command starts the program; by default that of this checkout. */
+export async function startCluster(
+  args: readonly string[] = [],
+  [executable = '', ...words]: readonly string[] = [process.execPath, program],
+): Promise<ClusterProcess> {
   const base = await freePortBase(20);
   const dataIndex = args.indexOf('--data');
   const data = (dataIndex < 0 ? undefined : args[dataIndex + 1]) ?? tempDirectory('cluster');
   const url = `http://127.0.0.1:${base + 20}`;
   const ports = ['--grpc-base', String(base), '--http-base', String(base + 8), '--dashboard', `127.0.0.1:${base + 20}`];
   // Without QUIC, unless a test asks for it: all clusters would want the same UDP port.
-  const child = spawn(process.execPath, [program, 'up', '--data', data, ...ports, '--quic', 'off', ...args], {
+  const child = spawn(executable, [...words, 'up', '--data', data, ...ports, '--quic', 'off', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';

@@ -1,0 +1,1 @@
+export function isChosen(file: string, words: readonly string[]): boolean;
