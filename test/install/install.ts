@@ -1,11 +1,8 @@
-// The program runs however npm installs it. `npm run test:install` runs this file; it needs git and the package registry.
-// watchdog: 900s
+// Installs the program with npm, as a user would, and runs it. `npm run test:install` runs this folder; it needs git and the package registry.
 import { strict as assert } from 'node:assert';
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { test } from 'uvu';
 import { startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -14,11 +11,11 @@ import { until } from '../support/until.ts';
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^npm_config_\w*prefix$|^INIT_CWD$/.test(name)),
 );
-const run = (cwd: string, command: string, ...args: string[]): string =>
+export const run = (cwd: string, command: string, ...args: string[]): string =>
   execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
 /** A new repository with the files of this checkout, committed or not. Nothing in it is built. */
-function freshRepository(): string {
+export function freshRepository(): string {
   const repository = tempDirectory('repository');
   const files = run('.', 'git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
   for (const file of files.filter((each) => existsSync(each))) cpSync(file, join(repository, file));
@@ -28,7 +25,7 @@ function freshRepository(): string {
   return repository;
 }
 
-async function installAndRun(source: string): Promise<void> {
+export async function installAndRun(source: string): Promise<void> {
   const folder = tempDirectory('installed');
   // Without this file, npm would install into a folder above that has one.
   writeFileSync(join(folder, 'package.json'), '{}');
@@ -58,15 +55,3 @@ async function installAndRun(source: string): Promise<void> {
     assert.equal(await cluster.stop(), 0, cluster.output());
   }
 }
-
-test('installed from a git URL, vedette up shows live data', async () => {
-  await installAndRun(`git+${pathToFileURL(freshRepository()).href}`);
-});
-
-test('installed from the tarball of npm pack in a fresh clone, vedette up shows live data', async () => {
-  const destination = tempDirectory('tarball');
-  run(freshRepository(), 'npm', 'pack', '--pack-destination', destination);
-  await installAndRun(join(destination, readdirSync(destination)[0] ?? ''));
-});
-
-test.run();
