@@ -35,6 +35,8 @@ export const promisified = (store: RowStore, cluster = 'c1' as ClusterId) => ({
   readSecond: (host: HostId, second: number) => promised<string | null>((done) => store.readSecond(host, second, done)),
   range: (host: HostId, from: number, to: number, limit = 1_000) =>
     promised<readonly StoredRow[]>((done) => store.range(host, from, to, limit, done)),
+  seconds: (host: HostId, from: number, to: number, limit: number) =>
+    promised<readonly number[]>((done) => store.seconds(host, from, to, limit, done)),
   hosts: () => promised<readonly HostId[]>((done) => store.hosts(done)),
   host: (host: HostId) => promised<Readonly<Record<string, string>> | null>((done) => store.host(host, done)),
 });
@@ -85,6 +87,8 @@ export function rowStoreContract(name: string, setUp: () => Promise<RowStoreUnde
     assert.equal(await seconds(now - 3, now - 1), [-3, -1]);
     assert.equal(await seconds(now - 2, now - 2), []);
     assert.equal(await seconds(0, now, 2), [-3, -1]);
+    assert.equal(await store.seconds(A, now - 2, now, 9), [now - 1, now]);
+    assert.equal(await store.seconds(A, 0, now, 1), [now - 3]);
     assert.equal(await store.range(B, 0, now, 9), [{ second: now - 2, data: dataOf(now - 2) }]);
     assert.equal(await store.hosts(), [B, A]);
     assert.equal(

@@ -190,8 +190,10 @@ test('if the additional storage fails, hangs or is empty, the rows and hosts com
   assert.ok(shared.clock.monotonic() - began < bounds.attemptMs);
   store.delayMs = 0;
   await shared.until('the storage is used again', () => store.content.has('stored' as HostId));
+  Object.assign(store.content.get('stored' as HostId)?.fields ?? {}, { labels: '{"from":"redis"}' });
+  assert.deepEqual((await list({ hostIds: ['stored'], consistency: EVENTUAL })).hosts?.[0]?.labels, { from: 'redis' });
   store.content.delete('stored' as HostId);
-  assert.deepEqual([await value(), await isListed()], [base + 1_000, false], 'a list comes from the storage');
+  assert.deepEqual([await value(), await isListed()], [base + 1_000, true]);
 });
 
 test('the result says which rows are no longer in memory', async () => {

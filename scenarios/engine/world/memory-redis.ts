@@ -11,6 +11,7 @@ export function memoryRedis(store: MemoryRowStore, isRead: boolean): Redis {
     storage,
     store,
     aggregates: { put() {} },
+    results: store.results,
     primary: {
       get state() {
         return store.failure === null ? ('ready' as const) : ('backoff' as const);

@@ -2,11 +2,13 @@
 import type { ClusterId, HostId, Millis } from '../../../src/core/ids.ts';
 import { limits } from '../../../src/core/limits.ts';
 import type { Done, HostWrite, RowPosition, RowStore, Writer } from '../../../src/actors/redis/row-store.ts';
+import type { ResultCache } from '../../../src/actors/redis/result-cache.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 
 export interface MemoryRowStore extends RowStore {
   /** Everything in it, by host. */
   readonly content: Map<HostId, StoredHost>;
+  readonly results: ResultCache & { readonly content: Map<string, Uint8Array> };
   /** While this is set, every call fails with it. */
   failure: Error | null;
   /** Makes memory-redis.ts report that all memory is used. Writes still succeed. */
@@ -90,9 +92,20 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
     return stored?.cluster === cluster ? stored.position : null;
   };
 
-  const store = {
+  const results = new Map<string, Uint8Array>();
+  const store: MemoryRowStore & { writes: number; calls: number } = {
     content,
-    failure: null as Error | null,
+    results: {
+      content: results,
+      put(id, bytes) {
+        if (store.failure === null) results.set(id, bytes);
+      },
+      get: (id, done) => answer(done, null, () => results.get(id) ?? null),
+      remove(id) {
+        if (store.failure === null) results.delete(id);
+      },
+    },
+    failure: null,
     isFull: false,
     delayMs: 0,
     writes: 0,
@@ -138,6 +151,13 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
           .slice(0, limit)
           .map(([second, data]) => ({ second, data })),
       ),
+    seconds: (host, from, to, limit, done) =>
+      store.range(host, from, to, limit, (error, rows) =>
+        done(
+          error,
+          rows.map(({ second }) => second),
+        ),
+      ),
     hosts: (done) =>
       answer(done, [], () =>
         [...content]
@@ -146,6 +166,6 @@ export function createMemoryRowStore(clock: Clock, ttlMs: Millis): MemoryRowStor
           .sort(),
       ),
     host: (host, done) => answer(done, null, () => content.get(host)?.fields ?? null),
-  } satisfies MemoryRowStore & { writes: number; calls: number };
+  };
   return store;
 }

@@ -38,6 +38,8 @@ export interface BrokerHistory {
   reduce(query: Omit<HistoryReduce, 'recent'>): Promise<PartialResult>;
   /** Reads the rows of one host from the same sources. @throws VedetteError UNAVAILABLE or RESOURCE_EXHAUSTED, like `reduce`. */
   read(query: Omit<HistoryRead, 'recent'>): Promise<WindowRead>;
+  /** The time of the newest sample in the files of a shard; 0 if there are none. */
+  storedThroughMs(shard: ShardId): Millis;
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
   hasHistory(shard: ShardId, broker: BrokerId): boolean;
   /** Answers another broker that copies files. */
@@ -254,6 +256,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
         const { shard, host, endMs, metrics } = query;
         return store.read({ ...query, recent: await recentRows(shard, new Set([host]), endMs + 1, metrics) });
       }),
+    storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
     answer: exchange.answer,
     stop() {

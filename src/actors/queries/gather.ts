@@ -72,7 +72,9 @@ export function createGathering<Request, Result>(
     const stillHere = confirmed.filter((shard) => directory.shards.get(shard.id) === shard);
     const ids = new Set(stillHere.map(({ id }) => id));
     const missing = shards.filter((shard) => !ids.has(shard));
-    return { partial: stillHere.length === 0 ? empty : await read(stillHere, request), missing };
+    const partial = stillHere.length === 0 ? empty : await read(stillHere, request);
+    const hasMoved = stillHere.some((shard) => directory.shards.get(shard.id) !== shard);
+    return hasMoved ? { partial: empty, missing: shards } : { partial, missing };
   }
 
   async function readable(replicas: readonly Shard[], readFrom: ReadFrom): Promise<readonly Shard[]> {

@@ -198,7 +198,10 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
   /** Null if the replicas must be asked. */
   async function fromReader(listing: Listing): Promise<Part | null> {
     const { eventual, shards, matches, afterHost, limit } = listing;
-    const found = eventual ? await reader.hosts(shards, (host) => host > afterHost && matches(host), limit + 1) : null;
+    const replicas = shards.flatMap((shard) => directory.shards.get(shard) ?? []);
+    if (!eventual || replicas.length < shards.length) return null;
+    const wanted = (host: HostId) => host > afterHost && matches(host) && shards.includes(directory.shardOf(host));
+    const found = await reader.hosts(replicas, wanted, limit + 1);
     if (found === null) return null;
     const page = found.slice(0, limit);
     const hosts = page

@@ -8,6 +8,7 @@ import { parseRowsQuery, readPage } from './host-rows.ts';
 import { batchGetMetrics, streamMetrics } from './many-metrics.ts';
 import type { ReachShard, ShardQuery } from './reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
+import { unavailable } from '../../core/errors.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import type { vedette } from '../../core/proto.ts';
 
@@ -29,7 +30,12 @@ export function createQueries({ directory, clock, reach, reader }: QueriesPorts)
   const getMetrics: Queries['getMetrics'] = async (request, { forwarded }) => {
     const query = parseRowsQuery(request, clock.now());
     const reading: ShardQuery<vedette.v1.IMetricsResponse> = {
-      readReplica: (shard) => readPage(reader, shard, query),
+      async readReplica(replica) {
+        const page = await readPage(reader, replica, query);
+        // The rows leave memory with their shard.
+        if (directory.shards.get(replica.id) !== replica) throw unavailable(`shard ${replica.id} has moved`);
+        return page;
+      },
       askBroker: (client, options) => client.getMetrics(request, options),
       timeoutFactor: timeoutFactorFor(query.range?.startMs ?? null, clock.now()),
     };

@@ -1,13 +1,16 @@
 // Assembles the reader (reader.ts) from its sources.
-import { checkRequest } from '../../core/compute/request.ts';
+import type { PartialResult } from '../../core/compute/partial.ts';
+import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
+import type { HostId } from '../../core/ids.ts';
 import { matchNames } from '../../core/names.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { PublishedAggregates } from '../redis/published-aggregates.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
+import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
 import { readRows } from './read-rows.ts';
 import { listSeries, readSamples } from './read-series.ts';
-import type { Pace, Reader } from './reader.ts';
+import type { Pace, ReadableShard, Reader } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 
@@ -22,6 +25,18 @@ const WITHOUT_PAUSES: Pace = () => null;
 
 export function createReader({ redis = null, published = null, ...ports }: ReaderPorts): Reader {
   const sources: Sources = { files: null, admit: () => {}, ...ports };
+  const fromCache = redis === null ? null : createCachedReductions(redis.results);
+
+  async function reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
+    sources.admit(request);
+    return filesOrMemory(
+      sources.files,
+      sources.files === null ? null : evictedThrough(shards, matchNames(request.hosts), request),
+      (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
+      () => reduceMemory(sources, shards, request),
+    );
+  }
+
   return {
     rows: (shard, query) => readRows(sources, query.ownRows || isOwnHost(query.host) ? null : redis, shard, query),
     newest: ({ window }, host) => window.newest(host),
@@ -29,15 +44,20 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     samples: (shards, query, pace) => readSamples(sources, shards, query, pace),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
-      sources.admit(request);
-      return filesOrMemory(
-        sources.files,
-        sources.files === null ? null : evictedThrough(shards, matchNames(request.hosts), request),
-        (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
-        () => reduceMemory(sources, shards, request),
-      );
+      const compute = () => reduce(shards, request, pace);
+      return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);
     },
     publish: (request, result) => published?.put(request, result),
-    hosts: async (_, wanted, limit) => redis?.hosts(wanted, limit) ?? null,
+    async hosts(shards, wanted, limit) {
+      const copied = (await redis?.hosts(wanted, limit)) ?? null;
+      if (copied === null) return null;
+      // Redis lacks hosts after a flush, and those that were not seen within the TTL.
+      const names = new Set(copied.map(({ host }) => host));
+      const last = copied.length < limit ? undefined : copied.at(-1)?.host;
+      const isLacking = (host: HostId) => !names.has(host) && wanted(host) && (last === undefined || host < last);
+      return shards.some(({ hosts }) => [...hosts.keys()].some(isLacking)) ? null : copied;
+    },
   };
 }
+
+const canBeWatched = (shard: ReadableShard): shard is ReadableShard & WatchedShard => 'applied' in shard;

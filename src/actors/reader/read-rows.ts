@@ -1,10 +1,13 @@
 // The rows of a host in a range: older ones from files, and newer ones from memory or Redis.
 import type { HostId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { matchSeries, seriesKey } from '../../core/names.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 import { filesOrMemory, type Sources } from './sources.ts';
+
+const NO_ROWS: WindowRead = { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
 
 export async function readRows(
   sources: Sources,
@@ -12,9 +15,48 @@ export async function readRows(
   shard: Shard,
   query: RowQuery,
 ): Promise<WindowRead> {
-  const { host, metrics, maxRows } = query;
-  const copied = (await redis?.rows(shard, host, query, matchSeries(metrics), maxRows)) ?? null;
-  return copied ?? readOwnRows(sources, shard, query);
+  if (redis === null) return readOwnRows(sources, shard, query);
+  const keptMs = Math.max(query.startMs, redis.keptFromMs());
+  // After a flush, Redis gets only the rows that are still in the log. So it may lack any row that is in a file.
+  const storedMs = Math.min(floorOf(shard, query.host), sources.files?.storedThroughMs(shard.id) ?? 0);
+  const read = await readWithRedis(sources, redis, shard, query, Math.max(keptMs, storedMs + 1));
+  const mayHaveMore = storedMs >= keptMs && (read.missingThroughMs ?? Number.NEGATIVE_INFINITY) >= keptMs;
+  if (!mayHaveMore) return read;
+  // The files lack rows that Redis may have. Nobody can tell whether it has all of them.
+  return { ...(await readWithRedis(sources, redis, shard, query, keptMs)), missingThroughMs: read.missingThroughMs };
+}
+
+/** Reads the rows from `fromMs` on from Redis, as far as it has them. */
+async function readWithRedis(
+  sources: Sources,
+  redis: RedisReads,
+  shard: Shard,
+  query: RowQuery,
+  fromMs: Millis,
+): Promise<WindowRead> {
+  const { host, endMs, metrics, maxRows } = query;
+  const own = async (startMs: Millis, toMs: Millis) =>
+    startMs > toMs ? NO_ROWS : readOwnRows(sources, shard, { ...query, startMs, endMs: toMs });
+  const older = await own(query.startMs, Math.min(fromMs - 1, endMs));
+  if (older.more || fromMs > endMs) return older;
+  const copied = await redis.rows(shard, host, { startMs: fromMs, endMs }, matchSeries(metrics), maxRows);
+  // Rows may have expired while the older ones were read.
+  const hasExpired = redis.keptFromMs() - fromMs > limits.redis.expiresSoonMs / 2;
+  if (
+    copied === null ||
+    hasExpired ||
+    lacksRows(copied, shard, { ...query, startMs: Math.max(fromMs, copied.oldestMs) })
+  )
+    return join(older, await own(fromMs, endMs), maxRows);
+  return join(join(older, await own(fromMs, copied.oldestMs - 1), maxRows), copied, maxRows);
+}
+
+/** True if memory has a row that the copy lacks. A follower cannot know in another way whether Redis is behind. */
+function lacksRows({ timestamps, more }: WindowRead, { window }: ReadableShard, query: RowQuery): boolean {
+  const copied = new Set(timestamps);
+  const endMs = more ? (timestamps.at(-1) ?? query.endMs) : query.endMs;
+  const own = window.read(query.host, query.startMs, endMs, () => false, timestamps.length + 1);
+  return own.timestamps.some((time) => !copied.has(time));
 }
 
 const floorOf = ({ window }: ReadableShard, host: HostId): Millis =>
@@ -43,7 +85,8 @@ function readOwnRows(sources: Sources, shard: ReadableShard, query: RowQuery): P
 
 /** Joins the rows of two adjacent ranges. A series gets the unit and kind of its newer rows. */
 function join(older: WindowRead, newer: WindowRead, maxRows: number): WindowRead {
-  if (older.more) return older;
+  if (older.more || newer === NO_ROWS) return older;
+  if (older === NO_ROWS) return newer;
   const all = new Float64Array(older.timestamps.length + newer.timestamps.length);
   all.set(older.timestamps);
   all.set(newer.timestamps, older.timestamps.length);

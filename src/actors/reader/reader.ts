@@ -11,7 +11,7 @@
 import type { PartialResult, ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import type { HostRecord } from '../../core/frame.ts';
-import type { HostId, Millis, ShardId } from '../../core/ids.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import type { SeriesSelector } from '../../core/prometheus/selector.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
@@ -94,9 +94,9 @@ export interface Reader {
   reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace?: Pace): Promise<PartialResult>;
   /** Offers a result to other programs, if there is a Redis. */
   publish(request: ReduceRequest, result: ReduceResult): void;
-  /** The first hosts by name, which may be some seconds old. Null if the replicas of the shards must be asked. */
+  /** The first of these shards' hosts by name, from a copy that may be some seconds old. Null if there is no copy that has all of them. */
   hosts(
-    shards: readonly ShardId[],
+    shards: readonly ReadableShard[],
     wanted: (host: HostId) => boolean,
     limit: number,
   ): Promise<readonly HostRecord[] | null>;

@@ -12,7 +12,7 @@ import type { Shard } from '../shard/shard.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import type { ReadableShard, TimeRange } from './reader.ts';
 
-export type Files = Pick<BrokerHistory, 'read' | 'reduce'>;
+export type Files = Pick<BrokerHistory, 'read' | 'reduce' | 'storedThroughMs'>;
 
 export interface Sources {
   /** The memory for recent rows, which all shards share. */

@@ -92,7 +92,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
       lagMs: writers.lagMs(),
       memoryShare: redis.memory.share,
     }),
-    reads: read === 'local' ? null : createRedisReads({ redis, writers, clock }),
+    reads: read === 'local' ? null : createRedisReads({ self: directory.self, redis, writers, clock }),
     stop() {
       reportTimer.cancel();
       writers.stop();

@@ -10,6 +10,8 @@ export interface RedisLayout {
   row(host: HostId, second: number): string;
   /** Hash: the aggregates of a host for one function. */
   aggregation(fn: string, host: HostId): string;
+  /** String: a result that a broker has cached. */
+  result(id: string): string;
   /** Sorted set: all hosts, by the time when they were last seen. */
   readonly hosts: string;
 }
@@ -22,6 +24,7 @@ export function redisLayout(prefix: string, inCluster: boolean): RedisLayout {
     index: (host) => `${prefix}index:metrics:${tag(host)}`,
     row: (host, second) => `${prefix}metrics:${tag(host)}:${second}`,
     aggregation: (fn, host) => `${prefix}aggregation:${fn}:${tag(host)}`,
+    result: (id) => `${prefix}cache:${id}`,
     hosts: `${prefix}index:hosts`,
   };
 }

@@ -8,6 +8,7 @@ import { redisLayout } from './layout.ts';
 import { type MemoryWatch, watchMemory } from './memory-watch.ts';
 import { createPool, type RedisPool } from './pool.ts';
 import { createRedisStore } from './redis-store.ts';
+import { createResultCache, type ResultCache } from './result-cache.ts';
 import type { RowStore } from './row-store.ts';
 import { createPublishedAggregates, type PublishedAggregates } from './published-aggregates.ts';
 
@@ -28,6 +29,7 @@ export interface Redis {
   readonly storage: RedisStorage;
   readonly store: RowStore;
   readonly aggregates: PublishedAggregates;
+  readonly results: ResultCache;
   readonly primary: Pick<RedisPool, 'state' | 'reason' | 'figures'>;
   /** Null if reads use the primary. */
   readonly replicas: Pick<RedisPool, 'state' | 'figures'> | null;
@@ -50,14 +52,12 @@ export function openRedis(ports: RedisPorts): Redis {
           changed: () => {},
         });
   const memory = watchMemory(primary, storage.mode === 'cluster', clock, warn);
+  const layout = redisLayout(storage.prefix, storage.mode === 'cluster');
   return {
     storage,
     store: createRedisStore({ storage, primary, replicas, clock, warn }),
-    aggregates: createPublishedAggregates(
-      redisLayout(storage.prefix, storage.mode === 'cluster'),
-      primary,
-      storage.ttlMs,
-    ),
+    aggregates: createPublishedAggregates(layout, primary, storage.ttlMs),
+    results: createResultCache(layout, primary, storage.ttlMs),
     primary,
     replicas,
     memory,

@@ -1,5 +1,5 @@
-// Writes the newest aggregates of single hosts to Redis, for other programs. Brokers never read them, so aggregates that cannot be written are
-// dropped.
+// Writes the newest aggregates of single hosts to Redis, for other programs. Brokers have a cache of their own (result-cache.ts), so
+// aggregates that cannot be written are dropped.
 import type { ReducedGroup, ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import { decodeSeries } from '../../core/compute/series-group.ts';

@@ -1,10 +1,9 @@
-// Answers queries from the additional storage (`?read=redis`). If it fails, or is found to lack rows, the result is null, and the query
-// uses the brokers' own rows instead.
+// Reads from Redis for the reader (`?read=redis`). If Redis fails, or is found to lack rows, the result is null.
 import { cached } from '../../core/cached.ts';
 import type { HostRecord, HostState, SeriesDefinition } from '../../core/frame.ts';
 import { agentsFromProto } from '../../core/host-codec.ts';
 import type { vedette } from '../../core/proto.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
+import type { BrokerId, HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
@@ -14,31 +13,49 @@ import type { Done, StoredRow } from './row-store.ts';
 import type { RowWriters } from './row-writers.ts';
 import { type Descriptions, parseDescriptions, parseSeriesName } from './series-names.ts';
 
+export interface CopiedRows extends WindowRead {
+  /** The start of the second of the host's oldest row in Redis. Earlier rows may have been lost in a flush or a restart. */
+  readonly oldestMs: Millis;
+}
+
 export interface RedisReads {
-  /** Like `HotWindow.read`, with fewer rows at once. On the leader of the shard, it includes everything applied before the call. */
+  /** Earlier rows have expired, or are about to. */
+  keptFromMs(): Millis;
+  /**
+   * Like `HotWindow.read`, with fewer rows at once. On the leader of the shard, it includes everything applied before the call. Null also if
+   * Redis has no row up to the end of the range.
+   */
   rows(
     shard: Shard,
     host: HostId,
     range: { readonly startMs: Millis; readonly endMs: Millis },
     wanted: (series: SeriesDefinition) => boolean,
     maxRows: number,
-  ): Promise<WindowRead | null>;
+  ): Promise<CopiedRows | null>;
   /** The selected hosts that were seen recently, sorted by name, at most `limit`. */
   hosts(wanted: (host: HostId) => boolean, limit: number): Promise<readonly HostRecord[] | null>;
+  readonly results: {
+    /** @returns an id that no other result has, also of other brokers and earlier processes. */
+    put(bytes: Uint8Array): string;
+    get(id: string): Promise<Uint8Array | null>;
+    remove(id: string): void;
+  };
 }
 
 export interface RedisReadsPorts {
-  readonly redis: Pick<Redis, 'store' | 'storage' | 'primary'>;
+  readonly self: BrokerId;
+  readonly redis: Pick<Redis, 'results' | 'store' | 'storage' | 'primary'>;
   readonly writers: Pick<RowWriters, 'writerOf'>;
   readonly clock: Clock;
 }
 
 type HostFields = Readonly<Record<string, string>>;
 
-const { readMs, readSecondsMax } = limits.redis;
+const { readMs, readSecondsMax, expiresSoonMs } = limits.redis;
 
-export function createRedisReads({ redis, writers, clock }: RedisReadsPorts): RedisReads {
-  const { store, storage, primary } = redis;
+export function createRedisReads({ self, redis, writers, clock }: RedisReadsPorts): RedisReads {
+  const { results, store, storage, primary } = redis;
+  let resultCount = 0;
 
   /** Null after an error or a timeout. */
   function withTimeout<T>(call: (done: Done<T>) => void): Promise<T | null> {
@@ -73,24 +90,40 @@ export function createRedisReads({ redis, writers, clock }: RedisReadsPorts): Re
     );
   }
 
+  const secondsOf = (host: HostId, from: number, to: number, limit: number) =>
+    withTimeout<readonly number[]>((done) => store.seconds(host, from, to, limit, done));
+
   return {
+    keptFromMs: () => Math.ceil((clock.now() - storage.ttlMs + expiresSoonMs) / 1000) * 1000,
+    results: {
+      put(bytes) {
+        const id = `${self}:${clock.now()}-${resultCount++}`;
+        results.put(id, bytes);
+        return id;
+      },
+      get: async (id) =>
+        primary.state === 'ready' ? withTimeout<Uint8Array | null>((done) => results.get(id, done)) : null,
+      remove: (id) => results.remove(id),
+    },
     async rows(shard, host, { startMs, endMs }, wanted, maxRows) {
       if (primary.state !== 'ready' || hasRowsToHide(shard, host) || !(await isWritten(shard))) return null;
       const expected = writers.writerOf(shard.id)?.indexOf(host) ?? 0;
-      const now = clock.now();
       const [from, to] = [Math.max(0, Math.floor(startMs / 1000)), Math.floor(endMs / 1000)];
-      const [rows, hostFields] = await Promise.all([
+      const [rows, written, first, hostFields] = await Promise.all([
         rowsOf(host, from, to),
+        secondsOf(host, from, to, readSecondsMax),
+        secondsOf(host, 0, to, 1),
         withTimeout<HostFields | null>((done) => store.host(host, done)),
       ]);
       // The store may have lost data, or a replica may be behind.
       if (rows === null || Number(hostFields?.['index'] ?? 0) < expected) return null;
+      const found = new Set(rows.map(({ second }) => second));
+      // A Redis that is short of memory may evict any row.
+      if (first?.[0] === undefined || written?.every((second) => found.has(second)) !== true) return null;
       const descriptions = parseDescriptions(hostFields?.['series'] ?? '');
       const read = columnsOf(rows, { startMs, endMs }, selectSeries(descriptions, wanted), maxRows);
-      const oldest = now - storage.ttlMs;
-      const hasExpiredRows = (shard.hosts.get(host)?.firstSeenMs ?? now) < oldest;
-      const missing = hasExpiredRows && startMs < oldest ? Math.min(oldest, endMs) : null;
-      return { ...read, more: read.more || rows.length === readSecondsMax, missingThroughMs: missing };
+      const more = read.more || (rows.length === readSecondsMax && read.timestamps.length > 0);
+      return { ...read, more, missingThroughMs: null, oldestMs: first[0] * 1000 };
     },
     async hosts(wanted, limit) {
       if (primary.state !== 'ready') return null;

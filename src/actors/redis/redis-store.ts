@@ -202,6 +202,10 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
         });
       readFrom(Math.max(fromSecond, now() - ttl));
     },
+    seconds: (host, fromSecond, toSecond, limit, done) =>
+      rowKeys(host, Math.max(fromSecond, now() - ttl), toSecond, limit, (error, keys) =>
+        done(error, error === null ? keys.map(secondInKey) : []),
+      ),
     hosts(done) {
       const { hosts } = layout;
       read(redisCommand('zrangebyscore', hosts, hosts, now() - ttl, '+inf'), isNothing, (error, names) => {

@@ -73,6 +73,8 @@ export interface RowStore {
   readSecond(host: HostId, second: number, done: Done<string | null>): void;
   /** The rows in a range, including both ends, oldest first. If there are fewer than `limit`, there are no more. */
   range(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly StoredRow[]>): void;
+  /** The seconds for which rows were written, like `range`. The store may have evicted some of these rows. */
+  seconds(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly number[]>): void;
   /** The hosts that were seen recently enough to have rows, sorted by name. */
   hosts(done: Done<readonly HostId[]>): void;
   /** All fields of a host; null if it is unknown. */

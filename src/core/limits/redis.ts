@@ -5,6 +5,14 @@ export const redis = {
   /** Hosts in one result whose aggregates are written, and fields per host. If a host has more fields, they are all deleted first. */
   aggregatesMax: 100,
   aggregateFieldsMax: 1_000,
+  /**
+   * The reductions that a broker caches in Redis, with `?read=redis`. At a limit, the one that was not used for longest is dropped, and a larger
+   * result is not cached. Each applied entry is compared with all of them, which limits their number. A result of 2 MiB has the 60 series of
+   * an agent in 800 steps.
+   */
+  cache: { resultsMax: 256, resultBytesMax: 2 * MIB, bytesMax: 16 * MIB, ttlMs: 15 * 60_000 },
+  /** Rows that expire within this time are not read from Redis, because it expires them by its own clock. */
+  expiresSoonMs: 5_000,
   /** The timeout of an attempt to connect. */
   attemptMs: 10_000,
   /** For this time after the primary was lost, a new one is searched for without backoff. */

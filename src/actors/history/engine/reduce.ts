@@ -14,7 +14,7 @@ import { MINUTE_MS } from '../../../core/units.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/compute/groups.ts';
 import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
-import { ask, type Result, rowsOf } from './database.ts';
+import { ask, quoted, type Result, rowsOf } from './database.ts';
 import { withoutStored } from './late-rows.ts';
 import { loadRollups, loadSamples } from './load.ts';
 import { countBuckets, minuteRollups, sampleRollups, reduceSpans } from './reduce-sql.ts';
@@ -36,10 +36,19 @@ export async function reduceFiles(connection: DuckDBConnection, query: ReduceFil
   };
 }
 
-async function reduceGroups(connection: DuckDBConnection, query: ReduceFiles): Promise<PartialResult> {
+type UnitAndKind = Pick<SeriesDefinition, 'unit' | 'kind'>;
+
+/** @param only reduces only the samples with this unit and kind. */
+async function reduceGroups(
+  connection: DuckDBConnection,
+  query: ReduceFiles,
+  only?: UnitAndKind,
+): Promise<PartialResult> {
   const { request, files, hosts } = query;
   const { fn, by, startMs, stepMs } = request;
-  const isWanted = matchSeries(request.metrics, 'metric');
+  const matches = matchSeries(request.metrics, 'metric');
+  const isWanted = (one: SeriesDefinition) =>
+    matches(one) && (only === undefined || (one.unit === only.unit && one.kind === only.kind));
   const untilMs = endOf(query);
   const runs = seriesRuns(query.recent)
     .filter(({ series }) => isWanted(series))
@@ -48,11 +57,23 @@ async function reduceGroups(connection: DuckDBConnection, query: ReduceFiles): P
   const recent = await withoutStored(connection, runs, files.raw);
   const next = seriesRuns(query.next).filter(({ series }) => isWanted(series));
 
-  const condition = metricCondition(request.metrics);
-  const candidates = new Map(await seriesIn(connection, query, condition));
-  for (const { series, labels } of recent) candidates.set(`${series.metric} ${labels}`, { ...series, text: labels });
+  const ofMetrics = metricCondition(request.metrics);
+  const condition =
+    only === undefined ? ofMetrics : `${ofMetrics} and unit = ${quoted(only.unit)} and kind = ${quoted(only.kind)}`;
+  const inLog = recent.map(({ series, labels }) => ({ ...series, text: labels }));
+  const definitions = [...(await seriesIn(connection, query, ofMetrics)), ...inLog].filter(isWanted);
+  const candidates = new Map(definitions.map((one) => [`${one.metric} ${one.text}`, one]));
+  const isAmbiguous = (one: StoredSeries) =>
+    unitKey(candidates.get(`${one.metric} ${one.text}`) ?? one) !== unitKey(one);
+  if (request.separatesUnits && definitions.some(isAmbiguous)) {
+    // The queries know a series by its metric and labels. It is rare that these have several units, so each gets its own query.
+    const results: PartialResult[] = [];
+    for (const one of new Map(definitions.map((each) => [unitKey(each), each])).values())
+      results.push(await reduceGroups(connection, query, one));
+    return { ...NOTHING, groups: results.flatMap(({ groups }) => groups) };
+  }
   const [seriesGroups, hostGroups] = [new Groups(), new Groups()];
-  const series = [...candidates.values()].filter(isWanted);
+  const series = [...candidates.values()];
   if (series.length === 0 || hosts.length === 0) return NOTHING;
   const seriesRows = series.map((one) => [one.metric, one.text, seriesGroups.numberOf(seriesGroupKey(by, one))]);
   const hostRows = hosts.map(({ host, labels, sinceMs }) => [
@@ -104,6 +125,8 @@ async function reduceGroups(connection: DuckDBConnection, query: ReduceFiles): P
   return cellsOf(fn, await ask(connection, sql), cells);
 }
 
+const unitKey = ({ unit, kind }: UnitAndKind): string => `${kind} ${unit}`;
+
 /** Up to this many hosts are named in the condition. For more, the join alone is fast enough. */
 const HOSTS_NAMED_MAX = 100;
 const RECENT_COLUMNS =
@@ -143,29 +166,29 @@ interface StoredSeries extends SeriesDefinition {
   readonly text: string;
 }
 
-type SeriesByName = ReadonlyMap<string, StoredSeries>;
 /** A cache: files never change, and a page repeats its requests every few seconds. */
-const seriesOfFiles = new Map<string, SeriesByName>();
+const seriesOfFiles = new Map<string, readonly StoredSeries[]>();
 const CACHE_ENTRIES_MAX = 100;
 
 /** The series that may match. Files of minutes are much smaller than those with samples, and hold the same series. */
-async function seriesIn(connection: DuckDBConnection, query: ReduceFiles, condition: string): Promise<SeriesByName> {
+async function seriesIn(
+  connection: DuckDBConnection,
+  query: ReduceFiles,
+  condition: string,
+): Promise<readonly StoredSeries[]> {
   const paths = query.files.minute.length > 0 ? query.files.minute : query.files.raw;
-  if (paths.length === 0) return new Map();
+  if (paths.length === 0) return [];
   const sql = `select distinct metric, labels, unit, kind from ${filesOf(paths)} where ${condition}`;
   const cached = seriesOfFiles.get(sql);
   if (cached !== undefined) return cached;
   await checkedFiles(paths, 0, Number.POSITIVE_INFINITY);
   const rows = await ask(connection, sql);
   const [metrics, labels, units, kinds] = [rows.texts(0), rows.texts(1), rows.texts(2), rows.texts(3)];
-  const found = new Map(
-    metrics.map((metric, at): [string, StoredSeries] => {
-      const text = labels[at] ?? '{}';
-      const kind = kinds[at] === 'counter' ? 'counter' : 'gauge';
-      const parsed = JSON.parse(text) as Record<string, string>;
-      return [`${metric} ${text}`, { metric, labels: parsed, unit: units[at] ?? '', kind, text }];
-    }),
-  );
+  const found = metrics.map((metric, at): StoredSeries => {
+    const text = labels[at] ?? '{}';
+    const kind = kinds[at] === 'counter' ? 'counter' : 'gauge';
+    return { metric, labels: JSON.parse(text) as Record<string, string>, unit: units[at] ?? '', kind, text };
+  });
   seriesOfFiles.set(sql, found);
   for (const oldest of seriesOfFiles.keys()) if (seriesOfFiles.size > CACHE_ENTRIES_MAX) seriesOfFiles.delete(oldest);
   return found;

@@ -1,0 +1,137 @@
+// With `?read=redis`, a reduction that was computed before comes from Redis, unless its rows have changed since.
+//
+// Redis has only the bytes. This broker knows which results are still right, because it sees every entry that its replicas apply. So nothing
+// depends on how far Redis is behind, or on who leads a shard: a broker uses only results that it has computed and watched itself.
+//
+// Invariant: a result is watched from before its rows are read. It is dropped when one of its shards applies a row of one of its hosts in its
+// range, deletes such a host, changes labels that it depends on, restores a snapshot, or stops.
+import { merge } from 'rxjs';
+import { cached } from '../../core/cached.ts';
+import { CELL } from '../../core/compute/cells.ts';
+import { decodePart, encodePart } from '../../core/compute/codec.ts';
+import type { PartialResult } from '../../core/compute/partial.ts';
+import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
+import { crc32c } from '../../core/crc32c.ts';
+import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
+import type { HostId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { matchNames, sameLabels } from '../../core/names.ts';
+import type { RedisReads } from '../redis/redis-reads.ts';
+import type { Shard } from '../shard/shard.ts';
+
+export type WatchedShard = Pick<Shard, 'id' | 'hosts' | 'applied' | 'restored'>;
+
+/** Returns the result that `compute` would give now. */
+export type CachedReductions = (
+  shards: readonly WatchedShard[],
+  request: ReduceRequest,
+  compute: () => Promise<PartialResult>,
+) => Promise<PartialResult>;
+
+interface Watched {
+  readonly key: string;
+  readonly request: ReduceRequest;
+  readonly shards: readonly WatchedShard[];
+  readonly hasHost: (host: HostId) => boolean;
+  /** Null until the result is computed. */
+  written: { readonly id: string; readonly bytes: number; readonly checksum: number } | null;
+}
+
+const { resultsMax, resultBytesMax, bytesMax } = limits.redis.cache;
+const NOT_LABELS: readonly string[] = ['host', 'metric', 'series'];
+
+export function createCachedReductions(redis: RedisReads['results']): CachedReductions {
+  /** In the order of their last use. */
+  const results = new Map<string, Watched>();
+  const resultsOfShards = new WeakMap<WatchedShard, Set<Watched>>();
+  let keptBytes = 0;
+
+  function drop(watched: Watched): void {
+    if (results.get(watched.key) !== watched) return;
+    results.delete(watched.key);
+    for (const shard of watched.shards) resultsOfShards.get(shard)?.delete(watched);
+    if (watched.written === null) return;
+    keptBytes -= watched.written.bytes;
+    redis.remove(watched.written.id);
+  }
+
+  function dropOldest(): void {
+    for (const oldest of results.values()) {
+      if (results.size <= resultsMax && keptBytes <= bytesMax) return;
+      drop(oldest);
+    }
+  }
+
+  function watchShard(shard: WatchedShard): Set<Watched> {
+    const watched = new Set<Watched>();
+    let records: Map<HostId, HostRecord> = new Map(shard.hosts);
+    const dropAll = () => {
+      for (const one of watched) drop(one);
+      records = new Map(shard.hosts);
+    };
+    function apply({ rows, hosts }: AppliedEntry): void {
+      for (const record of hosts) {
+        const before = records.get(record.host);
+        const isDeleted = record.state === 'retired';
+        if (isDeleted) records.delete(record.host);
+        else records.set(record.host, record);
+        // A host that is deleted, or returns, changes which rows in files count.
+        const changesRows = isDeleted || (record.forgottenIndex !== undefined && before?.state !== record.state);
+        if (!changesRows && sameLabels(before?.labels ?? {}, record.labels)) continue;
+        for (const one of watched) if (one.hasHost(record.host) && (changesRows || usesLabels(one.request))) drop(one);
+      }
+      if (watched.size === 0) return;
+      const oldestMs = rows.reduce((ms, { timestamps: [first = ms] }) => Math.min(ms, first), Number.POSITIVE_INFINITY);
+      for (const one of watched) if (one.request.endMs >= oldestMs && hasRowsOf(one, rows)) drop(one);
+    }
+    merge(shard.applied, shard.restored).subscribe({
+      next: (entry) => (entry === undefined ? dropAll() : apply(entry)),
+      complete: dropAll,
+    });
+    return watched;
+  }
+
+  function write(watched: Watched, partial: PartialResult): void {
+    // The missing rows may be there next time.
+    const isComplete = partial.missingThroughMs === null;
+    const mayFit = partial.groups.length * stepsOf(watched.request) * CELL * 8 <= resultBytesMax;
+    const bytes = isComplete && mayFit ? encodePart({ partial, missing: [] }) : null;
+    if (bytes === null || bytes.length > resultBytesMax) return drop(watched);
+    watched.written = { id: redis.put(bytes), bytes: bytes.length, checksum: crc32c(bytes) };
+    keptBytes += bytes.length;
+    dropOldest();
+  }
+
+  return async (shards, request, compute) => {
+    const key = JSON.stringify([shards.map(({ id }) => id), request]);
+    const known = results.get(key);
+    // A shard that has moved away and back is another replica.
+    if (known?.shards.every((shard, at) => shard === shards[at]) === true) {
+      if (known.written === null) return compute();
+      results.delete(key);
+      results.set(key, known);
+      const bytes = await redis.get(known.written.id);
+      if (bytes !== null && crc32c(bytes) === known.written.checksum) return decodePart(request, bytes).partial;
+    }
+    const outdated = results.get(key);
+    if (outdated !== undefined) drop(outdated);
+    const watched: Watched = { key, request, shards, hasHost: matchNames(request.hosts), written: null };
+    results.set(key, watched);
+    for (const shard of shards) cached(resultsOfShards, shard, watchShard).add(watched);
+    dropOldest();
+    try {
+      const partial = await compute();
+      if (results.get(key) === watched) write(watched, partial);
+      return partial;
+    } catch (error) {
+      drop(watched);
+      throw error;
+    }
+  };
+}
+
+const usesLabels = ({ by, labels }: ReduceRequest): boolean =>
+  Object.keys(labels).length > 0 || by.some((name) => !NOT_LABELS.includes(name));
+
+const hasRowsOf = ({ request: { startMs, endMs }, hasHost }: Watched, rows: AppliedEntry['rows']): boolean =>
+  rows.some(({ host, timestamps }) => hasHost(host) && timestamps.some((time) => time >= startMs && time <= endMs));

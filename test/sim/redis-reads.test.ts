@@ -1,0 +1,159 @@
+// Rows and aggregates of a cluster with `?read=redis`. Redis keeps rows for 15 minutes.
+import { strict as assert } from 'node:assert';
+import { test } from 'uvu';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import type { vedette } from '../../src/core/proto.ts';
+import { hostRows } from '../support/rows.ts';
+import { allReady, answerOf, commit } from '../support/scenes.ts';
+
+const MINUTE = 60_000;
+const NOW = Date.UTC(2026, 11, 17, 12, 30);
+const LOAD = { metric: 'load', labels: {}, unit: '1', kind: 'gauge' } as const;
+const timestamp = (ms: number) => ({ seconds: Math.floor(ms / 1_000), nanos: (ms % 1_000) * 1e6 });
+const RANGE = { startTime: timestamp(NOW - 61 * MINUTE), endTime: timestamp(NOW) };
+/** A row every ten seconds for an hour. */
+const TIMES = Array.from({ length: 360 }, (_, row) => NOW - 60 * MINUTE + row * 10_000);
+
+async function open(options: Partial<WorldOptions> = {}) {
+  const world = createWorld({ brokers: 1, shards: 1, replicas: 3, seed: 1, startMs: NOW, redis: 'read', ...options });
+  for (const id of world.ids) world.start(id);
+  await world.until('all brokers are ready', allReady(world));
+  await send(world, 'a', TIMES);
+  return { world, redis: world.rows ?? assert.fail() };
+}
+
+async function send(world: World, host: string, times: readonly number[]): Promise<void> {
+  await commit(
+    world,
+    hostRows(
+      host,
+      [LOAD],
+      times,
+      times.map(() => 1),
+    ),
+  );
+  await world.advance(200);
+}
+
+const clientOf = (world: World) =>
+  world.client(world.addresses[world.ids.findIndex((id) => world.isRunning(id))] ?? '');
+
+async function readRows(world: World, maxRows = 0) {
+  const [times, values]: [number[], number[]] = [[], []];
+  let complete = true;
+  for (let pageToken: string | null = ''; pageToken !== null; ) {
+    const asked = clientOf(world).getMetrics({ hostId: 'a', ...RANGE, maxRows, pageToken });
+    const page: vedette.v1.MetricsResponse = await answerOf(world, 'the rows', asked);
+    times.push(...(page.frame?.timestampsMs ?? []));
+    values.push(...(page.frame?.columns?.[0]?.values ?? []));
+    complete &&= page.complete;
+    pageToken = page.nextPageToken || null;
+  }
+  return { times, values, complete };
+}
+
+const ALL = { times: TIMES, values: TIMES.map(() => 1), complete: true };
+const NEWEST = NOW - 10_000;
+
+test('rows older than the TTL come from the history, and the newer ones from Redis', async () => {
+  const { world, redis } = await open({ history: true, memoryBytes: 2_000 });
+  assert.deepEqual(await readRows(world), ALL);
+  assert.deepEqual(await readRows(world, 100), ALL);
+  redis.content.get('a' as HostId)?.rows.set(NEWEST / 1_000, `{"t":[${NEWEST}],"m":{"load":[7]}}`);
+  assert.equal((await readRows(world)).values.at(-1), 7);
+});
+
+test('if Redis fails, or has lost rows, they come from the history and from memory', async () => {
+  const { world, redis } = await open({ history: true, memoryBytes: 2_000 });
+  redis.failure = new Error('away');
+  assert.deepEqual(await readRows(world), ALL);
+  redis.failure = null;
+  const rows = redis.content.get('a' as HostId)?.rows ?? assert.fail();
+  for (const second of [...rows.keys()].slice(0, 20)) rows.delete(second);
+  assert.deepEqual(await readRows(world), ALL);
+  rows.delete(NEWEST / 1_000);
+  assert.deepEqual(await readRows(world), ALL);
+});
+
+test('without a history, an answer that lacks rows says so', async () => {
+  const { world } = await open({ memoryBytes: 2_000 });
+  const { times, complete } = await readRows(world);
+  assert.ok(times.length >= 85 && times.length < TIMES.length && !complete);
+});
+
+const SUM = { metric: 'load', function: 'sum', hostIds: ['a', 'b'], ...RANGE };
+
+async function sum(world: World, change: vedette.v1.IAggregateRequest = {}): Promise<number> {
+  const { series, complete } = await answerOf(world, 'the sum', clientOf(world).aggregate({ ...SUM, ...change }));
+  assert.ok(complete);
+  return series.flatMap(({ values }) => values ?? []).reduce((total, value) => total + value, 0);
+}
+
+/** The sum, and whether it was computed: then a new result is written to Redis. */
+async function sumAndSource(world: World, change?: vedette.v1.IAggregateRequest): Promise<[number, string]> {
+  const ids = () => [...(world.rows?.results.content.keys() ?? [])];
+  const before = ids();
+  const value = await sum(world, change);
+  return [value, ids().every((id) => before.includes(id)) ? 'cached' : 'computed'];
+}
+
+test('an aggregate comes from Redis until a row arrives in its range', async () => {
+  const { world, redis } = await open();
+  assert.deepEqual(await sumAndSource(world), [360, 'computed']);
+  assert.deepEqual(await sumAndSource(world), [360, 'cached']);
+  assert.deepEqual(await sumAndSource(world, { stepMs: MINUTE }), [360, 'computed']);
+  await send(world, 'a', [NOW - 62 * MINUTE, NOW + 1]);
+  await send(world, 'other', [NOW - MINUTE]);
+  assert.deepEqual(await sumAndSource(world), [360, 'cached']);
+  await send(world, 'a', [NOW - 30 * MINUTE + 1]);
+  assert.equal(redis.results.content.size, 0);
+  assert.deepEqual(await sumAndSource(world), [361, 'computed']);
+  await send(world, 'b', [NOW]);
+  assert.deepEqual(await sumAndSource(world), [362, 'computed']);
+});
+
+test('an aggregate is computed again if Redis was flushed, fails, or has something else', async () => {
+  const { world, redis } = await open();
+  const { content } = redis.results;
+  await sum(world);
+  content.clear();
+  assert.deepEqual(await sumAndSource(world), [360, 'computed']);
+  for (const id of content.keys()) content.set(id, Uint8Array.of(1, 2, 3));
+  assert.deepEqual(await sumAndSource(world), [360, 'computed']);
+  // The old result stays in Redis, because it cannot be removed.
+  redis.failure = new Error('away');
+  await send(world, 'a', [NOW]);
+  assert.equal(await sum(world), 361);
+  redis.failure = null;
+  assert.deepEqual(await sumAndSource(world), [361, 'computed']);
+});
+
+test('a cached aggregate does not outlive its leader, a change of labels, or a deleted host', async () => {
+  const { world } = await open({ brokers: 3 });
+  const leader = () => world.ids.find((id) => world.isRunning(id) && shardAt(id)?.raft.status.serving);
+  const shardAt = (id: BrokerId) => world.broker(id).shards.get(0);
+  const atLeader = (act: (shard: NonNullable<ReturnType<typeof shardAt>>) => void) => {
+    const id = leader() ?? assert.fail();
+    world.clockOf(id).enter(() => act(shardAt(id) ?? assert.fail()));
+    return world.advance(200);
+  };
+  assert.equal(await sum(world), 360);
+  world.crash(leader() ?? assert.fail());
+  await send(world, 'a', [NOW]);
+  assert.equal(await sum(world), 361);
+
+  const inZone = { labelFilters: { zone: 'eu' } };
+  assert.equal(await sum(world, inZone), 0);
+  await atLeader((shard) =>
+    shard.propose({ rows: [], hosts: [{ host: 'a' as HostId, labels: { zone: 'eu' } }] }, () => {}),
+  );
+  assert.equal(await sum(world, inZone), 361);
+
+  assert.deepEqual(await sumAndSource(world), [361, 'cached']);
+  await atLeader((shard) => shard.forget('a' as HostId, () => {}));
+  assert.equal(await sum(world), 0);
+});
+
+test.run();
