@@ -61,6 +61,9 @@ function expectationOf(issue: z.core.$ZodRawIssue): string {
   }
 }
 
+const unknownCount = (issues: readonly Issue[]): number =>
+  issues.flatMap((issue) => (issue.code === 'unrecognized_keys' ? issue.keys : [])).length;
+
 /** @param outer the path of the value that the issues are about. */
 function explain(issues: readonly Issue[], outer: readonly PropertyKey[]): VedetteError {
   // A misspelled field also causes a missing one, but only its own message has the hint.
@@ -68,7 +71,8 @@ function explain(issues: readonly Issue[], outer: readonly PropertyKey[]): Vedet
   const path = [...outer, ...issue.path, ...(issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [])];
   let value: unknown = issue.input;
   if (issue.code === 'invalid_union') {
-    const [closest] = issue.errors.toSorted((a, b) => a.length - b.length);
+    // The variant that was meant knows the fields that were given.
+    const [closest] = issue.errors.toSorted((a, b) => unknownCount(a) - unknownCount(b) || a.length - b.length);
     if (closest !== undefined) return explain(closest, path);
   }
   // These issues have the object around the field as their input.
