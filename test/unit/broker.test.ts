@@ -188,11 +188,14 @@ test('if a part fails at the start, the broker reports the reason, and all its p
 test('if a part cannot be created, the parts before it stop', () => {
   const random = createRandom(1);
   // These parts ask for their random numbers at different stages of the assembly.
-  for (const part of ['control', 'ingest', 'subscriptions', 'admin', 'alerts']) {
-    const clock = createVirtualClock();
+  for (const part of ['control', 'shard-1', 'ingest', 'subscriptions', 'admin', 'alerts']) {
+    // After a restart, the replicas are opened during the assembly.
+    const after = start();
+    const { clock } = after;
+    clock.advance(2_000);
+    stop(after);
     const fork = (name: string) => (name === part ? assert.fail(`no ${part}`) : random.fork(name));
-    const after = { clock, disk: createMemoryDisk(clock) };
-    assert.throws(() => start({ after, random: { ...random, fork } }), { message: `no ${part}` });
+    assert.throws(() => start({ after, random: { ...random, fork } }), { message: `no ${part}` }, part);
     clock.advance(100);
     assert.equal(clock.pending, 0, `no timer is left without ${part}`);
   }

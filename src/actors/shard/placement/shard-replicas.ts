@@ -138,7 +138,20 @@ export function createShardReplicas(ports: ShardReplicasPorts): ShardReplicas {
 
   const updateLater = oncePerTurn(clock, updateNow);
 
-  for (const group of log.groups) if (group !== 'control') open(groupNumber(group) - 1);
+  function stop(): void {
+    stopped = true;
+    for (const subscription of subscriptions.values()) subscription.unsubscribe();
+    for (const shard of replicas.values()) shard.stop();
+    changes.complete();
+  }
+
+  try {
+    for (const group of log.groups) if (group !== 'control') open(groupNumber(group) - 1);
+  } catch (error) {
+    // The caller gets nothing with which it could stop the replicas that are open.
+    stop();
+    throw error;
+  }
   updateLater();
 
   return {
@@ -150,12 +163,7 @@ export function createShardReplicas(ports: ShardReplicasPorts): ShardReplicas {
       return [...replicas.values()].reduce((total, { counters }) => sum(total, counters), removedCounters);
     },
     update: updateLater,
-    stop() {
-      stopped = true;
-      for (const subscription of subscriptions.values()) subscription.unsubscribe();
-      for (const shard of replicas.values()) shard.stop();
-      changes.complete();
-    },
+    stop,
   };
 }
 
