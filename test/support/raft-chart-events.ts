@@ -91,6 +91,7 @@ function answers({ term, log, durable, leadership, options }: RaftContext): Raft
     { type: 'appendReply', ...own, ...accepted, uncertain: 9 },
     { type: 'appendReply', ...own, ...accepted, rejected: true, index: (leadership?.progress[B]?.next ?? 1) - 1 },
     ...inEachTerm(term, (header) => ({ type: 'heartbeatReply', ...header, round }) as const),
+    { type: 'heartbeatReply', ...own, round, commit: lastIndex },
     ...inEachTerm(term, (header) => ({ type: 'readIndex', ...header, read: 5 }) as const),
     ...inEachTerm(term, (header) => ({ type: 'readIndexReply', ...header, read: 6, index: lastIndex }) as const),
     { type: 'readIndexReply', ...own, read: 6, index: null },

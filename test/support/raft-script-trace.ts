@@ -70,7 +70,7 @@ function content(message: RaftMessage): string {
     case 'heartbeat':
       return `commit ${message.commit}${message.round > 0 ? ` round ${message.round}` : ''}`;
     case 'heartbeatReply':
-      return `round ${message.round}${uncertainOf(message)}`;
+      return `round ${message.round}${message.commit === undefined ? '' : ` commit ${message.commit}`}${uncertainOf(message)}`;
     case 'installSnapshot':
       return `log begins behind ${at(message.index, message.indexTerm)}`;
     case 'timeoutNow':

@@ -270,4 +270,28 @@ test('the agent stays with a broker that answers its heartbeats', () => {
   }
 });
 
+test('the wait for an acknowledgement doubles after a timeout, follows slow acknowledgements, and comes back', () => {
+  const agent = start();
+  agent.send(...AWAITING);
+  agent.clock.advance(10_000);
+  agent.send(RETRY, ...AWAITING);
+  agent.clock.advance(19_999);
+  assert.equal(agent.state(), 'awaiting');
+  const acknowledgedAfter = (tookMs: number) => {
+    agent.send({ type: 'answered', acked: 1, tookMs, sendWindow: 2, heartbeatMs: 60_000 }, sent(1, false));
+    return agent.context().ackWaitMs;
+  };
+  assert.deepEqual([12_000, 70_000].map(acknowledgedAfter), [48_000, 80_000]);
+  assert.equal(Array.from({ length: 8 }, () => acknowledgedAfter(5)).at(-1), 10_000);
+});
+
+test('the wait for a session doubles after three failures', () => {
+  const agent = start();
+  agent.send(LOST, RETRY, LOST, RETRY, LOST, RETRY);
+  agent.clock.advance(9_999);
+  assert.equal(agent.state(), 'connecting');
+  agent.clock.advance(1);
+  assert.equal(agent.state(), 'backingOff');
+});
+
 test.run();

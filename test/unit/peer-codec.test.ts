@@ -48,7 +48,7 @@ const plain: Arbitrary<RaftMessage> = fc.oneof(
     .record({ type: fc.constant('heartbeat' as const), term, commit: index, round: index })
     .map((m) => ({ ...ends, ...m })),
   fc
-    .record({ type: fc.constant('heartbeatReply' as const), term, round: index, uncertain: runId })
+    .record({ type: fc.constant('heartbeatReply' as const), term, round: index, uncertain: runId, commit: runId })
     .map(withoutUndefined)
     .map((m) => ({ ...ends, ...m })),
   fc
@@ -263,15 +263,18 @@ test('broker heartbeats are the same after decoding', () => {
   });
   fc.assert(
     fc.property(
-      fc.record({
-        kind: fc.constant('brokerHeartbeat' as const),
-        runId: numbers,
-        seq: index,
-        version: numbers,
-        ledGroups: fc.option(groups.chain((ids) => fc.constant(ids.map((group, at) => ({ group, term: at + 1 }))))),
-        commits: fc.array(index, { maxLength: 4 }),
-        ack: fc.option(fc.record({ runId: numbers, seq: index, version: numbers, refused: groups })),
-      }),
+      fc
+        .record({
+          kind: fc.constant('brokerHeartbeat' as const),
+          runId: numbers,
+          seq: index,
+          version: numbers,
+          ledGroups: fc.option(groups.chain((ids) => fc.constant(ids.map((group, at) => ({ group, term: at + 1 }))))),
+          commits: fc.array(index, { maxLength: 4 }),
+          ack: fc.option(fc.record({ runId: numbers, seq: index, version: numbers, refused: groups })),
+          isFull: fc.constantFrom(true, undefined),
+        })
+        .map(withoutUndefined),
       (heartbeat) => {
         const sent = { ...heartbeat, ack: heartbeat.ack === null ? null : { ...heartbeat.ack } };
         assert.equal(overTheWire(sent), sent);

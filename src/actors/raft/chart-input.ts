@@ -1,5 +1,5 @@
 // The input with which a member's statechart starts: its options and the recovered state.
-import type { BrokerId } from '../../core/ids.ts';
+import type { BrokerId, GroupId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { RaftInput } from '../../machines/raft/context.ts';
 import type { Random } from '../../streams/random.ts';
@@ -10,6 +10,7 @@ import type { StartPosition } from './start.ts';
 
 interface InputPorts {
   readonly self: BrokerId;
+  readonly group: GroupId;
   /** The founders, or empty. */
   readonly members: readonly BrokerId[];
   readonly options: RaftGroupOptions;
@@ -19,7 +20,7 @@ interface InputPorts {
 }
 
 export function inputFor(
-  { self, members, options, random, intact }: InputPorts,
+  { self, group, members, options, random, intact }: InputPorts,
   recovered: RecoveredGroup,
   start: StartPosition,
 ): RaftInput {
@@ -35,6 +36,7 @@ export function inputFor(
       inflightMax,
       inflightBytesMax,
       uncommittedBytesMax,
+      unwrittenEntriesMax: group === 'control' ? limits.raft.unwrittenControlEntriesMax : 0,
     },
     term: recovered.hard.term,
     votedFor: recovered.hard.votedFor,

@@ -1,10 +1,12 @@
 // Tracks which writes are on disk. Holds back messages until the writes before them are durable, and reports the last durable entry.
 //
 // Invariants
-//   1. A message is sent once all writes requested before it are durable. Messages leave in the order in which they were given.
+//   1. A message is sent once all writes requested before it are durable. Messages leave in the order in which they were given. If the
+//      disk takes no writes for long, the oldest messages are dropped.
 //   2. An entry is reported as durable only if it was not truncated after its write was requested. Otherwise a later write of the
 //      same index may still be in progress.
 import type { LogIndex, Term } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import type { RaftEnvelope } from '../../streams/envelope.ts';
 
 export interface DurableEntry {
@@ -55,8 +57,9 @@ export function createDurability(out: (envelope: RaftEnvelope) => void): Durabil
       return end;
     },
     sendAfterSync(envelope) {
-      if (lastDurable === lastWrite) out(envelope);
-      else waiting.push({ write: lastWrite, envelope });
+      if (lastDurable === lastWrite) return out(envelope);
+      if (waiting.length >= limits.raft.unsyncedMessagesMax) waiting.shift();
+      waiting.push({ write: lastWrite, envelope });
     },
   };
 }

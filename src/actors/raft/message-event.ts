@@ -21,7 +21,9 @@ export function eventOf(message: RaftMessage, at: Millis): RaftEvent {
     case 'heartbeat':
       return heartbeatEvent(message, at);
     case 'heartbeatReply':
-      return message.uncertain === undefined ? heartbeatReplyEvent(message, at) : { at, ...message };
+      return message.uncertain === undefined && message.commit === undefined
+        ? heartbeatReplyEvent(message, at)
+        : { at, ...message };
     default:
       return { at, ...message };
   }

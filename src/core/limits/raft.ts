@@ -24,6 +24,13 @@ export const raft = {
   lagEntriesMax: 256,
   /** Bytes that wait for the disk, over all groups of a broker. At the limit proposals are refused with RESOURCE_EXHAUSTED. */
   pendingWriteBytesMax: 64 * MIB,
+  /**
+   * Entries of the control group that a broker applies although its full disk cannot take them, so that it still learns of revoked tokens.
+   * Most have a few hundred bytes. At the limit it falls behind, as it does in the shards.
+   */
+  unwrittenControlEntriesMax: 50_000,
+  /** Messages of one group that wait for the disk. At the limit the oldest is dropped, as a network may do. */
+  unsyncedMessagesMax: 1024,
   /** A leader gives up leadership if a write to its disk takes longer than this, plus twice the time of its usual write. */
   diskTimeoutMs: 2_000,
   /** Timeouts grow with the measured round trips and writes. Longer ones count as this long. */

@@ -26,6 +26,8 @@ export interface RaftOptions {
   readonly inflightBytesMax: number;
   /** Limit on payload bytes that a leader has appended but not committed. */
   readonly uncommittedBytesMax: number;
+  /** A follower with a full disk asks for further entries until this many wait in its memory. Default: 0. */
+  readonly unwrittenEntriesMax?: number;
 }
 
 export interface RaftInput {

@@ -100,6 +100,9 @@ export const refuseEntries: Decision = (context, event) => {
   return { changes: leaderHeard(context, event, event.at), effects: [answer(context, event, hint)] };
 };
 
+const followsInMemory = ({ conditions, options, log, durable }: RaftContext): boolean =>
+  conditions.isFull && log.lastIndex - durable < (options.unwrittenEntriesMax ?? 0);
+
 /** The leader has capped the commit index at the last entry that this log is known to hold. */
 export const takeHeartbeat: Decision = (context, event) => {
   if (event.type !== 'heartbeat') return {};
@@ -110,7 +113,7 @@ export const takeHeartbeat: Decision = (context, event) => {
   // Entries that the leader believes to be here may be lost.
   if (!context.intact)
     return { changes: heard, effects: round > 0 ? [send({ ...reply, uncertain: context.options.runId })] : [] };
-  const effects = round > 0 ? [send(reply)] : [];
+  const effects = round > 0 ? [send(followsInMemory(context) ? { ...reply, commit } : reply)] : [];
   assert(
     event.commit <= log.lastIndex,
     () =>

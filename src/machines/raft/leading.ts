@@ -218,7 +218,10 @@ export const takeHeartbeatReply: Decision = (context, event) => {
   const current = leadershipOf(context).progress[from];
   if (current === undefined) return {};
   if (needsRepair(current, event)) return beginRepair(context, event, at);
-  const kept = afterLoss(current, at, lostAfterMs(context));
+  let kept = afterLoss(current, at, lostAfterMs(context));
+  // Committed entries are the same in all logs, so the next message fits. It has at least one entry, or none would carry the commit index.
+  if (kept !== current && event.commit !== undefined)
+    kept = probeFrom(kept, Math.min(event.commit + 1, context.log.lastIndex));
   // The reply does not count, but the member is alive: send lost messages again, or a snapshot if it needs one.
   if (isStale(current, event)) return advanceAndVouch(context, from, heard(kept, at), at);
   return advanceAndVouch(context, from, answeredRound(kept, at, Math.max(current.round, round)), at);

@@ -77,6 +77,11 @@ export interface Heartbeat extends Addressed {
 export interface HeartbeatReply extends Addressed {
   readonly type: 'heartbeatReply';
   readonly round: number;
+  /**
+   * The commit index of a member whose disk is full. Its replies to entries wait for the disk, so only this tells the leader where to
+   * continue. It acknowledges nothing.
+   */
+  readonly commit?: LogIndex | undefined;
   /** Set if this member may have lost entries that it acknowledged (repair.ts): the leader does not count its replies yet. */
   readonly uncertain?: RunId | undefined;
 }

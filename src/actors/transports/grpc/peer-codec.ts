@@ -178,7 +178,10 @@ function encodeRaft({ group, message, entries }: RaftEnvelope): Message {
     case 'heartbeat':
       return { ...head, heartbeat: { commit: message.commit, round: message.round } };
     case 'heartbeatReply':
-      return { ...head, heartbeatReply: { round: message.round, uncertain: message.uncertain ?? 0 } };
+      return {
+        ...head,
+        heartbeatReply: { round: message.round, uncertain: message.uncertain ?? 0, ...commitIf(message.commit) },
+      };
     case 'installSnapshot':
       return { ...head, installSnapshot: { lastIndex: message.index, lastTerm: message.indexTerm } };
     case 'timeoutNow':
@@ -217,6 +220,7 @@ function decodeRaft(message: Message, from: BrokerId, to: BrokerId): RaftEnvelop
       ...head,
       round: heartbeatReply.round ?? 0,
       ...uncertainIf(heartbeatReply.uncertain),
+      ...commitIf(heartbeatReply.commit),
     });
   if (appendEntries) return decodeAppend(appendEntries, group, head);
   if (appendEntriesReply) {
@@ -255,6 +259,7 @@ function decodeRaft(message: Message, from: BrokerId, to: BrokerId): RaftEnvelop
 
 /** `uncertain` is set if the sender may have lost entries (machines/raft/repair.ts). On the wire, 0 means that it is not set. */
 const uncertainIf = (runId: number | null | undefined) => (runId ? { uncertain: runId } : {});
+const commitIf = (commit: number | null | undefined) => (commit ? { commit } : {});
 
 function decodeRare(
   { timeoutNow, readIndex, readIndexReply, vouch, vouchReply }: Message,
