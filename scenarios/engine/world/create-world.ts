@@ -187,6 +187,8 @@ export function createWorld(options: WorldOptions): World {
     }
   }
 
+  /** The timers that break the connections of paused brokers. Each belongs to one pause, and must not hit a later one. */
+  const keepalives = new Map<BrokerId, { cancel(): void }>();
   const severed = new Map<string, () => void>();
   const pairOf = (one: BrokerId, other: BrokerId) => [one, other].sort().join();
 
@@ -229,11 +231,16 @@ export function createWorld(options: WorldOptions): World {
     pause(id) {
       const process = running(id);
       process.clock.pause();
-      clock.after(KEEPALIVE_MS, () => {
-        if (machine(id).running === process && process.clock.paused) breakConnections(machine(id));
+      const keepalive = clock.after(KEEPALIVE_MS, () => {
+        if (machine(id).running === process) breakConnections(machine(id));
       });
+      keepalives.get(id)?.cancel();
+      keepalives.set(id, keepalive);
     },
-    resume: (id) => machine(id).running?.clock.resume(),
+    resume(id) {
+      keepalives.get(id)?.cancel();
+      machine(id).running?.clock.resume();
+    },
     cut(one, other) {
       const ends = [machine(one).address, machine(other).address] as const;
       const there = links.inject(ends[0], ends[1], { cut: true, refuse: true });

@@ -125,7 +125,13 @@ export function createPeers(ports: PeersPorts): Peers {
       warn(`could not accept a peer at ${peer.remoteAddress}: ${describeError(error)}`);
     }
   });
+  let tickedAt = clock.monotonic();
+  let wasSkipped = false;
   const ticking = repeat(clock, tickMs, () => {
+    // After a pause of this process, the messages of the others are still unread. They get one interval before silence counts.
+    wasSkipped = !wasSkipped && clock.monotonic() - tickedAt > 2 * tickMs;
+    tickedAt = clock.monotonic();
+    if (wasSkipped) return;
     for (const link of links.values()) link.tick();
   });
 
