@@ -10,8 +10,10 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 
 const TIMEOUT_MS = 2_000;
-/** The slowest change is a test message to a receiver of alerts. */
-const CHANGE_MS = Math.max(limits.control.deadlineMs, limits.alerts.sendMs) + TIMEOUT_MS;
+/** A broker gives a change six more round trips if its links are slow (control/create-admin-service.ts). This is for round trips of 2 s. */
+const SLOW_LINKS_MS = 12_000;
+/** A test message to a receiver of alerts is a change, too. */
+const CHANGE_MS = Math.max(limits.control.deadlineMs + SLOW_LINKS_MS, limits.alerts.sendMs) + TIMEOUT_MS;
 
 const problemOf = (error: Error, timeoutMs: Millis): string =>
   error.name === 'AbortError' ? `no answer within ${timeoutMs / 1000} s` : connectionProblem(error.message);
