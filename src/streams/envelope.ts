@@ -124,7 +124,7 @@ export interface BrokerHeartbeat {
   /** For each group in `ledGroups`, the commit index that the sender has told the receiver. */
   readonly commits: readonly LogIndex[];
   /** True if the sender's disk has no space for proposals, so it should not lead. */
-  readonly isFull?: boolean;
+  readonly isFull?: boolean | undefined;
   /**
    * The newest heartbeat from the receiver; null if there was none. `refused` has the groups in which the sender does not follow the
    * receiver.

@@ -101,7 +101,7 @@ async function manageCluster({ call }: Client): Promise<void> {
   const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });
   await broker.call('GET /api/v1/tokens');
   await broker.call('GET /api/v1/tokens/known');
-  await broker.call('DELETE /api/v1/tokens/{id}', { params: { id } });
+  await call('DELETE /api/v1/tokens/{id}', { params: { id } });
 }
 
 async function manageAlerts({ call }: Client): Promise<void> {

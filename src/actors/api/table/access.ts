@@ -15,7 +15,7 @@ export const access = {
   },
   'DELETE /api/v1/tokens/{id}': {
     summary: 'Revokes a token.',
-    at: 'broker',
+    at: 'forwarded',
     access: 'admin',
     params: { id: 'The id of the token.' },
     answer: 'DeletedId',

@@ -1,0 +1,34 @@
+// The dashboard's copy of the tokens, when no broker can confirm in time that it is current.
+import { strict as assert } from 'node:assert';
+import { setImmediate } from 'node:timers/promises';
+import { test } from 'uvu';
+import { createKnownTokens } from '../../src/actors/dashboard/known-tokens.ts';
+import { limits } from '../../src/core/limits.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+
+test('a later entry revokes a token; a broker that is behind, or names no entry, does not bring it back', async () => {
+  const clock = createVirtualClock();
+  const withToken = { version: 'one', tokens: [{ id: 'guest' }], isCurrent: false };
+  const answers = [
+    { ...withToken, index: 10 },
+    { version: 'none', tokens: [], isCurrent: false, index: 20 },
+    { ...withToken, index: 15 },
+    withToken,
+  ];
+  const tokens = createKnownTokens({
+    pool: { brokers: [{ id: 'b1', grpcAddress: 'b1:1', httpAddress: 'b1:2' }] },
+    fetchJson: () => Promise.resolve({ status: 200, body: answers.shift() }),
+    clock,
+    warn() {},
+  });
+  const counts: number[] = [];
+  while (counts.length < 4) {
+    await setImmediate();
+    counts.push(tokens.all.length);
+    if (answers.length > 0) clock.advance(limits.access.retryMs);
+  }
+  tokens.stop();
+  assert.deepEqual(counts, [1, 0, 0, 0]);
+});
+
+test.run();
