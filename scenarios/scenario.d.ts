@@ -45,6 +45,15 @@ export type Step = CommonFields &
         readonly target: string | readonly string[];
       }
     | {
+        readonly fault: 'starve';
+        /** The brokers, agents or other parts that it affects */
+        readonly target: string | readonly string[];
+        /** The mean time for which the process stands still */
+        readonly stall?: Duration;
+        /** The time for which it runs between two stalls */
+        readonly run?: Duration;
+      }
+    | {
         readonly fault: 'wipe';
         /** The brokers, agents or other parts that it affects */
         readonly target: string | readonly string[];
@@ -263,6 +272,10 @@ export type Expectation =
       readonly within?: Duration;
       /** The name of a step. The time is measured from its beginning */
       readonly after?: string;
+    }
+  | {
+      /** No receiver is notified of an alert of another rule */
+      readonly 'only-alerts': readonly string[];
     }
   | {
       readonly machine: string;

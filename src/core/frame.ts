@@ -50,6 +50,8 @@ export interface HostRecord {
   readonly clockSkewMs: Millis;
   /** Agents that report under this id at the same time: none, or at least two. */
   readonly duplicates?: readonly AgentAddress[];
+  /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
+  readonly isForwarded?: boolean;
   /** The time at which the state changed last. Set when the record is applied, like the next field. */
   readonly stateSinceMs?: Millis;
   /** The log entry that deleted the host. Rows in earlier entries are not shown any more. */

@@ -2,7 +2,7 @@
 // that they fit together.
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
-import { health, memory, moving, peers, supervisor, transport } from './limits/brokers.ts';
+import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
@@ -25,6 +25,7 @@ export const limits = {
   supervisor,
   health,
   memory,
+  overload,
   peers,
   transport,
   rowQueue,

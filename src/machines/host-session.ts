@@ -14,11 +14,27 @@
 //   3. A new leader starts from the replicated state, with a full timeout. So a change of the leader makes no host offline.
 //   4. A host is stale only if it was alive for the whole time without rows.
 //   5. Only a host that is offline, or never sent a heartbeat, can be deleted. If it reports again, it returns.
+//   6. Time that the brokers lose does not count as silence, or as time without rows (`LostTime`). Invariant 2 holds if they lose none.
+//   7. A forwarder knows the hosts that report by remote write or OTLP only from their reports, which may be minutes apart. So if a
+//      forwarder is lost, these hosts have as long to report again as it would have waited for them.
 import { assign, setup } from 'xstate';
 import type { HostState } from '../core/frame.ts';
 import type { Millis } from '../core/ids.ts';
+import { limits } from '../core/limits.ts';
+
+/** The time that the brokers have lost by their own trouble. The totals only grow, so their differences give the loss in a period. */
+export interface LostTime {
+  /** Heartbeats may have waited. Only so much of it is excused that lasting trouble cannot hide a dead host. */
+  readonly delayedMs: Millis;
+  /** The part of `delayedMs` in which heartbeats could hardly get through. All of it is excused. */
+  readonly deafMs: Millis;
+  /** The last time at which a forwarder may have been lost. */
+  readonly forwarderLostAt: Millis;
+}
 
 export interface HostSessionInput {
+  readonly isForwarded: boolean;
+  readonly lost: LostTime;
   readonly state: HostState;
   readonly intervalMs: Millis;
   readonly at: Millis;
@@ -35,11 +51,17 @@ export interface HostSessionContext {
   readonly beatAt: Millis;
   /** The host has been alive since this time, without interruption. */
   readonly aliveSince: Millis;
+  readonly isForwarded: boolean;
+  /** The lost time at the last heartbeat. */
+  readonly lostAtBeat: LostTime;
+  /** `LostTime.delayedMs` at the last heartbeat that followed rows. */
+  readonly delayedAtRows: Millis;
   /** The duration of the running timer. */
   readonly timerDelay: Millis;
 }
 
-export type HostSessionEvent = { readonly at: Millis } & (
+/** The events of timers have `lost`, too. */
+export type HostSessionEvent = { readonly at: Millis; readonly lost: LostTime } & (
   | {
       /** A heartbeat that is `ageMs` old. */
       readonly type: 'beat';
@@ -49,6 +71,7 @@ export type HostSessionEvent = { readonly at: Millis } & (
       readonly withoutRowsMs: Millis;
       /** The time after which a host without rows is stale. */
       readonly rowsTimeoutMs: Millis;
+      readonly isForwarded: boolean;
     }
   /** Rows were stored. Only `stale` and `retired` hosts need this event. */
   | { readonly type: 'rows' }
@@ -60,18 +83,63 @@ export type HostSessionEffect = { readonly type: 'announce'; readonly params: { 
 
 const SUSPECT_AFTER = 1.5;
 const OFFLINE_AFTER = 3.1;
+/** While time is being lost, a deadline keeps moving. It is checked at most this often, because the brokers are busy enough. */
+const CHECKS_PER_INTERVAL = 2;
+const { excusedMaxMs, excusedIntervalsMax } = limits.overload;
+const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
 type Scope = { readonly context: HostSessionContext; readonly event: HostSessionEvent };
 const announce = (state: HostState) => ({ type: 'announce', params: { state } }) as const;
-const silence = (context: HostSessionContext, at: Millis): number => (at - context.beatAt) / context.intervalMs;
 const isNewer = ({ context, event }: Scope) => event.type === 'beat' && event.at - event.ageMs > context.beatAt;
-const lacksRows = ({ context, event }: Scope) =>
-  event.type === 'beat' && Math.min(event.withoutRowsMs, event.at - context.aliveSince) >= event.rowsTimeoutMs;
+const followsRows = ({ context, event }: Scope) =>
+  event.type === 'beat' && event.at - event.withoutRowsMs > context.beatAt;
 
-/** The timer was set by an earlier heartbeat. If another one has arrived since then, the timer starts again. */
+function lacksRows(scope: Scope): boolean {
+  const { context, event } = scope;
+  if (event.type !== 'beat') return false;
+  const lostMs = event.lost.delayedMs - (followsRows(scope) ? context.lostAtBeat.delayedMs : context.delayedAtRows);
+  const withoutRowsMs = Math.min(event.withoutRowsMs, event.at - context.aliveSince);
+  return withoutRowsMs - Math.min(lostMs, excusedMaxMs) >= event.rowsTimeoutMs;
+}
+
+/** The part of the time since the last heartbeat that is not the host's fault. */
+function excusedMs({ context, event: { lost } }: Scope): Millis {
+  const { lostAtBeat, intervalMs, isForwarded } = context;
+  const mostMs = Math.max(excusedMaxMs, excusedIntervalsMax * intervalMs) + lost.deafMs - lostAtBeat.deafMs;
+  const isForgotten = isForwarded && lost.forwarderLostAt > lostAtBeat.forwarderLostAt;
+  return Math.min(mostMs, lost.delayedMs - lostAtBeat.delayedMs) + (isForgotten ? limits.protocols.blockIdleMs : 0);
+}
+
+/** The time until the host has been silent for this many intervals. */
+const leftMs = (scope: Scope, intervals: number): Millis =>
+  scope.context.beatAt + intervals * scope.context.intervalMs + excusedMs(scope) - scope.event.at;
+
+const waitFor = (scope: Scope, intervals: number): Millis =>
+  excusedMs(scope) > 0
+    ? Math.max(leftMs(scope, intervals), scope.context.intervalMs / CHECKS_PER_INTERVAL)
+    : leftMs(scope, intervals);
+
+function noteBeat(scope: Scope): HostSessionContext {
+  const { context, event } = scope;
+  if (event.type !== 'beat') return context;
+  const { at, ageMs, intervalMs, isForwarded, lost } = event;
+  // A broker forwards heartbeats once in each round. An older heartbeat has waited there, and so may the next one.
+  const waitedMs = Math.max(0, ageMs - limits.peers.beatMs - limits.overload.stallMs);
+  return {
+    ...context,
+    beatAt: at - ageMs,
+    intervalMs,
+    isForwarded,
+    lostAtBeat: { ...lost, delayedMs: lost.delayedMs - waitedMs },
+    delayedAtRows: followsRows(scope) ? context.lostAtBeat.delayedMs : context.delayedAtRows,
+    timerDelay: SUSPECT_AFTER * intervalMs - ageMs + waitedMs,
+  };
+}
+
+/** The timer was set by an earlier heartbeat. If another one has arrived since then, or time was lost, the timer starts again. */
 const untilSuspect = (state: 'online' | 'stale') =>
   [
-    { guard: 'beatMeanwhile', target: state, reenter: true, actions: 'waitForSuspect' },
+    { guard: 'notYetSuspect', target: state, reenter: true, actions: 'waitForSuspect' },
     { target: 'suspect', actions: ['waitForOffline', announce('suspect')] },
   ] as const;
 const comesBack = {
@@ -85,7 +153,8 @@ export const hostSessionMachine = setup({
   guards: {
     newer: isNewer,
     newerWithoutRows: (scope: Scope) => isNewer(scope) && lacksRows(scope),
-    beatMeanwhile: ({ context, event }: Scope) => silence(context, event.at) < SUSPECT_AFTER,
+    notYetSuspect: (scope: Scope) => leftMs(scope, SUSPECT_AFTER) > 0,
+    notYetOffline: (scope: Scope) => leftMs(scope, OFFLINE_AFTER) > 0,
     wasOnline: ({ context }: Scope) => context.initial === 'online',
     wasStale: ({ context }: Scope) => context.initial === 'stale',
     wasSuspect: ({ context }: Scope) => context.initial === 'suspect',
@@ -95,23 +164,15 @@ export const hostSessionMachine = setup({
   delays: { timer: ({ context }: Scope) => context.timerDelay },
   actions: {
     announce: (_, _params: { state: HostState }) => {},
-    noteBeat: assign(({ context, event }: Scope) =>
-      event.type === 'beat'
-        ? {
-            beatAt: event.at - event.ageMs,
-            intervalMs: event.intervalMs,
-            timerDelay: SUSPECT_AFTER * event.intervalMs - event.ageMs,
-          }
-        : context,
-    ),
+    noteBeat: assign(noteBeat),
     beginAnew: assign({ initial: 'unseen' }),
-    noteReturn: assign({ aliveSince: ({ event }: Scope) => event.at }),
-    waitForSuspect: assign({
-      timerDelay: ({ context, event }: Scope) => context.beatAt + SUSPECT_AFTER * context.intervalMs - event.at,
-    }),
-    waitForOffline: assign({
-      timerDelay: ({ context, event }: Scope) => context.beatAt + OFFLINE_AFTER * context.intervalMs - event.at,
-    }),
+    noteReturn: assign(({ event: { at, lost } }: Scope) => ({
+      aliveSince: at,
+      lostAtBeat: lost,
+      delayedAtRows: lost.delayedMs,
+    })),
+    waitForSuspect: assign({ timerDelay: (scope: Scope) => waitFor(scope, SUSPECT_AFTER) }),
+    waitForOffline: assign({ timerDelay: (scope: Scope) => waitFor(scope, OFFLINE_AFTER) }),
   },
 }).createMachine({
   id: 'host-session',
@@ -121,6 +182,10 @@ export const hostSessionMachine = setup({
     intervalMs: input.intervalMs,
     beatAt: input.at,
     aliveSince: input.at,
+    isForwarded: input.isForwarded,
+    // The forwarder may have been lost with the previous leader.
+    lostAtBeat: { ...input.lost, forwarderLostAt: NEVER },
+    delayedAtRows: input.lost.delayedMs,
     timerDelay: (input.state === 'suspect' ? OFFLINE_AFTER : SUSPECT_AFTER) * input.intervalMs,
   }),
   initial: 'unseen',
@@ -159,7 +224,12 @@ export const hostSessionMachine = setup({
     },
     suspect: {
       description: 'One heartbeat is overdue.',
-      after: { timer: { target: 'offline', actions: announce('offline') } },
+      after: {
+        timer: [
+          { guard: 'notYetOffline', target: 'suspect', reenter: true, actions: 'waitForOffline' },
+          { target: 'offline', actions: announce('offline') },
+        ],
+      },
       on: {
         beat: [
           { guard: 'newerWithoutRows', target: 'stale', actions: ['noteBeat', announce('stale')] },

@@ -72,6 +72,21 @@ export interface HostHeartbeats {
   readonly hosts: readonly HostHeartbeat[];
   /** True if the sender cannot reach the leaders of these hosts' shards. The receiver forwards the heartbeats, once. */
   readonly relay: boolean;
+  readonly load?: LoadReport;
+}
+
+/** How well a broker keeps up (actors/broker/overload-watch.ts). */
+export interface LoadReport {
+  /** The state of its statechart (machines/overload.ts). */
+  readonly state: string;
+  /** True if heartbeats of hosts have just waited there. */
+  readonly delaysHeartbeats: boolean;
+  /** True if agents have just left it, or have waited long enough to give up. */
+  readonly losesAgents: boolean;
+  /** True if a session with samples from remote write or OTLP has just ended or fallen silent. */
+  readonly lostForwarder: boolean;
+  /** True while it tells the receivers of the overload by itself. */
+  readonly isAnnouncing: boolean;
 }
 
 /** Agents that report under one host's id at the same time. */

@@ -223,4 +223,14 @@ test('a change that a real broker reports late is sorted into the timeline by it
   );
 });
 
+test('an alert of a rule that the scenario does not allow is named', async () => {
+  const report = await run({
+    cluster: { brokers: 1, shards: 1, replicas: 1 },
+    for: '25s',
+    steps: [{ at: '1s', fault: 'crash', target: 'agent:host-1' }],
+    expect: [{ 'only-alerts': ['cpu-high'] }],
+  });
+  assert.is(evidenceOf(report, 'only-alerts'), 'host-offline fired: "host-1 is offline"');
+});
+
 test.run();

@@ -32,6 +32,7 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
   const evaluator = createEvaluator({
     self: 'b1' as BrokerId,
     isLeading: () => true,
+    excuses: { refresh() {}, isExcused: () => false },
     readings: {
       refresh: () => Promise.resolve(),
       names: () => Promise.resolve(null),

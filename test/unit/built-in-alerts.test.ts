@@ -69,12 +69,14 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
   const evaluator = createEvaluator({
     self: B1,
     isLeading: () => true,
+    excuses: { refresh() {}, isExcused: () => false },
     readings: createReadings({
       promql: { query: () => Promise.reject(new Error('no rule here is a query')) },
       pool,
       clock,
       state: { brokers, events: createClusterEvents() },
       leaderlessShards: () => 0,
+      overloadedBrokers: () => 0,
       others: () => [],
       receivers: () => new Map(),
       outcomes: () => new Map(),

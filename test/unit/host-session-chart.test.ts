@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import type { HostState } from '../../src/core/frame.ts';
-import { type HostSessionEffect, hostSessionMachine } from '../../src/machines/host-session.ts';
+import { type HostSessionEffect, hostSessionMachine, type LostTime } from '../../src/machines/host-session.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -12,15 +12,17 @@ const INTERVAL = 1_000;
 const TIMEOUT = 3_000;
 
 /** @param state the replicated state, with which the chart starts. */
-function start(state: HostState) {
+function start(state: HostState, isForwarded = false) {
+  let lost: LostTime = { delayedMs: 0, deafMs: 0, forwarderLostAt: Number.NEGATIVE_INFINITY };
   const clock = createVirtualClock();
   let announced: HostState[] = [];
   const machine = runMachine<typeof hostSessionMachine, HostSessionEffect>(hostSessionMachine, {
     id: 'broker-1/host/h',
     kind: 'host',
-    input: { state, intervalMs: INTERVAL, at: clock.monotonic() },
+    input: { state, isForwarded, lost, intervalMs: INTERVAL, at: clock.monotonic() },
     clock,
     inspector: createInspector({ clock }),
+    timerFields: () => ({ lost }),
     onEffect: ({ params }) => announced.push(params.state),
   });
   return {
@@ -32,9 +34,28 @@ function start(state: HostState) {
       return done;
     },
     beat: ({ ageMs = 0, intervalMs = INTERVAL, withoutRowsMs = 0 } = {}) =>
-      machine.send({ type: 'beat', ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs: TIMEOUT, at: clock.monotonic() }),
-    rows: () => machine.send({ type: 'rows', at: clock.monotonic() }),
-    forget: () => machine.send({ type: 'forget', at: clock.monotonic() }),
+      machine.send({
+        type: 'beat',
+        ageMs,
+        intervalMs,
+        withoutRowsMs,
+        rowsTimeoutMs: TIMEOUT,
+        isForwarded,
+        lost,
+        at: clock.monotonic(),
+      }),
+    rows: () => machine.send({ type: 'rows', lost, at: clock.monotonic() }),
+    forget: () => machine.send({ type: 'forget', lost, at: clock.monotonic() }),
+    /** Lets this time pass, and the brokers lose all of it. */
+    lose(ms: number, how: 'delayed' | 'deaf' = 'delayed') {
+      for (let passed = 0; passed < ms; passed += 100) {
+        lost = { ...lost, delayedMs: lost.delayedMs + 100, deafMs: lost.deafMs + (how === 'deaf' ? 100 : 0) };
+        clock.advance(100);
+      }
+    },
+    loseForwarder() {
+      lost = { ...lost, forwarderLostAt: clock.monotonic() };
+    },
     /** Checks that the state changes to this one exactly after this time. */
     turns(after: number, to: HostState) {
       const before = machine.snapshot.value;
@@ -192,6 +213,72 @@ test('a deleted host returns with its first row, whatever its state was before',
   assert.deepEqual(host.announced(), ['retired', 'unseen']);
   host.beat();
   assert.deepEqual(host.announced(), ['online']);
+});
+
+test('time that the brokers lose is not silence', () => {
+  const host = start('online');
+  host.lose(10_000);
+  host.turns(1_500, 'suspect');
+  host.lose(10_000);
+  // While time is lost, the deadline is checked twice in each interval.
+  host.clock.advance(1_599);
+  assert.deepEqual(host.announced(), []);
+  host.clock.advance(500);
+  assert.deepEqual(host.announced(), ['offline']);
+});
+
+test('time that was lost before the last heartbeat excuses nothing', () => {
+  const host = start('online');
+  host.lose(10_000);
+  host.beat();
+  host.turns(1_500, 'suspect');
+  host.turns(1_600, 'offline');
+});
+
+test('lasting trouble hides a dead host for 30 s, unless no heartbeat can get through', () => {
+  const delayed = start('online');
+  delayed.lose(31_000);
+  assert.deepEqual(delayed.announced(), []);
+  delayed.lose(3_000);
+  assert.deepEqual(delayed.announced(), ['suspect', 'offline']);
+  const deaf = start('online');
+  deaf.lose(200_000, 'deaf');
+  deaf.turns(1_500, 'suspect');
+});
+
+test('a heartbeat that has waited at another broker does not make its host suspect', () => {
+  const host = start('offline');
+  host.clock.advance(20_000);
+  host.beat({ ageMs: 10_000, intervalMs: 5_000 });
+  assert.deepEqual(host.announced(), ['online']);
+  host.turns(6_000, 'suspect');
+});
+
+test('time that the brokers lose is not time without rows', () => {
+  const host = start('online');
+  host.lose(10_000);
+  beats(host, 2, 10_000);
+  assert.deepEqual(host.announced(), []);
+  beats(host, 1, 12_000);
+  assert.deepEqual(host.announced(), ['stale']);
+});
+
+test('only the hosts of a lost forwarder have five minutes to report again', () => {
+  for (const [isForwarded, suspectAfter] of [
+    [true, 301_500],
+    [false, 1_500],
+  ] as const) {
+    const host = start('online', isForwarded);
+    host.clock.advance(100);
+    host.beat();
+    host.loseForwarder();
+    host.turns(suspectAfter, 'suspect');
+  }
+  const host = start('online', true);
+  host.loseForwarder();
+  host.clock.advance(100);
+  host.beat();
+  host.turns(1_500, 'suspect');
 });
 
 test.run();

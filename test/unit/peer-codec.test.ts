@@ -210,6 +210,12 @@ test('hellos, refusals, requests, responses and host heartbeats are the same aft
       relay: true,
     },
     { kind: 'sessions', count: 12 },
+    {
+      kind: 'hostHeartbeats',
+      hosts: [],
+      relay: false,
+      load: { state: 'lagging', delaysHeartbeats: true, losesAgents: false, lostForwarder: true, isAnnouncing: false },
+    },
     { kind: 'duplicates', hosts: [{ host: 'h' as HostId, agents: [{ agent: 'a', address: '10.0.0.1:5' }] }] },
     { kind: 'rpc', messages: [...responses, ...requests] },
   ];

@@ -87,6 +87,7 @@ function session(
     config: () => defaultConfig,
     beat() {},
     addWaitingBytes() {},
+    recentWaitMs: () => 0,
     isOverloaded: () => false,
     acked() {},
     ended() {},
@@ -418,6 +419,7 @@ test('sessions beyond the limit are refused, and all sessions end when the broke
     random: createRandom(1),
     inspector: createInspector({ clock }),
     config: () => defaultConfig,
+    recentWaitMs: () => 0,
     sessionsMax: 3,
   });
   const wires = Array.from({ length: 4 }, call);

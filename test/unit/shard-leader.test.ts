@@ -47,6 +47,7 @@ function replica() {
     keepsLog: false,
     heartbeats,
     heartbeatMs: () => 5_000,
+    lostTime: () => ({ delayedMs: 0, deafMs: 0, forwarderLostAt: 0 }),
     schemas: createSchemaCache(),
   });
   if (raft === null) throw new Error('a shard has a Raft member');

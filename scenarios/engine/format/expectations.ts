@@ -8,6 +8,7 @@ import {
   field,
   FieldError,
   flag,
+  list,
   orNull,
   type Read,
   record,
@@ -128,6 +129,9 @@ const shapes = {
     rule: field('alert-once', ruleOrAll, undefined, 'A receiver is notified of an alert, exactly once'),
     withinMs,
     after,
+  }),
+  'only-alerts': record({
+    rules: field('only-alerts', list(word('rule')), undefined, 'No receiver is notified of an alert of another rule'),
   }),
   'is-or-reaches': record({
     machine: field('machine', word('machine')),

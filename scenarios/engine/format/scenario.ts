@@ -107,6 +107,8 @@ function checkEffect(step: Step, path: readonly (string | number)[]): void {
   const isNothing = (...values: readonly number[]) => values.every((value) => value === 0);
   if (step.fault === 'clock' && isNothing(step.skewMs, step.jumpMs, step.drift))
     throw new FieldError(path, 'changes nothing; a clock needs skew, jump or drift');
+  if (step.fault === 'starve' && isNothing(step.stallMs))
+    throw new FieldError([...path, 'stall'], 'is 0, which changes nothing; use a time such as 2s');
   if (step.fault === 'network' && !step.reset) {
     const { loss, duplicate, reorder, delayMs, jitterMs, bandwidth } = step;
     if (isNothing(loss, duplicate, reorder, delayMs, jitterMs, bandwidth))

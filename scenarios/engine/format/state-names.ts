@@ -6,6 +6,7 @@ import { childProcessMachine } from '../../../src/machines/child-process.ts';
 import { hostSessionMachine } from '../../../src/machines/host-session.ts';
 import { memoryMachine } from '../../../src/machines/memory.ts';
 import { onDemandProcessMachine } from '../../../src/machines/on-demand-process.ts';
+import { overloadMachine } from '../../../src/machines/overload.ts';
 import { partWriterMachine } from '../../../src/machines/part-writer.ts';
 import { peerLinkMachine } from '../../../src/machines/peer-link.ts';
 import { raftMachine } from '../../../src/machines/raft/raft-machine.ts';
@@ -32,6 +33,7 @@ const charts: readonly { readonly root: StateNode }[] = [
   hostSessionMachine,
   memoryMachine,
   onDemandProcessMachine,
+  overloadMachine,
   partWriterMachine,
   peerLinkMachine,
   raftMachine,
@@ -63,6 +65,7 @@ const chartsById: readonly (readonly [RegExp, { readonly root: StateNode }])[] =
   [/^agent\//, agentMachine],
   [/\/broker$/, brokerMachine],
   [/\/memory$/, memoryMachine],
+  [/\/overload$/, overloadMachine],
   [/\/storage$/, redisConnectionMachine],
 ];
 

@@ -112,3 +112,10 @@ export function alertOnce(
   const evidence = `"${first.text}" was sent after ${inWords(tookMs)}${notified.length === 1 ? '' : `, and ${counted(notified.length - 1, 'other alert')}`}`;
   return withinMs === null || tookMs <= withinMs ? met(evidence) : missed(evidence);
 }
+
+export function onlyAlerts({ alerts }: Facts, { rules }: ExpectationOf<'only-alerts'>): Finding {
+  const notified = alerts?.notified ?? [];
+  const others = notified.filter(({ rule }) => !rules.includes(rule));
+  if (others.length === 0) return met(`${counted(notified.length, 'alert')} fired, and none of another rule`);
+  return missed(others.map(({ rule, text }) => `${rule} fired: "${text}"`).join('\n'));
+}

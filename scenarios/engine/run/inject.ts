@@ -13,6 +13,7 @@ import type { Observed } from './facts.ts';
 import { startQueries, startRows } from './load.ts';
 import type { OneAtATime } from './one-at-a-time.ts';
 import { askStatus, type Effect, type ResolvedFault, type Stage, together } from './stage.ts';
+import { starve } from './starve.ts';
 import type { Timeline } from './timeline.ts';
 import { startViewers } from './viewers.ts';
 
@@ -56,6 +57,8 @@ export function operationOf(step: Step): string {
       return step.kind === 'corrupt' ? 'log' : 'disk operation';
     case 'clock':
       return 'clock';
+    case 'starve':
+      return 'time slice';
     case 'memory':
       return 'memory check';
     case 'redis':
@@ -246,6 +249,12 @@ export async function inject(
     case 'pause':
     case 'wipe':
       return applyToProcesses(step);
+    case 'starve': {
+      const brokers = brokersOf(step.targets);
+      const begin = (id: string) =>
+        oneAtATime(id, 'pause', () => starve(stage, id, step, random.fork(`starve/${id}/${stage.clock.monotonic()}`)));
+      return { victims: brokers, effect: together(await Promise.all(brokers.map(begin))) };
+    }
     case 'partition': {
       const quorum = Math.floor(stage.brokers.length / 2) + 1;
       const sides = step.groups.map((group) => brokersOf(group));

@@ -112,7 +112,7 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
   const reader = expects('linearizable') ? startReader(stage, hosts, random.fork('reader')) : null;
   const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
   const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;
-  const alerts = expects('alert-once') ? await receiveAlerts(stage) : null;
+  const alerts = expects('alert-once') || expects('only-alerts') ? await receiveAlerts(stage) : null;
   for (const observer of [reader, rowWatcher, cluster, alerts])
     if (observer !== null) running.stops.push(() => observer.stop());
 

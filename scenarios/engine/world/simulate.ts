@@ -37,7 +37,7 @@ export async function simulate(
     history: true,
     redis: cluster.storage === 'redis',
     // Some alerts are about the brokers' own metrics.
-    ownRows: expect.some((one) => one.expect === 'alert-once'),
+    ownRows: expect.some((one) => one.expect === 'alert-once' || one.expect === 'only-alerts'),
     joiners: added.flatMap((step) => ('targets' in step ? step.targets : [])).length,
   });
   let isOver = false;

@@ -4,6 +4,7 @@
 //         ▲                         │
 //         └───── acknowledged ◀─────┘
 import type { Subscription } from 'rxjs';
+import { clockSkew } from '../../core/clock-skew.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -91,6 +92,8 @@ interface Session {
   }[];
   /** True after the broker's first answer. */
   accepted: boolean;
+  /** The broker's time in its last answer, minus the monotonic time at which this arrived; null before. */
+  brokerClockMs: Millis | null;
 }
 
 /** If a broker redirects the agent to one that does not answer, the agent ignores redirects to that address for this long. */
@@ -153,10 +156,12 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
 
   /** Sends at least one heartbeat, even if there are no hosts. */
   function sendHeartbeats(hosts: readonly string[]): void {
+    const brokerClockMs = session?.brokerClockMs ?? null;
+    const serverTimeMs = brokerClockMs === null ? 0 : Math.floor(brokerClockMs + clock.monotonic());
     let at = 0;
     do {
       const hostIds = hosts.slice(at, at + hostsPerHeartbeatMax);
-      session?.wire.outbox.next({ heartbeat: { sentAtMs: clock.now(), hostIds } });
+      session?.wire.outbox.next({ heartbeat: { sentAtMs: clock.now(), hostIds, serverTimeMs } });
       at += hostsPerHeartbeatMax;
     } while (at < hosts.length);
   }
@@ -180,7 +185,15 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       error: (error: unknown) => lost(describeError(error), error instanceof VedetteError && REFUSALS.has(error.code)),
       complete: () => lost('the broker closed the session'),
     });
-    session = { address, wire, subscription, batcher: rows.openBatcher(), inflight: [], accepted: false };
+    session = {
+      address,
+      wire,
+      subscription,
+      batcher: rows.openBatcher(),
+      inflight: [],
+      accepted: false,
+      brokerClockMs: null,
+    };
     wire.outbox.next({ hello: ports.hello });
   }
 
@@ -201,6 +214,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       current.wire.outbox.next({ machines: { number, answer: JSON.stringify(answer) } });
       return;
     }
+    if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) noteSkew(response);
     if (response.unknownSchemas.some((schema) => !refusedSchemas.has(schema))) {
       // The broker may have forgotten the schema, so a new session announces all schemas again. The rows are still in the queue. If the
@@ -274,10 +288,9 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     else warn(`the broker rejected rows of ${hostId || ports.name} (${key}): ${reason}`);
   }
 
-  /** Assumes that the response took half of the round trip. */
+  /** The broker read its clock at some time of the round trip. */
   function noteSkew(response: Response): void {
-    const now = clock.now();
-    clockSkewMs = Math.round(response.serverTimeMs - (response.echoSentAtMs + now) / 2);
+    clockSkewMs = Math.round(clockSkew(response.serverTimeMs, response.echoSentAtMs, clock.now()));
   }
 
   function sendBatches(count: number): void {

@@ -34,5 +34,7 @@ export interface Alerts {
   testReceiver(name: string): Promise<void>;
   /** Finds when a rule would have fired. */
   test(rule: unknown, sinceMs: Millis): Promise<RuleTest>;
+  /** True while this broker tells the receivers of an overload by itself, because the alert could not be recorded. */
+  isAnnouncingOverload(): boolean;
   stop(): void;
 }

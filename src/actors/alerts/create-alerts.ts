@@ -21,8 +21,10 @@ import { createStoredDocuments, missingDocument } from '../control/stored-docume
 import type { AlertJson, Alerts, ReceiverAnswer, RuleAnswer, SilenceAnswer } from './alerts.ts';
 import { createAlertDocuments } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
+import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
+import { createOverloadAlarm } from './overload-alarm.ts';
 import { queryWarnings } from './promql-values.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
 import type { SendMessage } from './send-message.ts';
@@ -37,6 +39,7 @@ const CLEANED_AT_ONCE = 20;
 export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'slackMs' | 'promql'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
+  readonly trouble: () => ClusterTrouble;
   readonly self: BrokerId;
   readonly control: Pick<ControlGroup, 'raft' | 'state'>;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
@@ -67,6 +70,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     clock,
     state,
     leaderlessShards: ports.leaderlessShards,
+    overloadedBrokers: () => ports.trouble().overloaded.length,
     others: ports.others,
     slackMs: ports.slackMs,
     receivers: documents.receivers,
@@ -85,6 +89,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...common,
     self,
     readings,
+    excuses: createExcuses({ ...ports, rules: documents.rules }),
     silences,
     recorded: () => state.alerts.active,
     inspector,
@@ -92,13 +97,22 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const notifier = createNotifier({
     ...common,
     alerts: () => state.alerts,
+    isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     send,
     random: ports.random,
   });
 
   const hasLeader = () => control.raft.status.leader !== null;
   const alarmPorts = { hasLowestId: ports.hasLowestId, silences, receivers: documents.receivers, send, clock, warn };
+  const overloadAlarm = createOverloadAlarm({
+    ...alarmPorts,
+    self,
+    trouble: ports.trouble,
+    rules: documents.rules,
+    recorded: () => state.alerts,
+  });
   const alarms = [
+    overloadAlarm,
     createUnrecordedAlarm(
       {
         rule: 'no-quorum',
@@ -106,7 +120,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         why: 'Too few brokers answer each other. Hosts keep their rows until the quorum is back.',
         isSeen: () => !hasLeader(),
         // If only the link to the leader is broken, there is a quorum.
-        isConfirmed: async () => !(await ports.reachesLeader()),
+        isConfirmed: async (hasFired) =>
+          (hasFired || !overloadAlarm.explainsOutage()) && !(await ports.reachesLeader()),
       },
       alarmPorts,
     ),
@@ -117,7 +132,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         why: 'They have a quorum, but their disks are full or do not respond. Hosts keep their rows until there is room again.',
         isSeen: () => hasLeader() && ports.unackedForMs() > UNACKED_MS,
         // If an empty change can be recorded, only some shards are affected, and the rules report the cause.
-        isConfirmed: async () => !(await record({ alertsChanged: { alerts: [] } })),
+        isConfirmed: async (hasFired) =>
+          (hasFired || !overloadAlarm.explainsOutage()) && !(await record({ alertsChanged: { alerts: [] } })),
       },
       alarmPorts,
     ),
@@ -184,6 +200,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       complete: control.raft.status.leader !== null,
     }),
     runs: evaluator.runs,
+    isAnnouncingOverload: () => overloadAlarm.hasFired(),
     rules: () =>
       [...documents.rules().values()].map((rule) => {
         const version = storedVersion('rule', rule.name);

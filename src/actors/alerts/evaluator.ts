@@ -6,10 +6,12 @@
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
-//   3. Rows that are late or missing may begin an alert, but never end one that has fired.
+//   3. Rows that are late or missing never end an alert that has fired. They begin one only if the brokers are not the reason
+//      (excuses.ts).
 
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { type Alert, alertKey, type AgreedAlert } from '../../core/alerts/alert-log.ts';
+import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
@@ -22,12 +24,14 @@ import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
+import type { Excuses } from './excuses.ts';
 import type { Reading, Readings } from './readings.ts';
 
 export interface EvaluatorPorts {
   readonly self: BrokerId;
   readonly isLeading: () => boolean;
   readonly readings: Readings;
+  readonly excuses: Excuses;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly receivers: () => ReadonlyMap<string, unknown>;
   readonly silences: () => readonly Silence[];
@@ -57,6 +61,9 @@ interface WatchedAlert {
 }
 
 const { readConcurrency, everyMs, everyMaxMs, perWindow, activeMax, perEntryMax } = limits.alerts;
+
+const hasFired = (alert: WatchedAlert | undefined): boolean =>
+  alert !== undefined && alert.machine.snapshot.value !== 'inactive' && alert.firedMs !== 0;
 
 export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRuns; stop(): void } {
   const { self, isLeading, readings, clock, inspector, recorded } = ports;
@@ -136,10 +143,12 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   /** Sends the values of a rule to the statecharts of its alerts. */
   function applyReading(rule: Rule, reading: Reading, ruleAlerts: readonly WatchedAlert[]): void {
     const { values, reasons, labels, isGone } = reading;
+    const isExcused = ports.excuses.isExcused(rule, reading.isPartial === true);
     for (const [subject, value] of values) {
       const level = levelOf(rule, value);
       let alert = watched.get(alertKey({ rule: rule.name, subject }));
       if (alert === undefined && level !== 'breached') continue;
+      if (isExcused && level === 'breached' && !hasFired(alert)) continue;
       if (alert === undefined && watched.size >= activeMax) {
         if (!isFull) ports.warn(`there are ${activeMax} alerts already, so no more are started`);
         isFull = true;
@@ -185,6 +194,13 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
+    ports.excuses.refresh();
+    // This rule needs no query. It is recorded first, because an overloaded leader may not last until the queries are answered.
+    const overloadRule = rules.get(OVERLOAD_RULE);
+    if (overloadRule?.metric === OVERLOAD_METRIC && isDue(overloadRule)) {
+      await evaluateRule(overloadRule);
+      if (isLeading()) await finishRound(rules, (alert) => alert.rule === OVERLOAD_RULE);
+    }
     await readings.refresh();
     const due = [...rules.values()].filter(isDue);
     for (let from = 0; from < due.length; from += readConcurrency) {
@@ -192,13 +208,21 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       await Promise.all(due.slice(from, from + readConcurrency).map(evaluateRule));
       if (!isLeading()) return;
     }
+    await finishRound(rules, () => true);
+  }
+
+  async function finishRound(
+    rules: ReadonlyMap<string, Rule>,
+    isMeant: (alert: WatchedAlert) => boolean,
+  ): Promise<void> {
     const isSilenced = silencer(ports.silences(), clock.now());
-    for (const { rule, subject, machine } of watched.values()) {
+    const alerts = [...watched.values()].filter(isMeant);
+    for (const { rule, subject, machine } of alerts) {
       const at = clock.monotonic();
       if (rules.get(rule)?.off !== false) machine.send({ type: 'gone', at });
       machine.send({ type: isSilenced(rule, subject) ? 'silenced' : 'unsilenced', at });
     }
-    await save();
+    await save(alerts);
   }
 
   function receiversOf(name: string): string[] {
@@ -207,9 +231,9 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   }
 
   /** Records the differences. If that fails, the next round tries again. */
-  async function save(): Promise<void> {
+  async function save(alerts: readonly WatchedAlert[]): Promise<void> {
     const changes: Alert[] = [];
-    for (const alert of watched.values()) {
+    for (const alert of alerts) {
       const { machine, seemsOverMs: _, ...facts } = alert;
       const before = recorded().get(alertKey(alert));
       const phase = machine.snapshot.value as AlertPhase;

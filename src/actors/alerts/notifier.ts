@@ -27,6 +27,8 @@ export interface NotifierPorts {
   readonly receivers: () => ReadonlyMap<string, Receiver>;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
+  /** True if the receivers were told of this alert in another way. */
+  readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly send: SendMessage;
@@ -78,7 +80,8 @@ export function createNotifier(ports: NotifierPorts): Notifier {
         state === 'firing' && (isResent || !notified.includes(name)) && isSentTo(rules.get(rule), name),
     );
     const oldest = timeRange(clock).earliestMs - giveUpAfterMs;
-    return [...fired, ...past.filter((alert) => alert.sinceMs > oldest && awaitingEnd(alert).includes(name))];
+    const ended = past.filter((alert) => alert.sinceMs > oldest && awaitingEnd(alert).includes(name));
+    return [...fired, ...ended].filter((alert) => !ports.isAnnounced(alert));
   }
 
   function noteFailure(name: string, receiver: Receiver, outbox: Outbox, reason: string): void {

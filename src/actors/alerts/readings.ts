@@ -25,6 +25,8 @@ export interface Reading {
   readonly reasons?: ReadonlyMap<string, string>;
   /** The labels of the series that has the value of a subject, if the rule is a query. */
   readonly labels?: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** True if the rows of some shards are missing from the values. */
+  readonly isPartial?: boolean;
   /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
   isGone(subject: string): boolean;
   /**
@@ -50,6 +52,7 @@ export interface ReadingsPorts {
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
   /** The number of shards whose leader this broker does not know. */
   readonly leaderlessShards: () => number;
+  readonly overloadedBrokers: () => number;
   /** Clients of the brokers to which this one is connected. */
   readonly others: () => readonly MonitorClient[];
   /** The time to add to the timeout of a call to one of them, because the links are slow. */
@@ -221,6 +224,8 @@ export function createReadings(ports: ReadingsPorts): Readings {
       }
       case 'vedette.cluster.leaderless_shards':
         return shardReading();
+      case 'vedette.cluster.overloaded_brokers':
+        return clusterReading(ports.overloadedBrokers());
       case 'vedette.cluster.rows_change':
         return changeReading('vedette_acked_rows_total');
       case 'vedette.cluster.queries_change':
@@ -238,6 +243,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     return {
       values,
       labels,
+      isPartial: !complete,
       // Only a host can be gone. The other subjects are `cluster`, and sets of labels.
       isGone: (subject) => subject !== 'cluster' && !subject.includes('=') && isDeleted(subject),
       arrivedUntil: (subject) => (complete ? arrivedUntil(subject, values.has(subject)) : null),
@@ -262,6 +268,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
       const isSeriesGone = complete && series.length === 0 && rule.hosts.some(isOwnHost);
       return {
         values,
+        isPartial: !complete,
         isGone: (subject) => subject !== 'cluster' || isSeriesGone,
         arrivedUntil: (_, firedMs) => (complete ? allArrivedUntil(rule, firedMs) : null),
       };

@@ -19,7 +19,9 @@ export interface UnrecordedProblem {
   /** True while this broker sees the problem. */
   readonly isSeen: () => boolean;
   /** Called before people are notified. Resolves to false if the cluster can still record alerts. */
-  readonly isConfirmed: () => Promise<boolean>;
+  readonly isConfirmed: (hasFired: boolean) => Promise<boolean>;
+  /** The time at which a recorded alert about the problem began. It is part of the id, by which receivers recognise a repeated message. */
+  readonly recordedBeganMs?: () => Millis | undefined;
 }
 
 export interface UnrecordedAlarmPorts {
@@ -36,9 +38,9 @@ const { unrecordedMs } = limits.alerts;
 const CHECK_EVERY_MS = 5_000;
 
 export function createUnrecordedAlarm(
-  { rule, text, why, isSeen, isConfirmed }: UnrecordedProblem,
+  { rule, text, why, isSeen, isConfirmed, recordedBeganMs }: UnrecordedProblem,
   ports: UnrecordedAlarmPorts,
-): { stop(): void } {
+): { hasFired(): boolean; stop(): void } {
   const { clock, warn } = ports;
   /** The time at which this broker first saw the problem; null if there is none. */
   let seenSince: Millis | null = null;
@@ -90,9 +92,9 @@ export function createUnrecordedAlarm(
     }
     seenSince ??= clock.monotonic();
     if (clock.monotonic() - seenSince < unrecordedMs || !ports.hasLowestId()) return;
-    if (!(await isConfirmed())) return end();
+    if (!(await isConfirmed(notified.size > 0))) return end();
     if (!isSeen() || silencer(ports.silences(), clock.now())(rule, 'cluster')) return;
-    if (notified.size === 0) firedMs = clock.now();
+    if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
     for (const name of ports.receivers().keys()) {
       if (!notified.has(name)) enqueue(name, null);
       notified.add(name);
@@ -108,6 +110,7 @@ export function createUnrecordedAlarm(
     });
   });
   return {
+    hasFired: () => notified.size > 0,
     stop() {
       stopped = true;
       timer.cancel();

@@ -1,6 +1,6 @@
 // The public API of a broker, with the parts that take, store, query and stream rows. Calls are refused while the broker cannot serve them.
 import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { AgentId, BrokerId } from '../../core/ids.ts';
+import type { AgentId, BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { Stops } from '../../streams/stops.ts';
@@ -35,6 +35,8 @@ export interface BrokerServicePorts {
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;
   readonly queue: RowQueue;
+  /** The longest time that a request may have waited for this broker's processor. */
+  readonly recentWaitMs: () => Millis;
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
@@ -53,7 +55,16 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const readers = createShardReaders(directory, clock);
   const reach = createReachShard(directory, clock);
 
-  const ingest = stops.add(createIngest({ ...common, schemas, queue, random: random.fork('ingest'), config }));
+  const ingest = stops.add(
+    createIngest({
+      ...common,
+      schemas,
+      queue,
+      random: random.fork('ingest'),
+      config,
+      recentWaitMs: ports.recentWaitMs,
+    }),
+  );
   const samples = createSampleForwarder({
     agentId: `${id}/protocols` as AgentId,
     version: '',

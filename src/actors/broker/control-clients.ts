@@ -3,6 +3,7 @@ import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
+import type { ClusterTrouble } from '../alerts/excuses.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
@@ -21,6 +22,7 @@ export interface ControlClientPorts {
   readonly directory: Directory;
   readonly peers: Pick<Peers, 'views'>;
   readonly leaderlessShards: () => number;
+  readonly trouble: () => ClusterTrouble;
 }
 
 export function createControlClients({
@@ -76,6 +78,7 @@ export function createControlClients({
       directory.brokers.flatMap((broker) => (broker.state === 'up' ? (directory.client(broker.id) ?? []) : [])),
     slackMs: () => directory.slackMs(),
     leaderlessShards: ports.leaderlessShards,
+    trouble: ports.trouble,
     unackedForMs: () => parts.ingest.unackedForMs,
     hasLowestId: () => !peers.views.some((peer) => peer.state === 'up' && peer.id < id),
     send: broker.sendMessage,

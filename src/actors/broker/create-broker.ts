@@ -12,6 +12,7 @@ import type { Broker, BrokerHealth, BrokerPorts } from './broker.ts';
 import { createStatusLog } from './status-log.ts';
 import { createBrokerService } from './broker-service.ts';
 import { createMemoryGuard } from './memory-guard.ts';
+import { createOverloadWatch, type OverloadWatch } from './overload-watch.ts';
 import { createHealth, watchHealth } from './broker-health.ts';
 import { createBrokerSnapshots } from '../raft/snapshots/broker-snapshots.ts';
 import { createClusterDirectory } from './create-directory.ts';
@@ -162,6 +163,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         keepsLog: ports.history !== undefined,
         heartbeats: heartbeatsByShard.open(shard),
         heartbeatMs: () => control.config['agents.heartbeatMs'],
+        lostTime: () => overload.lostTime(),
       }),
     remove: (group) => raft.remove(group),
     claimOf: (shard) => leads.claimOf(shard),
@@ -207,6 +209,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     clusterEvents,
     schemas,
     queue: rowQueue,
+    recentWaitMs: () => overload.recentWaitMs(),
     budget,
     guard,
     refusal: lifecycle.refusal,
@@ -225,6 +228,18 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     warnOfDuplicates: (hosts) => ingest.warnOfDuplicates(hosts),
   });
   stops.add(hostHeartbeats);
+  const overload: OverloadWatch = createOverloadWatch({
+    self: id,
+    peers,
+    queue: rowQueue,
+    sessions: () => ingest.trouble,
+    isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
+    heartbeatMs: () => control.config['agents.heartbeatMs'],
+    clock,
+    inspector,
+    warn,
+  });
+  stops.add(overload);
   const statusLog = stops.add(createStatusLog({ self: id, events: clusterEvents, clock, say, warn }));
   const isFounded = () =>
     cluster.value !== null || peers.views.some((view) => view.cluster !== null && view.cluster !== '');
@@ -256,6 +271,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     certificateExpiresMs: ports.certificateExpiresMs ?? (() => null),
     lostDisks,
     links: links.status,
+    overloaded: () => overload.trouble().overloaded,
   });
   const admin = createAdminService({
     control,
@@ -277,6 +293,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     parts,
     directory,
     peers,
+    trouble: () => overload.trouble(),
     leaderlessShards: () => layouts.current.replicas.filter((_, shard) => directory.leaderOf(shard) === null).length,
   });
   const measured = measureQueries(parts.service, clock);

@@ -34,6 +34,7 @@ export interface ClusterViewPorts {
   readonly claimOf: ShardLeaders['claimOf'];
   readonly lostDisks: Pick<LostDisks, 'uncertainOf'>;
   readonly links: () => LinkStatus[];
+  readonly overloaded: () => readonly BrokerId[];
 }
 
 const EVENTS_SHOWN = 20;
@@ -50,6 +51,7 @@ export function createClusterView({
   claimOf,
   lostDisks,
   links,
+  overloaded,
 }: ClusterViewPorts): ClusterView {
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
@@ -101,6 +103,7 @@ export function createClusterView({
   return {
     status() {
       const { term, leader } = control.raft.status;
+      const overloadedIds = [...overloaded()];
       const expires = certificateExpiresMs();
       return {
         clusterId: directory.clusterId,
@@ -120,6 +123,7 @@ export function createClusterView({
             ...(move ? { moving: move } : {}),
           };
         }),
+        ...(overloadedIds.length === 0 ? {} : { overloaded: overloadedIds }),
         storage: storage(),
         events: events()
           .filter(({ kind }) => kind === 'cluster')

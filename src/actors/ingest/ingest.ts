@@ -3,6 +3,7 @@ import { unavailable, VedetteError } from '../../core/errors.ts';
 import { createHistogram, type Histogram } from '../../core/histogram.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { isProtocolForwarder } from '../../core/protocols/reporting-hosts.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -33,6 +34,15 @@ export interface Ingest {
   readonly durations: Histogram;
   /** How long batches have been arriving without any being acknowledged. */
   readonly unackedForMs: Millis;
+  /** The trouble of the sessions, as of the last `takeHeartbeats`. Times are monotonic. */
+  readonly trouble: {
+    /** The last time at which a session ended. */
+    readonly endedAt: Millis;
+    /** The last time at which the session of a forwarder of remote write and OTLP ended, or fell silent. */
+    readonly forwarderLostAt: Millis;
+    /** True if a heartbeat is overdue in a stream that this broker has paused. */
+    readonly holdsHeartbeats: boolean;
+  };
   stop(): void;
 }
 
@@ -44,6 +54,8 @@ export interface IngestPorts {
   readonly random: Random;
   readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
+  /** The longest time that a request may have waited for this broker's processor. */
+  readonly recentWaitMs: () => Millis;
   readonly sessionsMax?: number;
 }
 
@@ -54,6 +66,12 @@ export function createIngest(ports: IngestPorts): Ingest {
   const byAgent = new Map<string, ReportSession>();
   /** Keyed by agent and host, because several agents may report under one host id. */
   const heartbeats = new Map<string, ReceivedHeartbeat & { readonly at: Millis }>();
+  const forwarders = new Set<ReportSession>();
+  const trouble = {
+    endedAt: Number.NEGATIVE_INFINITY,
+    forwarderLostAt: Number.NEGATIVE_INFINITY,
+    holdsHeartbeats: false,
+  };
   let lastSessionNumber = 0;
   const durations = createHistogram();
   let ackedRows = 0;
@@ -84,7 +102,9 @@ export function createIngest(ports: IngestPorts): Ingest {
         clock,
         inspector,
         config,
+        recentWaitMs: ports.recentWaitMs,
         beat: (beat) => {
+          if (isProtocolForwarder(beat)) forwarders.add(session);
           // The agent is '' if the session reports for many hosts, as for remote write.
           if (beat.agent !== '') byAgent.set(beat.agent, session);
           heartbeats.set(`${beat.agent} ${beat.host}`, { ...beat, at: clock.monotonic() });
@@ -102,6 +122,8 @@ export function createIngest(ports: IngestPorts): Ingest {
         },
         ended: () => {
           sessions.delete(session);
+          trouble.endedAt = clock.monotonic();
+          if (forwarders.delete(session)) trouble.forwarderLostAt = trouble.endedAt;
           if (byAgent.get(session.agent) === session) byAgent.delete(session.agent);
         },
       });
@@ -111,6 +133,12 @@ export function createIngest(ports: IngestPorts): Ingest {
       const now = clock.monotonic();
       const beats = Array.from(heartbeats.values(), ({ at, ...beat }) => ({ ...beat, ageMs: now - at }));
       heartbeats.clear();
+      trouble.holdsHeartbeats = false;
+      for (const session of sessions) {
+        if (!session.isOverdue(now)) continue;
+        if (session.isPaused()) trouble.holdsHeartbeats = true;
+        if (forwarders.delete(session)) trouble.forwarderLostAt = now;
+      }
       return beats;
     },
     warnOfDuplicates(hosts) {
@@ -129,6 +157,7 @@ export function createIngest(ports: IngestPorts): Ingest {
       return ackedRows;
     },
     durations,
+    trouble,
     get unackedForMs() {
       // If no more batches arrive, the agents have gone to another broker.
       if (unacked === null || clock.monotonic() - unacked.last > limits.ingest.batchDeadlineMs) return 0;

@@ -4,6 +4,7 @@
 //   1. Batch n is acknowledged when every row of the batches 1 to n is stored on a majority of replicas, or was rejected with a reason.
 //   2. Batches are numbered 1, 2, 3 and so on. Any other number ends the stream, because a batch was lost.
 import { Subscription } from 'rxjs';
+import { clockSkew } from '../../core/clock-skew.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { checkHostLabels } from '../../core/frame-check.ts';
 import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../../core/ids.ts';
@@ -39,6 +40,10 @@ export interface ReportSession {
   move(address: string): void;
   /** Asks the agent for its statecharts. Null before its Hello, after the end, for a broker's own agent, and if it ignores such questions. */
   readonly machines: OtherProcess | null;
+  /** True if the agent has sent heartbeats, and the next one is overdue. */
+  isOverdue(at: Millis): boolean;
+  /** True while this broker does not read the stream. */
+  isPaused(): boolean;
   close(error: VedetteError): void;
 }
 
@@ -56,6 +61,8 @@ export interface ReportSessionPorts {
   readonly config: () => ClusterConfig;
   /** Called for each host in a heartbeat. A Hello that names a host counts as a heartbeat. */
   readonly beat: (beat: ReceivedHeartbeat) => void;
+  /** The longest time that a request may have waited for this broker's processor. */
+  readonly recentWaitMs: () => Millis;
   /** Called when the number of unacknowledged bytes changes. @param bytes the difference. */
   readonly addWaitingBytes: (bytes: number) => void;
   /** True while this broker has too many unacknowledged rows. Then each session may have only one unacknowledged batch. */
@@ -88,6 +95,9 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
    * since then.
    */
   let heartbeatMs: Millis = 0;
+  let heartbeatAt: Millis = Number.POSITIVE_INFINITY;
+  /** The time at which the stream was first paused since the last heartbeat. */
+  let pausedAt: Millis = Number.POSITIVE_INFINITY;
   let waitingBytes = 0;
   /** Requests that have arrived, but wait for their turn. */
   let queuedRequests = 0;
@@ -105,6 +115,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     inspector: ports.inspector,
     onEffect: ({ type }) => {
       if (type === 'greet') answer({ serverTimeMs: clock.now() });
+      if (type === 'pause') pausedAt = Math.min(pausedAt, clock.monotonic());
       if (type === 'pause') call.pause();
       if (type === 'resume') call.resume();
       if (type === 'failWithoutHello') finish(invalidArgument('hello', 'timed out waiting for a Hello'));
@@ -112,6 +123,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   });
   const sendEvent = (type: 'hello' | 'full' | 'drained' | 'completed' | 'closed') =>
     machine.send({ type, at: clock.monotonic() });
+
+  const isPaused = (): boolean => machine.snapshot.matches({ streaming: 'congested' });
 
   function answer(extra: vedette.v1.IReportResponse): void {
     heartbeatMs = ports.config()['agents.heartbeatMs'];
@@ -167,13 +180,18 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     ports.beat({ host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs: intervalMs ?? 0 });
   }
 
-  function receiveHeartbeat({ sentAtMs, hostIds }: vedette.v1.IHeartbeat, greeting: vedette.v1.IHello): void {
+  function receiveHeartbeat(heartbeat: vedette.v1.IHeartbeat, greeting: vedette.v1.IHello): void {
+    const { sentAtMs, hostIds, serverTimeMs } = heartbeat;
     if ((hostIds ?? []).length > hostsPerHeartbeatMax)
       throw invalidArgument(
         'heartbeat.host_ids',
         `a heartbeat has ${hostIds?.length} hosts; the limit is ${hostsPerHeartbeatMax}. Send the others in another heartbeat`,
       );
-    const skew = (sentAtMs ?? 0) === 0 ? 0 : (sentAtMs ?? 0) - clock.now();
+    heartbeatAt = clock.monotonic();
+    // If the agent gives no bound, only the waiting at this broker is known.
+    const earliestMs = serverTimeMs || clock.now() - Math.max(ports.recentWaitMs(), heartbeatAt - pausedAt);
+    const skew = sentAtMs ? Math.round(clockSkew(sentAtMs, earliestMs, clock.now())) : 0;
+    pausedAt = isPaused() ? heartbeatAt : Number.POSITIVE_INFINITY;
     const sessionHost = greeting.hostId ?? '';
     for (const id of sessionHost === '' ? (hostIds ?? []) : [sessionHost, ...(hostIds ?? [])]) {
       const host = parseReportedHostId(id, 'heartbeat.host_ids');
@@ -289,6 +307,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     move(address) {
       if (!ended && hello !== null) answer({ moveTo: address });
     },
+    isOverdue: (at) => at - heartbeatAt > heartbeatMs + limits.overload.stallMs,
+    isPaused,
     close: finish,
   };
 }

@@ -11,6 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
 import { isAheadOf, nextStamp } from '../../core/trusted-time.ts';
 import { MINUTE_MS } from '../../core/units.ts';
+import type { LostTime } from '../../machines/host-session.ts';
 import { consume } from '../../streams/channel.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -44,6 +45,7 @@ export interface ShardPorts {
   readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
+  readonly lostTime: () => LostTime;
 }
 
 /** The number of entries between two checks for unused schemas. */
@@ -86,6 +88,7 @@ export function createShard(ports: ShardPorts): Shard {
     inspector,
     heartbeats: ports.heartbeats,
     heartbeatMs: ports.heartbeatMs,
+    lostTime: ports.lostTime,
     announce: (update) => proposer.announce(update),
   });
 

@@ -4,6 +4,7 @@ import { configKeys } from '../../actors/control/cluster-config.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
+import { overloadText } from '../common/overload-text.ts';
 import { paintFor, type Style } from '../common/paint.ts';
 import { cell, table } from '../common/table.ts';
 
@@ -33,7 +34,11 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${movesLine(shards)}${repairLines(brokers)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${movesLine(shards)}${repairLines(brokers)}${expiryLine(status)}`;
+}
+
+function overloadLine({ overloaded = [] }: ClusterStatus): string {
+  return overloaded.length === 0 ? '' : paint('yellow', `${overloadText(overloaded)}\n`);
 }
 
 function expiryLine({ certificateExpiresMs = Number.POSITIVE_INFINITY }: ClusterStatus): string {

@@ -59,17 +59,34 @@ export function clusterFigures(
   };
 }
 
-const STORAGE_EVERY_MS = 2_000;
+export interface TroubleScreen {
+  readonly say: (line: string) => void;
+  /** Called with the ids of the overloaded brokers after each check. */
+  readonly overloaded: (brokers: readonly string[]) => void;
+}
 
-/** Prints a message when Redis fails or falls behind, and when it is ready again. @returns a function that stops this. */
-export function watchStorage(brokersNow: () => readonly string[], say: (line: string) => void): () => void {
+const CHECK_EVERY_MS = 2_000;
+/** Overloaded brokers answer late. */
+const CHECK_TIMEOUT_MS = 10_000;
+
+/**
+ * Tells the screen when Redis fails or falls behind, when brokers are overloaded, and when that is over.
+ * @returns a function that stops this.
+ */
+export function watchTrouble(
+  brokersNow: () => readonly string[],
+  isReady: () => boolean,
+  { say, overloaded }: TroubleScreen,
+): () => void {
   let failedChecks = 0;
   let isStopped = false;
   let timer: NodeJS.Timeout | undefined;
   async function check(): Promise<void> {
-    const storage = (await firstOf<StatusAnswer>(brokersNow(), '/api/v1/cluster/status'))?.storage;
+    const status = await firstOf<StatusAnswer>(brokersNow(), '/api/v1/cluster/status', CHECK_TIMEOUT_MS);
     if (isStopped) return;
-    if (storage?.kind === 'redis') {
+    if (status !== null) overloaded(status.overloaded ?? []);
+    const storage = status?.storage;
+    if (storage?.kind === 'redis' && isReady()) {
       // Right after the start, Redis is briefly behind.
       if (storage.state !== 'ready' && ++failedChecks === DEGRADED_AFTER)
         say(`the storage is degraded: ${storage.reason.replace(/\.$/, '')}. Rows are kept, and written to Redis later`);
@@ -78,7 +95,7 @@ export function watchStorage(brokersNow: () => readonly string[], say: (line: st
         failedChecks = 0;
       }
     }
-    timer = setTimeout(() => void check(), STORAGE_EVERY_MS);
+    timer = setTimeout(() => void check(), CHECK_EVERY_MS);
   }
   void check();
   return () => {
@@ -104,7 +121,7 @@ async function ask<T>(address: string, path: string, timeoutMs: number): Promise
   }
 }
 
-async function firstOf<T>(addresses: readonly string[], path: string, timeoutMs = TIMEOUT_MS): Promise<T | null> {
+async function firstOf<T>(addresses: readonly string[], path: string, timeoutMs: number): Promise<T | null> {
   for (const address of addresses) {
     const answer = await ask<T>(address, path, timeoutMs);
     if (answer !== null) return answer;

@@ -3,11 +3,11 @@ import type { ChildView } from '../../actors/processes/supervisor.ts';
 import { ageText, countText } from '../../core/units.ts';
 import { drawInPlace } from '../common/in-place.ts';
 import { say } from '../common/log.ts';
+import { overloadText } from '../common/overload-text.ts';
 import { type Paint, paintFor } from '../common/paint.ts';
-import { clusterFigures, type Figures, noFigures } from './up-figures.ts';
+import { clusterFigures, type Figures, noFigures, type TroubleScreen } from './up-figures.ts';
 
-export interface Screen {
-  say(line: string): void;
+export interface Screen extends TroubleScreen {
   /** Called when all processes are ready. Text that is printed after this call stays above the screen. */
   ready(): void;
   close(): void;
@@ -33,8 +33,14 @@ export function openScreen(ports: ScreenPorts): Screen {
 }
 
 function plainScreen(): Screen {
+  let wasOverloaded = false;
   return {
     say,
+    overloaded(brokers) {
+      if (brokers.length > 0 === wasOverloaded) return;
+      wasOverloaded = !wasOverloaded;
+      say(wasOverloaded ? overloadText(brokers) : 'the brokers are no longer overloaded');
+    },
     ready: () => {},
     close: () => {},
   };
@@ -46,6 +52,7 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
   const messages: string[] = [];
   const drawing = drawInPlace(out);
   let figures = noFigures;
+  let overloaded: readonly string[] = [];
   let isReady = false;
   let drawTimer: NodeJS.Timeout | null = null;
   let drawnAt = 0;
@@ -54,7 +61,7 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
     drawTimer = null;
     drawnAt = performance.now();
     const lines = renderScreen(
-      { ...ports, children: ports.children(), figures, isReady, messages, now: Date.now() },
+      { ...ports, children: ports.children(), figures, overloaded, isReady, messages, now: Date.now() },
       paint,
     );
     drawing.draw(lines);
@@ -76,6 +83,9 @@ function terminalScreen(ports: ScreenPorts, out: NodeJS.WriteStream): Screen {
       messages.push(`${paint('dim', new Date().toLocaleTimeString())}  ${line}`);
       if (messages.length > NEWS_KEPT) messages.shift();
       drawSoon();
+    },
+    overloaded(brokers) {
+      overloaded = brokers;
     },
     ready() {
       isReady = true;
@@ -104,6 +114,7 @@ export interface ScreenContent {
   readonly dashboard: string;
   readonly logs: string;
   readonly figures: Figures;
+  readonly overloaded?: readonly string[];
   readonly isReady: boolean;
   readonly messages: readonly string[];
   /** Milliseconds since 1970. */
@@ -111,7 +122,7 @@ export interface ScreenContent {
 }
 
 export function renderScreen(content: ScreenContent, paint: Paint): string[] {
-  const { children, dashboard, figures, isReady, logs, messages } = content;
+  const { children, dashboard, figures, isReady, logs, messages, overloaded = [] } = content;
   const { storage } = figures;
   const where = isReady ? paint('cyan', `http://${dashboard}/`) : paint('dim', 'starting …');
   const hosts = figures.hosts === null ? '–' : String(figures.hosts);
@@ -123,6 +134,7 @@ export function renderScreen(content: ScreenContent, paint: Paint): string[] {
     ...children.map((child) => `  ${childLine(child, content, paint)}`),
     '',
     `  ${hosts} ${hosts === '1' ? 'host' : 'hosts'} · ${rate} rows/s acknowledged${storage === '' ? '' : ` · ${storage}`}`,
+    ...(overloaded.length === 0 ? [] : [paint('yellow', `  ${overloadText(overloaded)}`)]),
     paint('dim', `  logs in ${logs} · Ctrl-C stops everything`),
     '',
     ...messages.map((line) => `  ${line}`),

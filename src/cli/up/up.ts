@@ -29,7 +29,7 @@ import {
 import { logFormatFlag } from '../common/log.ts';
 import { scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, hint, randomName, stopSignal } from '../common/process.ts';
-import { watchStorage } from './up-figures.ts';
+import { watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
 import { protectData } from '../common/protect-data.ts';
@@ -270,18 +270,22 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
   for (const id of plan.gone) screen.say(`not starting ${id}, because it has left the cluster`);
   supervisor.messages.subscribe((line) => screen.say(line));
   supervisor.finished.subscribe((name) => screen.say(`${name} has left the cluster, and is not restarted`));
-  let stopWatching = () => {};
+  let isReady = false;
+  const stopWatching = watchTrouble(
+    () => [...plan.brokerHttp.values()],
+    () => isReady,
+    screen,
+  );
   let isStopping = false;
   let isAsking = false;
   const readiness = setInterval(async () => {
     if (!supervisor.allReady || isAsking) return;
     isAsking = true;
-    const isReady = await isOk(`http://${plan.dashboard}/readyz`);
+    isReady = await isOk(`http://${plan.dashboard}/readyz`);
     isAsking = false;
     if (!isReady || isStopping) return;
     clearInterval(readiness);
     screen.ready();
-    stopWatching = watchStorage(() => [...plan.brokerHttp.values()], screen.say);
     announce(`vedette ready: http://${plan.dashboard}/`);
   }, READY_CHECK_MS);
   const { reason, code } = await Promise.race([

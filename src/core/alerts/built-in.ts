@@ -1,4 +1,5 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
+import type { Millis } from '../ids.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
 
 /** Metrics about hosts, brokers and the cluster that the brokers compute themselves. No agent reports them. */
@@ -10,6 +11,7 @@ export const BUILT_IN_METRICS = [
   'vedette.receiver.failing',
   'vedette.cluster.elections',
   'vedette.cluster.leaderless_shards',
+  'vedette.cluster.overloaded_brokers',
   'vedette.cluster.rows_change',
   'vedette.cluster.queries_change',
 ] as const;
@@ -20,6 +22,22 @@ export const isBuiltInMetric = (metric: string): metric is BuiltInMetric =>
 
 /** Selects the hosts under which the brokers report their own metrics (core/own-hosts.ts). */
 const OWN = ['vedette/*'];
+
+export const OVERLOAD_RULE = 'brokers-overloaded';
+export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_brokers';
+
+const MINUTE: Millis = 60_000;
+/** The rules that an overload breaches, and for how long after its end their values may still show it. */
+export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
+  ['shards-without-leader', MINUTE / 4],
+  ['broker-cut-off', MINUTE],
+  ['redis-away', MINUTE],
+  ['slow-writes', 5 * MINUTE],
+  ['slow-queries', 5 * MINUTE],
+  ['frequent-elections', 10 * MINUTE],
+  ['fewer-rows', 10 * MINUTE],
+  ['more-rows', 10 * MINUTE],
+]);
 
 const RULES: Readonly<Record<string, RuleJson>> = {
   'host-offline': {
@@ -84,6 +102,13 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     for: '1m',
     message: 'Broker {host} does not answer',
     why: 'The cluster works without it, but tolerates one failure less.',
+  },
+  [OVERLOAD_RULE]: {
+    metric: OVERLOAD_METRIC,
+    threshold: 0,
+    recover: 0,
+    message: 'The brokers are overloaded',
+    why: 'Their work waits for the processor, so rows are late, and so are alerts about silent hosts. `vedette cluster` names the brokers. Give them more processor time, or add brokers.',
   },
   'receiver-failing': {
     metric: 'vedette.receiver.failing',

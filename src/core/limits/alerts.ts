@@ -16,6 +16,8 @@ export const alerts = {
   perWindow: 20,
   /** Rows may be this late, for example after an outage. A series must be missing for this time before its alert ends. */
   rowsLateMs: 15_000,
+  /** Lasting trouble of the brokers puts off an alert about missing rows by at most this time (actors/alerts/excuses.ts). */
+  excusedMaxMs: 5 * 60 * 1000,
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
   /** The maximum number of active alerts. No more are started then, and a warning is logged. */

@@ -48,6 +48,46 @@ export const memory = {
   checkEveryMs: 1_000,
 } as const;
 
+/** How a broker finds out that it is overloaded (machines/overload.ts), and which time the brokers count as lost. */
+export const overload = {
+  /** The time from one probe to the next. */
+  probeEveryMs: 250,
+  /** The same while there is debt, or after a wait as long as this. Otherwise the probe would sleep through most of a short stall. */
+  probeAgainMs: 50,
+  /** The part of a wait beyond this adds to the debt. */
+  usualWaitMs: 100,
+  /** A shorter wait pays this much off, or 0.3 s in a second. So the debt grows if long waits take more than about a quarter of the time. */
+  repaidMs: 15,
+  /** Longer waits count as this long, so that it takes three pauses to reach `overloadedDebtMs`. */
+  countedWaitMaxMs: 2_000,
+  laggingDebtMs: 1_000,
+  overloadedDebtMs: 5_000,
+  /** An overload is over when there has been little debt for this time. */
+  recoveryMs: 15_000,
+  /** A wait of this length is lost time. Shorter ones fit into the half interval by which a heartbeat may be late. */
+  stallMs: 500,
+  /** The part of a wait beyond this is never counted as the silence of a host. */
+  longStallMs: 5_000,
+  /** The time that an agent needs to come back to a broker: its longest backoff, an attempt that fails, and one that succeeds. */
+  reconnectMs: 5_000,
+  /** A broker or its link is in trouble if it has not reported for two intervals (peers.beatMs). */
+  silentMs: 2_000,
+  /**
+   * The time in which all agents leave a silent broker, or this many heartbeat intervals if that is longer. An agent without rows to send
+   * leaves after three.
+   */
+  leaveMs: 20_000,
+  leaveIntervals: 4,
+  /**
+   * Lost time puts off the report of a silent host by at most this time, or by this many heartbeat intervals if that is longer. Together
+   * with three heartbeats it must be less than moving.quietMs: a bad broker may get the leadership that often, and a new leader starts anew.
+   */
+  excusedMaxMs: 30_000,
+  excusedIntervalsMax: 6,
+  /** A broker that has been silent for this time counts as down, and no longer as overloaded. */
+  reportValidMs: 30_000,
+} as const;
+
 /** Links between brokers. */
 export const peers = {
   /** A peer is suspect after this much silence. */

@@ -13,6 +13,10 @@ interface Reported {
 
 const { blockIdleMs } = limits.protocols;
 
+/** True for the heartbeats of a forwarder like that of remote write and OTLP. Its hosts may report minutes apart. */
+export const isProtocolForwarder = (beat: { readonly agent: string; readonly rowsEveryMs: Millis }): boolean =>
+  beat.agent === '' && beat.rowsEveryMs >= blockIdleMs;
+
 export class ReportingHosts {
   /** For each host, the time of its last report, and the last `up` for each value of the label `job`. */
   readonly #hosts = new Map<HostId, { at: Millis; readonly jobs: Map<string, Reported> }>();

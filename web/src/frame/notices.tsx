@@ -2,7 +2,7 @@
 import { Match, Switch } from 'solid-js';
 import { count, duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
-import { clusterHealth, hasMajority } from '../store/cluster.ts';
+import { clusterHealth, hasMajority, isOverloaded } from '../store/cluster.ts';
 import { lastArrival, linkState, newestRow } from '../stream/connection.ts';
 
 export function Notices() {
@@ -19,6 +19,12 @@ export function Notices() {
         <p class="notice" data-tone="bad" role="alert">
           Connection lost, trying again.
           {lastArrival() === 0 ? '' : ` Last row ${duration(browserNow() - lastArrival())} ago.`}
+        </p>
+      </Match>
+      <Match when={isOverloaded() && (clusterHealth().state !== 'none' || hasMajority())}>
+        <p class="notice" role="status">
+          The brokers are overloaded ({clusterHealth().overloaded.join(', ')}). Rows may be late, and a host that fails
+          now is reported later. The hosts keep their rows.
         </p>
       </Match>
       <Match when={clusterHealth().state === 'silent'}>

@@ -2,7 +2,7 @@
 import { createEffect, createSignal, onCleanup, Show } from 'solid-js';
 import { duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
-import { clusterHealth, hasMajority } from '../store/cluster.ts';
+import { clusterHealth, hasMajority, isOverloaded } from '../store/cluster.ts';
 import {
   lastArrival,
   latency,
@@ -30,9 +30,11 @@ function status(): Status {
   if (linkState() === 'connecting') return { state: 'unknown', text: 'connecting' };
   if (linkState() === 'lost') return { state: 'lost', text: 'connection lost, trying again' };
   const { state, brokers, brokersUp } = clusterHealth();
+  if (isOverloaded() && (state !== 'none' || hasMajority())) return { state: 'suspect', text: 'brokers overloaded' };
   if (state === 'silent') return { state: 'lost', text: 'no broker answers' };
   if (state === 'none' && hasMajority()) return { state: 'lost', text: 'no leader yet' };
   if (state === 'none') return { state: 'lost', text: `no quorum · ${brokersUp} of ${brokers} brokers` };
+  if (state === 'partial') return { state: 'suspect', text: 'shards without a leader' };
   if (streaming().size === 0) return { state: 'live', text: 'connected' };
   if (sinceRow() > QUIET_MS) return { state: 'unknown', text: `connected · no rows for ${duration(sinceRow())}` };
   const measured = latency();

@@ -13,6 +13,8 @@ export interface ClusterHealth {
   readonly brokersUp: number;
   readonly shards: number;
   readonly shardsLed: number;
+  /** The ids of the overloaded brokers. */
+  readonly overloaded: readonly string[];
   readonly storage: Json<'StorageStatus'> | null;
   /** The reason why no rows arrive although there is a quorum; '' if they do, or if the brokers give none. */
   readonly missing: string;
@@ -24,13 +26,17 @@ export type Retention = Json<'Retention'>;
 const HEALTHY_POLL_MS = 5_000;
 const UNHEALTHY_POLL_MS = 1_000;
 const SILENT_MS = 5_000;
+/** An overload is shown for this time after the last answer of the brokers. */
+const OVERLOAD_KEPT_MS = 30_000;
 const openedAt = Date.now();
+let answeredAt = 0;
 const unknown: ClusterHealth = {
   state: 'unknown',
   brokers: 0,
   brokersUp: 0,
   shards: 0,
   shardsLed: 0,
+  overloaded: [],
   storage: null,
   missing: '',
 };
@@ -44,22 +50,34 @@ export { clusterHealth, retention };
 /** True if the states and values of hosts are outdated. */
 export const isClusterUnavailable = () => clusterHealth().state === 'none' || clusterHealth().state === 'silent';
 
+export const isOverloaded = () => clusterHealth().overloaded.length > 0;
+
 export const hasMajority = () => 2 * clusterHealth().brokersUp > clusterHealth().brokers;
 
-function healthOf({ leader, brokers, shards, storage }: Json<'ClusterStatus'>): ClusterHealth {
+function healthOf({ leader, brokers, shards, overloaded = [], storage }: Json<'ClusterStatus'>): ClusterHealth {
   const shardsLed = shards.filter((shard) => shard.leader !== null).length;
   const state = shardsLed === shards.length ? 'quorum' : leader === null && shardsLed === 0 ? 'none' : 'partial';
   const brokersUp = brokers.filter((broker) => broker.state === 'up').length;
-  return { state, brokers: brokers.length, brokersUp, shards: shards.length, shardsLed, storage, missing: '' };
+  return {
+    state,
+    brokers: brokers.length,
+    brokersUp,
+    shards: shards.length,
+    shardsLed,
+    overloaded,
+    storage,
+    missing: '',
+  };
 }
 
 async function ask(): Promise<ClusterHealth> {
   try {
     const status = await request('GET /api/v1/cluster/status');
+    answeredAt = Date.now();
     setRetention(status.retention ?? null);
     const health = healthOf(status);
     const isQuiet = isSubscribed() && Date.now() - Math.max(lastArrival(), openedAt) > SILENT_MS;
-    if (health.state !== 'quorum' || !isQuiet) return health;
+    if (health.state !== 'quorum' || health.overloaded.length > 0 || !isQuiet) return health;
     // A shard has a leader again, but may not be able to answer yet.
     const { reason } = await request('GET /api/v1/hosts');
     return { ...health, missing: reason };
@@ -68,7 +86,9 @@ async function ask(): Promise<ClusterHealth> {
     // silent as long as rows arrive.
     const isRefused = error instanceof ApiError && error.code === 'UNAVAILABLE';
     const isSilent = isRefused && Date.now() - lastArrival() > SILENT_MS;
-    return isSilent ? { ...clusterHealth(), state: 'silent' } : unknown;
+    // Overloaded brokers often fail to answer.
+    const overloaded = Date.now() - answeredAt < OVERLOAD_KEPT_MS ? clusterHealth().overloaded : [];
+    return isSilent ? { ...clusterHealth(), state: 'silent', overloaded } : { ...unknown, overloaded };
   }
 }
 
@@ -79,6 +99,7 @@ async function watch(): Promise<void> {
     // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.
     if (health.state === 'quorum' || health.state === 'unknown' || health.state === before.state)
       setClusterHealth(health);
+    else setClusterHealth({ ...clusterHealth(), overloaded: health.overloaded });
     before = health;
     const wait = health.state === 'quorum' && health.missing === '' ? HEALTHY_POLL_MS : UNHEALTHY_POLL_MS;
     await new Promise((resume) => setTimeout(resume, wait));

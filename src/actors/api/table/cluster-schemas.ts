@@ -58,6 +58,10 @@ const ClusterStatus = z.object({
   leader: text.nullable().describe('The leader of the control group.'),
   brokers: z.array(BrokerStatus),
   shards: z.array(ShardStatus),
+  overloaded: z
+    .array(text)
+    .exactOptional()
+    .describe('The brokers whose work keeps waiting for the processor. Missing if there are none.'),
   storage: StorageStatus.describe('The storage of the broker that responds.'),
   events: z
     .array(z.object({ atMs: time, subject: text, state: text, message: text }))

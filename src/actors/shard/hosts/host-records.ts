@@ -13,6 +13,7 @@ export interface HostUpdate {
   readonly labels?: Readonly<Record<string, string>>;
   readonly lastSeenMs?: Millis;
   readonly clockSkewMs?: Millis;
+  readonly isForwarded?: boolean;
   readonly duplicates?: readonly AgentAddress[];
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
@@ -61,6 +62,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     a.state === b.state &&
     a.lastSeenMs === b.lastSeenMs &&
     a.clockSkewMs === b.clockSkewMs &&
+    (a.isForwarded ?? false) === (b.isForwarded ?? false) &&
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );

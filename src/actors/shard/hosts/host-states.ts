@@ -6,7 +6,14 @@ import type { Observable } from 'rxjs';
 import type { AgentAddress, HostRecord, HostRows, HostState } from '../../../core/frame.ts';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { type HostSessionEffect, type HostSessionEvent, hostSessionMachine } from '../../../machines/host-session.ts';
+import { isOwnHost } from '../../../core/own-hosts.ts';
+import { isProtocolForwarder } from '../../../core/protocols/reporting-hosts.ts';
+import {
+  type HostSessionEffect,
+  type HostSessionEvent,
+  hostSessionMachine,
+  type LostTime,
+} from '../../../machines/host-session.ts';
 import { Channel, consume, routeBy } from '../../../streams/channel.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts';
@@ -48,6 +55,7 @@ export interface HostStatesPorts {
   readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
+  readonly lostTime: () => LostTime;
   readonly announce: (update: HostUpdate) => void;
 }
 
@@ -61,23 +69,31 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   const events = new Channel<HostSessionEvent & { readonly host: HostId }>();
   const byHost = routeBy(events, ({ host }) => host);
   /** Changes from heartbeats that are not replicated yet. */
-  const pendingChanges = new Map<HostId, { lastSeenMs: number; clockSkewMs: number }>();
+  const pendingChanges = new Map<HostId, { lastSeenMs: number; clockSkewMs: number; isForwarded: boolean }>();
   /** The time at which rows of the host were last applied. */
   const storedAt = new Map<HostId, Millis>();
   const agents = createHostAgents();
   /** Null unless this broker leads the shard. */
   let refresh: Timer | null = null;
 
+  function lostTime(host: HostId): LostTime {
+    const lost = ports.lostTime();
+    // If a broker is silent, that is the fault of its own host.
+    return isOwnHost(host) ? { ...lost, delayedMs: lost.deafMs } : lost;
+  }
+
   function open(host: HostId): HostChart {
     const existing = charts.get(host);
     if (existing !== undefined) return existing;
+    const { state = 'unseen', isForwarded = false } = hosts.get(host) ?? {};
     const chart = runMachine<typeof hostSessionMachine, HostSessionEffect>(hostSessionMachine, {
       id: `${self}/host/${host}`,
       kind: 'host',
       inbox: byHost.open(host),
-      input: { state: hosts.get(host)?.state ?? 'unseen', intervalMs: heartbeatMs(), at: clock.monotonic() },
+      input: { state, isForwarded, intervalMs: heartbeatMs(), lost: lostTime(host), at: clock.monotonic() },
       clock,
       inspector,
+      timerFields: () => ({ lost: lostTime(host) }),
       onEffect: ({ params }) => announce({ host, ...pendingChanges.get(host), state: params.state }),
     });
     charts.set(host, chart);
@@ -118,10 +134,12 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     const lastSeenMs = Number.isFinite(silentMs)
       ? clock.now() - silentMs
       : (hosts.get(host)?.lastSeenMs ?? clock.now());
-    pendingChanges.set(host, { lastSeenMs, clockSkewMs });
+    const isForwarded = isProtocolForwarder(beat);
+    pendingChanges.set(host, { lastSeenMs, clockSkewMs, isForwarded });
     const rowsTimeoutMs = Math.max(staleAfterMs, staleAfterRows * rowsEveryMs);
     open(host);
-    events.next({ type: 'beat', host, ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, at });
+    const lost = lostTime(host);
+    events.next({ type: 'beat', host, ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, isForwarded, lost, at });
     agents.receive(beat, at);
     return checkAgents(host);
   }
@@ -172,12 +190,12 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       for (const { host } of rows) {
         storedAt.set(host, at);
         const state = charts.get(host)?.snapshot.value;
-        if (state === 'stale' || state === 'retired') events.next({ type: 'rows', host, at });
+        if (state === 'stale' || state === 'retired') events.next({ type: 'rows', host, lost: lostTime(host), at });
       }
     },
     forget(host) {
       const chart = open(host);
-      events.next({ type: 'forget', host, at: clock.monotonic() });
+      events.next({ type: 'forget', host, lost: lostTime(host), at: clock.monotonic() });
       return chart.snapshot.value;
     },
     close,

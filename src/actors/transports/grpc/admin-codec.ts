@@ -20,10 +20,11 @@ const MEMBERSHIPS = ['joining', 'away', 'leaving'] as const;
 export function adminAnswers(admin: AdminService) {
   return {
     getStatus: async (): Promise<vedette.v1.IClusterStatus> => {
-      const { brokers, shards, events, ...rest } = admin.status();
+      const { brokers, shards, events, overloaded = [], ...rest } = admin.status();
       return {
         ...rest,
         events: [...events],
+        overloaded: [...overloaded],
         brokers: brokers.map((broker) => ({ ...broker, storageUncertain: [...broker.storageUncertain] })),
         shards: shards.map(({ moving, ...shard }) => ({
           ...shard,
@@ -98,6 +99,7 @@ export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus
       samplesPerSecond: samplesPerSecond ?? 0,
       ...(moving ? { moving: { to: moving.to ?? [], from: moving.from ?? [], fetching: moving.fetching ?? [] } } : {}),
     })),
+    ...(status.overloaded.length === 0 ? {} : { overloaded: status.overloaded }),
     storage: storageFromProto(status.storage),
     events: status.events.map(({ atMs, subject, state, message }) => ({
       atMs: atMs ?? 0,

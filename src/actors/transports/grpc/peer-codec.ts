@@ -41,6 +41,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
             rowsEveryMs,
           })),
           relay: message.relay,
+          load: message.load ?? null,
         },
       };
     case 'duplicates':
@@ -111,6 +112,7 @@ export function decodePeerMessage(
   if (refusal)
     return { kind: 'refusal', code: (refusal.code ?? 'INTERNAL') as ErrorCode, reason: refusal.reason ?? '' };
   if (hostHeartbeats) {
+    const { load } = hostHeartbeats;
     return {
       kind: 'hostHeartbeats',
       hosts: (hostHeartbeats.hosts ?? []).map(
@@ -125,6 +127,15 @@ export function decodePeerMessage(
         }),
       ),
       relay: hostHeartbeats.relay === true,
+      ...(load && {
+        load: {
+          state: load.state ?? '',
+          delaysHeartbeats: load.delaysHeartbeats === true,
+          losesAgents: load.losesAgents === true,
+          lostForwarder: load.lostForwarder === true,
+          isAnnouncing: load.isAnnouncing === true,
+        },
+      }),
     };
   }
   if (leads) return decodeLeads(leads);

@@ -1,0 +1,80 @@
+// Decides whether the brokers' own trouble may be the reason why a rule is breached. Then no alert of this rule begins.
+//
+// Invariants
+//   1. An overload is one alert. The built-in rules for its symptoms wait until it has left their windows.
+//   2. A rule that fires on missing rows waits until the rows that the brokers delayed have arrived. If the trouble lasts, it stops waiting
+//      after a while, unless most brokers are so overloaded that they lose their agents.
+import { OVERLOAD_RULE, SYMPTOMS_OF_OVERLOAD } from '../../core/alerts/built-in.ts';
+import { firesOnMissingRows } from '../../core/alerts/missing-rows.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+
+/** The trouble of the brokers, as one of them sees it. Times are monotonic. */
+export interface ClusterTrouble {
+  /** The brokers that were heard lately, including this one. Both lists are sorted. */
+  readonly heard: readonly BrokerId[];
+  readonly hearsMajority: boolean;
+  readonly overloaded: readonly BrokerId[];
+  /** True if the work of some broker waits. That may be the start of an overload. */
+  readonly isLagging: boolean;
+  /** The last time at which a broker was telling the receivers of an overload by itself (overload-alarm.ts). */
+  readonly announcedAt: Millis;
+  /** The last times at which a broker was overloaded, and at which time was lost (machines/host-session.ts). */
+  readonly overloadedAt: Millis;
+  readonly delayedAt: Millis;
+  readonly deafAt: Millis;
+}
+
+export interface Excuses {
+  /** Call this before each round of evaluations. */
+  refresh(): void;
+  /** @param isPartial true if some shards are missing from the values of the rule. */
+  isExcused(rule: Rule, isPartial: boolean): boolean;
+}
+
+export interface ExcusesPorts {
+  readonly trouble: () => ClusterTrouble;
+  readonly leaderlessShards: () => number;
+  readonly rules: () => ReadonlyMap<string, Rule>;
+  readonly clock: Clock;
+}
+
+const { rowsLateMs, excusedMaxMs } = limits.alerts;
+
+export function createExcuses({ trouble, leaderlessShards, rules, clock }: ExcusesPorts): Excuses {
+  /** For each rule, the time since which it has been in doubt without interruption. */
+  const doubtedSince = new Map<string, Millis>();
+  let refreshedAt = Number.NEGATIVE_INFINITY;
+  let leaderlessAt = Number.NEGATIVE_INFINITY;
+
+  function isWithinLimit(rule: string, isDoubted: boolean, at: Millis): boolean {
+    if (!isDoubted) doubtedSince.delete(rule);
+    else if (!doubtedSince.has(rule)) doubtedSince.set(rule, at);
+    return isDoubted && at - (doubtedSince.get(rule) ?? at) < excusedMaxMs;
+  }
+
+  return {
+    refresh() {
+      const at = clock.monotonic();
+      // This broker has not evaluated rules for a while, so the cluster may have been without a leader.
+      const isNewLeader = at - refreshedAt > rowsLateMs;
+      if (isNewLeader) doubtedSince.clear();
+      if (isNewLeader || leaderlessShards() > 0) leaderlessAt = at;
+      refreshedAt = at;
+      for (const name of doubtedSince.keys()) if (!rules().has(name)) doubtedSince.delete(name);
+    },
+    isExcused(rule, isPartial) {
+      const at = clock.monotonic();
+      const { isLagging, overloadedAt, delayedAt, deafAt } = trouble();
+      const lingersMs = SYMPTOMS_OF_OVERLOAD.get(rule.name);
+      if (lingersMs !== undefined && rules().get(OVERLOAD_RULE)?.off === false)
+        return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < lingersMs;
+      // Agents of version 0.1.0 do not help to tell the error of their clocks from waiting (ingest/report-session.ts).
+      if (rule.metric !== 'vedette.host.clock_skew' && !firesOnMissingRows(rule)) return false;
+      const mayRowsBeLate = isPartial || at - Math.max(delayedAt, leaderlessAt) < rowsLateMs;
+      return isWithinLimit(rule.name, mayRowsBeLate, at) || at - deafAt < rowsLateMs;
+    },
+  };
+}

@@ -1,0 +1,85 @@
+// An overload can keep the cluster from recording the alert about it, or from sending it. Then a broker tells the receivers by itself.
+//
+// Invariant: receivers get either this alarm or the recorded alert. Brokers that cannot hear each other send one alarm each.
+// The alert also stands for `no-quorum` and `no-writes`, if the overload explains them.
+import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
+import { builtInRules, OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
+import { levelOf } from '../../core/alerts/level.ts';
+import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import type { BrokerId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { ClusterTrouble } from './excuses.ts';
+import { createUnrecordedAlarm, type UnrecordedAlarmPorts } from './unrecorded-alarm.ts';
+
+export interface OverloadAlarm {
+  hasFired(): boolean;
+  /** True if the alarm of some broker has told the receivers of this recorded alert. */
+  hasAnnounced(alert: AgreedAlert): boolean;
+  /** True if the brokers may have no leader, or store nothing, only because they are overloaded. */
+  explainsOutage(): boolean;
+  stop(): void;
+}
+
+export interface OverloadAlarmPorts extends Omit<UnrecordedAlarmPorts, 'hasLowestId'> {
+  readonly self: BrokerId;
+  readonly trouble: () => ClusterTrouble;
+  readonly rules: () => ReadonlyMap<string, Rule>;
+  readonly recorded: () => Pick<AlertLog, 'active'>;
+}
+
+const KEY = alertKey({ rule: OVERLOAD_RULE, subject: 'cluster' });
+
+export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
+  const { self, trouble, clock } = ports;
+  const recorded = () => ports.recorded().active.get(KEY);
+  const sinceAnnouncedMs = () => clock.monotonic() - trouble().announcedAt;
+
+  /** Undefined if a user has switched the rule off, or replaced it. */
+  function rule(): Rule | undefined {
+    const found = ports.rules().get(OVERLOAD_RULE);
+    return found?.metric === OVERLOAD_METRIC && !found.off ? found : undefined;
+  }
+
+  function isBreached(): boolean {
+    const found = rule();
+    return found !== undefined && levelOf(found, trouble().overloaded.length) === 'breached';
+  }
+
+  function isUntold(): boolean {
+    const { state, notified = [] } = recorded() ?? {};
+    return state !== 'pending' && notified.length === 0 && sinceAnnouncedMs() > limits.overload.silentMs;
+  }
+
+  const { message = '', why = '' } = builtInRules.get(OVERLOAD_RULE) ?? {};
+  const alarm = createUnrecordedAlarm(
+    {
+      rule: OVERLOAD_RULE,
+      text: message,
+      why,
+      isSeen: isBreached,
+      isConfirmed: async (hasFired) => hasFired || isUntold(),
+      recordedBeganMs: () => recorded()?.beganMs,
+    },
+    {
+      ...ports,
+      // The links between overloaded brokers are often not `up`.
+      hasLowestId: () => trouble().heard[0] === self,
+      receivers: () => new Map([...ports.receivers()].filter(([name]) => isSentTo(rule(), name))),
+    },
+  );
+
+  return {
+    ...alarm,
+    // Brokers see the end of an overload at slightly different times.
+    hasAnnounced: ({ rule: name, notified, firedMs }) =>
+      name === OVERLOAD_RULE &&
+      notified.length === 0 &&
+      firedMs <= clock.now() - sinceAnnouncedMs() + limits.overload.silentMs,
+    explainsOutage() {
+      const { hearsMajority, overloaded, isLagging } = trouble();
+      // An overloaded broker cannot tell whether the others are alive.
+      if (isBreached()) return hearsMajority || overloaded.includes(self);
+      return rule() !== undefined && hearsMajority && isLagging;
+    },
+  };
+}

@@ -1,0 +1,240 @@
+// Finds out when the brokers themselves make heartbeats and rows wait, so that hosts are not blamed for it.
+//
+//   timer ─▶ row queue ─▶ probe ─▶ statechart (machines/overload.ts) ─▶ a report to every broker, once a second
+//   own waits, reports, missing reports ─▶ lost time ─▶ statecharts of hosts (machines/host-session.ts), alerts (alerts/excuses.ts)
+//
+// Invariants
+//   1. The probe takes the way of an agent's requests, and a report takes the way of host heartbeats. So they wait when these do.
+//   2. Lost time is brought up to date when it is read, because after a pause the timer of a host may fire before the probe's.
+//   3. A broker that stays silent costs only the time that its agents need to leave it.
+import { CoveredTime } from '../../core/covered-time.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { LostTime } from '../../machines/host-session.ts';
+import { type OverloadEffect, overloadMachine } from '../../machines/overload.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { LoadReport } from '../../streams/envelope.ts';
+import type { Inspector } from '../../streams/inspector.ts';
+import { repeat } from '../../streams/repeat.ts';
+import { runMachine } from '../../streams/run-machine.ts';
+import type { ClusterTrouble } from '../alerts/excuses.ts';
+import type { Ingest } from '../ingest/ingest.ts';
+import type { RowQueue } from '../ingest/row-queue.ts';
+import type { Peers } from '../peers/peers.ts';
+
+export interface OverloadWatch {
+  lostTime(): LostTime;
+  trouble(): ClusterTrouble;
+  /** The longest time that a request which is handled now may have waited for this broker. */
+  recentWaitMs(): Millis;
+  stop(): void;
+}
+
+export interface OverloadWatchPorts {
+  readonly self: BrokerId;
+  readonly peers: Pick<Peers, 'views' | 'send' | 'messages' | 'changes' | 'opened' | 'closed'>;
+  readonly queue: Pick<RowQueue, 'add'>;
+  readonly sessions: () => Ingest['trouble'];
+  /** True while this broker tells the receivers of the overload by itself (alerts/unrecorded-alarm.ts). */
+  readonly isAnnouncing: () => boolean;
+  /** The heartbeat interval of agents. */
+  readonly heartbeatMs: () => Millis;
+  readonly clock: Clock;
+  readonly inspector: Inspector;
+  readonly warn: (message: string) => void;
+}
+
+interface Peer {
+  heardAt: Millis;
+  /** The time at which the connection ended, if the broker was not heard after that. */
+  closedAt: Millis | null;
+  /** Null for a broker of version 0.1.0, which sends no reports. */
+  report: LoadReport | null;
+  reportedAt: Millis;
+}
+
+const { probeEveryMs, probeAgainMs } = limits.overload;
+const { stallMs, longStallMs, reconnectMs, silentMs, leaveMs, leaveIntervals, reportValidMs } = limits.overload;
+const { beatMs } = limits.peers;
+const UPDATE_EVERY_MS: Millis = 5;
+const NEVER: Millis = Number.NEGATIVE_INFINITY;
+
+/** After a wait, work has piled up, and agents may have to connect again. */
+const catchUpMs = (waitedMs: Millis): Millis => Math.min(2 * waitedMs, reconnectMs);
+const isOverloaded = ({ state }: LoadReport): boolean => state === 'overloaded' || state === 'recovering';
+const isBehind = ({ state }: LoadReport): boolean => state === 'lagging' || state === 'overloaded';
+
+export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
+  const { self, peers, clock, warn } = ports;
+  const machine = runMachine<typeof overloadMachine, OverloadEffect>(overloadMachine, {
+    id: `${self}/overload`,
+    kind: 'overload',
+    input: undefined,
+    clock,
+    inspector: ports.inspector,
+    onEffect: ({ type }) =>
+      warn(
+        type === 'announceOverload'
+          ? 'this broker is overloaded: its work waits for the processor. Give it more processor time, or add brokers'
+          : 'this broker is no longer overloaded',
+      ),
+  });
+  const others = new Map<BrokerId, Peer>();
+  const delayed = new CoveredTime();
+  const deaf = new CoveredTime();
+  let updatedAt = clock.monotonic();
+  /** The forwarder of this broker's previous process is lost. */
+  let forwarderLostAt = updatedAt;
+  let overloadedAt = NEVER;
+  let announcedAt = NEVER;
+  let longestWait = { ms: 0, endedAt: NEVER };
+  let probeDueAt = updatedAt + probeEveryMs;
+  let probeTimer = clock.after(probeEveryMs, probe);
+
+  function probe(): void {
+    ports.queue.add(0, () => {
+      const at = clock.monotonic();
+      const waitedMs = at - probeDueAt;
+      update(at);
+      if (waitedMs >= recentWaitMs()) longestWait = { ms: waitedMs, endedAt: at };
+      machine.send({ type: 'probed', waitedMs, at });
+      const nextMs = waitedMs < probeAgainMs && machine.snapshot.context.debtMs === 0 ? probeEveryMs : probeAgainMs;
+      probeDueAt = at + nextMs;
+      probeTimer = clock.after(nextMs, probe);
+    });
+  }
+
+  function recentWaitMs(): Millis {
+    const at = clock.monotonic();
+    const isRecent = at - longestWait.endedAt <= Math.max(beatMs, catchUpMs(longestWait.ms));
+    return Math.max(at - probeDueAt, isRecent ? longestWait.ms : 0);
+  }
+
+  function ownReport(at: Millis): LoadReport {
+    const { endedAt, forwarderLostAt: lostAt, holdsHeartbeats } = ports.sessions();
+    const waitMs = recentWaitMs();
+    return {
+      state: machine.snapshot.value,
+      delaysHeartbeats: waitMs >= stallMs || holdsHeartbeats,
+      losesAgents: waitMs >= limits.agent.connectTimeoutMs || at - endedAt < 2 * reconnectMs,
+      lostForwarder: at - lostAt < reconnectMs,
+      isAnnouncing: ports.isAnnouncing(),
+    };
+  }
+
+  /** The brokers that were heard lately, including this one. */
+  function reports(at: Millis): Map<BrokerId, LoadReport | null> {
+    const all = new Map<BrokerId, LoadReport | null>([[self, ownReport(at)]]);
+    for (const [id, { heardAt, report }] of others) if (at - heardAt < reportValidMs) all.set(id, report);
+    return all;
+  }
+
+  const isMajority = (brokers: number): boolean => 2 * brokers > others.size + 1;
+
+  function update(at: Millis): void {
+    // This runs for every heartbeat of a batch.
+    if (at - updatedAt < UPDATE_EVERY_MS) return;
+    let losingAgents = 0;
+    for (const [id, report] of reports(at)) {
+      if (report === null) continue;
+      // The report of a silent broker says nothing about the present (invariant 3).
+      const isCurrent = at - (others.get(id)?.heardAt ?? at) < silentMs;
+      if (isCurrent && (report.delaysHeartbeats || isBehind(report))) delayed.add(updatedAt, at);
+      if (isCurrent && report.lostForwarder) forwarderLostAt = at;
+      if (isOverloaded(report)) overloadedAt = at;
+      if (report.isAnnouncing) announcedAt = at;
+      if (report.state === 'overloaded' && report.losesAgents) losingAgents++;
+    }
+    if (isMajority(losingAgents)) {
+      delayed.add(updatedAt, at);
+      deaf.add(updatedAt, at);
+    }
+    const waitedMs = at - probeDueAt;
+    if (waitedMs >= stallMs) delayed.add(probeDueAt, at + catchUpMs(waitedMs));
+    deaf.add(probeDueAt + longStallMs, at);
+    const leftAfterMs = Math.max(leaveMs, leaveIntervals * ports.heartbeatMs());
+    for (const { heardAt, closedAt } of others.values()) {
+      if (at - heardAt < silentMs) continue;
+      // If the connection has ended, so have those of the agents, or another broker forwards their heartbeats.
+      const leftAt = Math.min(
+        heardAt + leftAfterMs,
+        (closedAt ?? Number.POSITIVE_INFINITY) + limits.agent.connectTimeoutMs,
+      );
+      delayed.add(heardAt, Math.min(at + catchUpMs(at - heardAt), leftAt));
+      forwarderLostAt = Math.max(forwarderLostAt, heardAt + silentMs);
+    }
+    updatedAt = at;
+  }
+
+  function sendReport(to: BrokerId): void {
+    peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load: ownReport(clock.monotonic()) });
+  }
+
+  function noteMembers(): void {
+    const ids = peers.views.map(({ id }) => id);
+    for (const id of others.keys()) if (!ids.includes(id)) others.delete(id);
+    for (const id of ids)
+      if (!others.has(id))
+        others.set(id, { heardAt: clock.monotonic(), closedAt: null, report: null, reportedAt: NEVER });
+  }
+
+  noteMembers();
+  const subscription = peers.changes.subscribe(noteMembers);
+  subscription.add(
+    peers.messages.subscribe(({ from, message }) => {
+      // Every version sends `leads` once a second.
+      if (message.kind !== 'leads' && message.kind !== 'hostHeartbeats') return;
+      const peer = others.get(from);
+      if (peer === undefined) return;
+      const at = clock.monotonic();
+      update(at);
+      peer.heardAt = at;
+      peer.closedAt = null;
+      if (message.kind === 'hostHeartbeats' && message.load !== undefined) {
+        peer.report = message.load;
+        peer.reportedAt = at;
+      } else if (at - peer.reportedAt > reportValidMs) peer.report = null;
+    }),
+  );
+  subscription.add(
+    peers.closed.subscribe((id) => {
+      const peer = others.get(id);
+      if (peer !== undefined) peer.closedAt ??= clock.monotonic();
+    }),
+  );
+  // Connections between overloaded brokers may not last until the next round.
+  subscription.add(peers.opened.subscribe(sendReport));
+  const reporting = repeat(clock, beatMs, () => [...others.keys()].forEach(sendReport));
+
+  return {
+    lostTime() {
+      const at = clock.monotonic();
+      update(at);
+      return { delayedMs: delayed.until(at), deafMs: deaf.until(at), forwarderLostAt };
+    },
+    trouble() {
+      const at = clock.monotonic();
+      update(at);
+      const heard = reports(at);
+      const where = (matches: (report: LoadReport) => boolean): BrokerId[] =>
+        [...heard].flatMap(([id, report]) => (report !== null && matches(report) ? [id] : [])).sort();
+      return {
+        heard: [...heard.keys()].sort(),
+        hearsMajority: isMajority(heard.size),
+        overloaded: where(isOverloaded),
+        isLagging: where(isBehind).length > 0,
+        announcedAt,
+        overloadedAt,
+        delayedAt: delayed.end,
+        deafAt: deaf.end,
+      };
+    },
+    recentWaitMs,
+    stop() {
+      probeTimer.cancel();
+      reporting.cancel();
+      subscription.unsubscribe();
+      machine.stop();
+    },
+  };
+}

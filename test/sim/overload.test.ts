@@ -1,0 +1,109 @@
+// watchdog: 120s
+// The brokers do not blame hosts for their own trouble. Complete brokers run on virtual time. scenarios/alerts/overload.yaml starves all of them.
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { prometheus } from '../../src/core/proto.ts';
+import { allReady, answerOf, listHosts, startAgent } from '../support/scenes.ts';
+
+const test = suite('overload');
+
+async function withReceiver(brokers: number) {
+  const fired: string[] = [];
+  const sendMessage: SendMessage = async (_, { body }) => {
+    const { alerts } = JSON.parse(body) as { alerts: { text: string; state: string }[] };
+    for (const { text, state } of alerts) if (state === 'firing') fired.push(text);
+  };
+  const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, sendMessage });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  const first = cluster.ids[0] as BrokerId;
+  const { alerts } = cluster.broker(first);
+  await answerOf(cluster, 'the receiver is stored', alerts.putReceiver('ops', { url: 'https://example.com/' }));
+  return { cluster, fired, first, alerts };
+}
+
+async function stall(cluster: World, id: BrokerId, stallMs: number, runMs: number, times = 1): Promise<void> {
+  for (let round = 0; round < times; round++) {
+    cluster.pause(id);
+    await cluster.advance(stallMs);
+    cluster.resume(id);
+    await cluster.advance(runMs);
+  }
+}
+
+test('after a long pause no host is offline, and a rule about missing rows waits for the rows that agents kept', async () => {
+  const { cluster, fired, first, alerts } = await withReceiver(1);
+  const { agent, sampling } = startAgent(cluster, 'web-1', 1);
+  await cluster.advance(3_000);
+  const rule = { promql: 'absent_over_time({instance="web-1",__name__!~"up|target_info"}[10s])', message: 'No rows' };
+  await answerOf(cluster, 'the rule is stored', alerts.putRule('no-rows', rule, undefined));
+  await stall(cluster, first, 120_000, 30_000);
+  assert.equal(fired, []);
+  sampling.works = false;
+  await cluster.until('the alert fires', () => fired.length === 1, 17_000);
+  agent.stop();
+  await cluster.until('a dead host is found as fast as ever', () => fired.includes('web-1 is offline'), 22_000);
+});
+
+test('lasting mild trouble is no overload, and does not hide a dead host', async () => {
+  const { cluster, fired, first } = await withReceiver(1);
+  const [alive, dead] = [startAgent(cluster, 'web-1', 1), startAgent(cluster, 'web-2', 2)];
+  await cluster.advance(3_000);
+  dead.agent.stop();
+  await stall(cluster, first, 1_000, 4_000, 12);
+  assert.equal(fired, ['web-2 is offline']);
+  alive.agent.stop();
+});
+
+test('one overloaded broker of three is named, and does not hide a dead host', async () => {
+  const { cluster, fired, first } = await withReceiver(3);
+  const bad = cluster.ids[2] as BrokerId;
+  const [alive, dead] = [startAgent(cluster, 'web-1', 1, 5_000), startAgent(cluster, 'web-2', 2, 5_000)];
+  await cluster.advance(6_000);
+  dead.agent.stop();
+  await stall(cluster, bad, 2_500, 100, 21);
+  assert.equal(cluster.broker(first).view.status().overloaded, [bad]);
+  assert.equal(fired, ['The brokers are overloaded', 'web-2 is offline']);
+  alive.agent.stop();
+});
+
+test('a host that reports by remote write once a minute stays online while the broker restarts', async () => {
+  const { cluster, fired, first } = await withReceiver(1);
+  const labels = Object.entries({ __name__: 'load', instance: 'web-1' }).map(([name, value]) => ({ name, value }));
+  const timeseries = [{ labels, samples: [{ timestamp: cluster.clock.now(), value: 1 }] }];
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const sent = cluster.fetchJson(`http-${first}:1`, '/prometheus/api/v1/write', { method: 'POST', body });
+  await answerOf(cluster, 'the samples are acknowledged', sent);
+  await cluster.advance(10_000);
+  cluster.crash(first);
+  cluster.start(first);
+  await cluster.advance(60_000);
+  assert.is((await listHosts(cluster, first))[0]?.state, 'online');
+  await cluster.until('it is reported, because it sends no more', () => fired.length === 1, 270_000);
+});
+
+test('heartbeats that wait on their way do not make a clock look wrong', async () => {
+  const { cluster, first } = await withReceiver(1);
+  const responses = cluster.client(cluster.addresses[0] ?? '').reportMetrics();
+  const answers = responses.inbox.subscribe({ error() {} });
+  responses.outbox.next({ hello: { agentId: 'a', hostId: 'web-1' } });
+  async function skewAfter(aheadMs: number, waitedMs: number): Promise<unknown> {
+    for (let beat = 0; beat < 7; beat++) {
+      const serverTimeMs = cluster.clock.now() - waitedMs;
+      responses.outbox.next({ heartbeat: { sentAtMs: serverTimeMs + aheadMs, serverTimeMs } });
+      await cluster.advance(5_000);
+    }
+    return (await listHosts(cluster, first))[0]?.clockSkewMs;
+  }
+  assert.is(await skewAfter(0, 8_000), 0);
+  assert.is(await skewAfter(-7_000, 8_000), -7_000);
+  assert.is(await skewAfter(7_000, 0), 7_000);
+  answers.unsubscribe();
+});
+
+test.run();
