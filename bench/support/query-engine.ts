@@ -11,6 +11,7 @@ import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { pack } from '../../src/core/series-codec.ts';
+import { finish } from '../../src/core/work.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { ms, now, type Report, spreadOf } from './figures.ts';
 import { createFleet } from './fleet.ts';
@@ -86,7 +87,7 @@ export async function benchEngine(bench: QueryBench): Promise<void> {
     for (let began = now(), until = began + flags.seconds * 1_000, warm = began + 500; began < until; began = now()) {
       const reducing = run(shards, query);
       const posted = now();
-      merge(query, [await reducing]);
+      finish(merge(query, [await reducing]));
       if (began < warm) continue;
       latencies.push(now() - began);
       inLoop.push(posted - began);

@@ -14,6 +14,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
   query: 'aggregates and the top k',
+  promql: 'every PromQL function at its limits, while rows are acknowledged',
   history: 'queries over files on disk',
   push: 'live rows to browsers',
   redis: 'rows into Redis',

@@ -1,12 +1,19 @@
 // Suggests the correct spelling of a word, for error messages.
 
+/** Pairs of letters that one search compares, in about 10 ms. A hint is not worth a longer pause, so the other words are left out. */
+const CELLS_MAX = 1_000_000;
+
 /** The most similar word in `known`, or undefined if none is similar enough: `host-id` for `id`, `listen` for `listne`. */
 export function nearest(word: string, known: readonly string[]): string | undefined {
   const longer = known.find((candidate) => candidate.split('-').includes(word));
   if (longer !== undefined) return longer;
   let best: string | undefined;
   let least = Math.max(2, Math.floor(word.length / 3)) + 1;
+  let cells = 0;
   for (const candidate of known) {
+    if (Math.abs(word.length - candidate.length) >= least) continue;
+    cells += word.length * candidate.length;
+    if (cells > CELLS_MAX) break;
     const distance = editDistance(word, candidate);
     if (distance < least) {
       least = distance;

@@ -1,7 +1,9 @@
 // Names of metrics, hosts and labels, and patterns that select them. A pattern is a name or a glob (`*` matches any characters, `?` one).
 // Metric patterns may have labels in braces: `system.network.io{network.io.direction=receive}`.
+import { cached } from './cached.ts';
 import { invalidArgument } from './errors.ts';
 import type { SeriesDefinition } from './frame.ts';
+import { each, type Work } from './work.ts';
 
 const METRIC_NAME = /^[A-Za-z_:][A-Za-z0-9_.:/-]{0,199}$/;
 const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;
@@ -33,11 +35,15 @@ const valueInKey = (value: string): string =>
     ? JSON.stringify(value)
     : value;
 
+export const isGlob = (pattern: string): boolean => /[*?]/.test(pattern);
+
 /** Returns a function that tests a text against a glob. No pattern takes exponential time. */
 export function compileGlob(pattern: string): (text: string) => boolean {
   if (pattern === '*') return () => true;
-  if (!/[*?]/.test(pattern)) return (text) => text === pattern;
-  return (text) => globMatches(pattern, text);
+  if (!isGlob(pattern)) return (text) => text === pattern;
+  // With single stars, the time depends on the text alone, however long the pattern is.
+  const glob = pattern.replace(/\*+/g, '*');
+  return (text) => globMatches(glob, text);
 }
 
 /** Greedy matching that only ever backtracks to the last `*` (Kirk Krauss, 2008). */
@@ -68,8 +74,33 @@ function globMatches(pattern: string, text: string): boolean {
 /** Returns a function that tells whether a name matches any of the patterns. Without patterns, all names match. */
 export function matchNames(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => true;
-  const tests = patterns.map(compileGlob);
-  return (name) => tests.some((matches) => matches(name));
+  const names = new Set(patterns.filter((pattern) => !isGlob(pattern)));
+  const tests = patterns.filter(isGlob).map(compileGlob);
+  const matches = (name: string) => names.has(name) || tests.some((test) => test(name));
+  if (globsLength(patterns) < SHORT_GLOBS) return matches;
+  const known = cached(learned, patterns, () => new Map());
+  return (name) => known.get(name) ?? matches(name);
+}
+
+const learned = new WeakMap<readonly string[], Map<string, boolean>>();
+/** Globs with fewer characters take at most a few microseconds for the name of a host. */
+const SHORT_GLOBS = 200;
+
+/** The characters in all globs. Matching a text takes at most that many steps for each of its characters. */
+export const globsLength = (patterns: readonly string[]): number =>
+  patterns.reduce((sum, pattern) => sum + (isGlob(pattern) ? pattern.length : 0), 0);
+
+/** Matches names in advance if there are many globs, so that `matchNames` with the same array answers at once where no pause is possible. */
+export function* learnNames(patterns: readonly string[], names: () => Iterable<string>): Work<void> {
+  const length = globsLength(patterns);
+  if (length < SHORT_GLOBS) return;
+  const matches = matchNames(patterns);
+  const known = cached(learned, patterns, () => new Map());
+  yield* each(
+    names(),
+    (name) => (length * name.length) / 10,
+    (name) => known.set(name, matches(name)),
+  );
 }
 
 /**

@@ -1,5 +1,6 @@
 // Limits the number of calls that run at the same time.
 import { VedetteError } from '../core/errors.ts';
+import { whenAborted } from './run-work.ts';
 
 /** Calls `run` for all items, in order, with at most `limit` calls at the same time. If one fails, it rejects at once, but the others go on. */
 export async function forEachConcurrently<Item>(
@@ -22,24 +23,39 @@ export interface QueueLimits {
 
 /**
  * Returns a function that runs a few queries at a time, so that they do not fill the memory. It throws VedetteError RESOURCE_EXHAUSTED if too
- * many are waiting.
+ * many are waiting. A query whose signal is aborted leaves the queue, with the reason as its error.
  */
-export function createQueryQueue({ atOnce, waitingMax }: QueueLimits): <T>(query: () => Promise<T>) => Promise<T> {
-  const waiting: (() => void)[] = [];
+export function createQueryQueue({
+  atOnce,
+  waitingMax,
+}: QueueLimits): <T>(query: () => Promise<T>, signal?: AbortSignal) => Promise<T> {
+  const waiting = new Set<() => void>();
   let running = 0;
-  return async (query) => {
+  return async (query, signal) => {
+    signal?.throwIfAborted();
     if (running >= atOnce) {
-      if (waiting.length >= waitingMax) {
-        const message = `too many queries: ${waiting.length} are waiting; try again later`;
+      if (waiting.size >= waitingMax) {
+        const message = `too many queries: ${waiting.size} are waiting; try again later`;
         throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
       }
       // A query that ends hands its slot to the first waiting one, so that a new query cannot jump the queue.
-      await new Promise<void>((resolve) => waiting.push(resolve));
+      await new Promise<void>((resolve, reject) => {
+        const begin = () => {
+          waiting.delete(begin);
+          stopListening();
+          resolve();
+        };
+        waiting.add(begin);
+        const stopListening = whenAborted(signal, (reason) => {
+          waiting.delete(begin);
+          reject(reason);
+        });
+      });
     } else running++;
     try {
       return await query();
     } finally {
-      const next = waiting.shift();
+      const [next] = waiting;
       if (next === undefined) running--;
       else next();
     }

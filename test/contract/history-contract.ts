@@ -7,6 +7,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { hostRows, valuesOf } from '../support/rows.ts';
@@ -108,7 +109,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   async function matches(store: HistoryStore, query: HistoryReduce, rows: readonly HostRows[]): Promise<void> {
     const { request } = query;
-    const { groups } = merge(request, [await store.reduce(query)]);
+    const { groups } = finish(merge(request, [await store.reduce(query)]));
     const metric = request.metrics[0] ?? '';
     const selected = samplesOf(rows, request.by).filter(({ series: own }) => own.split('{')[0] === metric);
     const expected = bruteForce(request, selected);
@@ -154,7 +155,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       by: ['host'],
       labels: { rack: '2', mode: 'user' },
     });
-    const { groups } = merge(query.request, [await store.reduce(query)]);
+    const { groups } = finish(merge(query.request, [await store.reduce(query)]));
     const selected = samplesOf(rows, ['host', 'mode']).filter(({ group }) => /^[bc],user$/.test(group));
     assert.equal(
       groups.map(({ key, values }) => [key[0], values[0]]),
@@ -239,7 +240,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
         ['stddev', Number.NaN],
       ] as const) {
         const query = queryFor({ fn: parseFunction(fn), metrics: ['cpu'], ...range });
-        const [group] = merge(query.request, [await store.reduce(query)]).groups;
+        const [group] = finish(merge(query.request, [await store.reduce(query)])).groups;
         assert.is(String(group?.values[0]), String(expected), fn);
       }
     }
@@ -253,7 +254,9 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     ];
     await store.store(0, { first: 1, last: 1 }, oneChunk(rows), 0);
     const query = queryFor({ fn: parseFunction('stddev'), metrics: ['cpu'], endMs: START + 600_000 });
-    const [huge, usual] = merge(query.request, [await store.reduce(query)]).groups.map(({ values }) => values[0]);
+    const [huge, usual] = finish(merge(query.request, [await store.reduce(query)])).groups.map(
+      ({ values }) => values[0],
+    );
     assert.equal([Number.isFinite(huge), usual], [false, 0]);
   });
 

@@ -9,6 +9,7 @@ import { parseFunction } from '../../src/core/compute/functions.ts';
 import type { Job } from '../../src/core/compute/job.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { finish } from '../../src/core/work.ts';
 import { series } from '../support/fake-shard.ts';
 import { THROWS } from '../support/reduce-worker.ts';
 import { hostRows } from '../support/rows.ts';
@@ -56,7 +57,7 @@ export function reducePoolContract(name: string, create: () => ReducePool, faili
     const reducing = reduce([{ id: 0, window, hosts: new Map() }], request);
     // Emptying the window must not take the rows away from the running query.
     window.takeOver(createHotWindow(budget));
-    const { groups, rest } = merge(request, [await reducing]);
+    const { groups, rest } = finish(merge(request, [await reducing]));
     assert.equal([groups[0]?.key, [...(groups[0]?.values ?? [])], [...(rest?.values ?? [])]], [['h2'], [5], [3]]);
     assert.is(window.newest('h1' as HostId), undefined);
     assert.is(pool.figures.done, 1);

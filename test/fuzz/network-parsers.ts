@@ -51,6 +51,7 @@ import { hostRows } from '../support/rows.ts';
 import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
 import { ofMessages, variantsOf } from './messages.ts';
+import { finish } from '../../src/core/work.ts';
 
 const { v1 } = vedette;
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
@@ -65,7 +66,7 @@ function selectionsOf(text: string): Selection[] {
   const evaluation = evaluate({ ...range, text, expr, warn() {} });
   const found: Selection[] = [];
   for (let next = evaluation.next(); next.done !== true; next = evaluation.next([]))
-    if (next.value !== null) found.push(next.value);
+    if (typeof next.value !== 'number') found.push(next.value);
   return found;
 }
 
@@ -75,18 +76,24 @@ const selections = [
 ].flatMap(selectionsOf);
 const sampleTimes = Float64Array.from({ length: 20 }, (_, at) => NOW - 100_000 + at * 5_000);
 const sampleValues = sampleTimes.map((time) => time % 7);
-const selectSample = (selection: Selection) => selectSteps({ times: sampleTimes, values: sampleValues }, selection);
+const selectSample = (selection: Selection) =>
+  finish(selectSteps({ times: sampleTimes, values: sampleValues }, selection));
 const encodedSeries = selections.map((selection) =>
-  encodeFound({
-    partial: {
-      series: [
-        { labels: { __name__: 'a', b: 'c' }, ...(selectSample(selection) ?? { values: sampleValues, has: text('') }) },
-      ],
-      missingThroughMs: NOW,
-      isThinned: true,
-    },
-    missing: [3 as ShardId],
-  }),
+  finish(
+    encodeFound({
+      partial: {
+        series: [
+          {
+            labels: { __name__: 'a', b: 'c' },
+            ...(selectSample(selection) ?? { values: sampleValues, has: text('') }),
+          },
+        ],
+        missingThroughMs: NOW,
+        isThinned: true,
+      },
+      missing: [3 as ShardId],
+    }),
+  ),
 );
 
 const schemas = createSchemaCache();
@@ -287,7 +294,9 @@ export const networkParsers: readonly Parser[] = [
     ),
     (bytes) => selectSample(decodeSelection(bytes).request),
   ),
-  ofGuarded('selected series between brokers', variantsOf(v1.SelectedPart, encodedSeries), decodeFound),
+  ofGuarded('selected series between brokers', variantsOf(v1.SelectedPart, encodedSeries), (bytes) =>
+    finish(decodeFound(bytes)),
+  ),
   ofValues(
     'alert rules',
     [
@@ -375,8 +384,8 @@ export const networkParsers: readonly Parser[] = [
   ),
   ofGuarded(
     'partial results',
-    variantsOf(v1.ReducedPart, [encodePart({ partial, missing: [3 as ShardId] })]),
-    (bytes) => decodePart(reduce, bytes),
+    variantsOf(v1.ReducedPart, [finish(encodePart({ partial, missing: [3 as ShardId] }))]),
+    (bytes) => finish(decodePart(reduce, bytes)),
   ),
   ofGuarded(
     'rows between brokers',

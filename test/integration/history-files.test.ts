@@ -26,6 +26,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { historyFile, parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { finish } from '../../src/core/work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
@@ -105,7 +106,7 @@ const queryFor = (fn: string, stepMs: number | null = null): HistoryReduce => ({
 /** Counts in rollups; with a step that is no whole minute, in samples. */
 async function count(store: HistoryStore, stepMs: number | null = null): Promise<number> {
   const query = queryFor('count', stepMs);
-  const [group] = merge(query.request, [await store.reduce(query)]).groups;
+  const [group] = finish(merge(query.request, [await store.reduce(query)])).groups;
   return group?.samples.reduce((sum, samples) => sum + samples, 0) ?? 0;
 }
 const ODD_STEP = HOUR + 1_000;
@@ -248,7 +249,7 @@ test('old samples go before their rollups, and answers say what is missing', asy
   await store.tidy(START + 6 * HOUR);
   // Hours five and six are left as samples, and hours three to six as rollups.
   const byHour = queryFor('count', HOUR);
-  const result = merge(byHour.request, [await store.reduce(byHour)]);
+  const result = finish(merge(byHour.request, [await store.reduce(byHour)]));
   assert.equal([...(result.groups[0]?.values ?? [])].map((value) => value || 0).slice(0, 7), [
     0,
     0,
@@ -263,7 +264,7 @@ test('old samples go before their rollups, and answers say what is missing', asy
   const seconds = queryFor('count');
   const [startMs, endMs] = [START + 2 * HOUR + 10_000, START + 2 * HOUR + 50_000];
   const minute = await store.reduce({ ...seconds, request: { ...seconds.request, startMs, endMs } });
-  assert.is(merge(seconds.request, [minute]).groups[0]?.values[0], 6);
+  assert.is(finish(merge(seconds.request, [minute])).groups[0]?.values[0], 6);
   const refused = await store.reduce(queryFor('p95')).then(() => '', describeError);
   assert.match(refused, /p95 needs all samples, and they are complete only since 2026-12-10T10:00:00/);
   store.stop();
@@ -354,7 +355,7 @@ test('a new replica copies the files; a flipped bit is found, said, and repaired
   const damaged = open(here, { warn: (line) => log.push(line) });
   const query = queryFor('count');
   const partial = await damaged.reduce(query);
-  assert.is(merge(query.request, [partial]).groups[0]?.values[0], (parts - 1) * ROWS);
+  assert.is(finish(merge(query.request, [partial])).groups[0]?.values[0], (parts - 1) * ROWS);
   assert.is(partial.missingThroughMs, START + HOUR - 10_000);
   assert.is(damagedIn(damaged), 1);
 
@@ -406,7 +407,7 @@ test('files of earlier versions are read and merged together with new ones', asy
     const expected = Array.from({ length: parts * ROWS }, (_, row) => (row % ROWS) / 10);
     assert.equal([...(columns[0]?.values ?? [])], expected);
     const query = queryFor('max', HOUR);
-    const [group] = merge(query.request, [await mixed.reduce(query)]).groups;
+    const [group] = finish(merge(query.request, [await mixed.reduce(query)])).groups;
     assert.equal(
       [...(group?.values ?? [])].slice(0, parts),
       Array.from({ length: parts }, () => (ROWS - 1) / 10),

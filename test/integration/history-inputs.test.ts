@@ -11,6 +11,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { finish } from '../../src/core/work.ts';
 import { hostRows } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -49,8 +50,9 @@ async function reduce(store: HistoryStore, fn: string, by: string[], metrics = [
     ...{ startMs: START, endMs: START + 3 * HOUR, stepMs },
   };
   const hosts = [{ host, labels: {}, sinceMs: 0 }];
-  return merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request })])
-    .groups;
+  return finish(
+    merge(request, [await store.reduce({ shards: [0], beforeMs: END, recent: [], next: [], hosts, request })]),
+  ).groups;
 }
 
 test('units that SQL cannot hold are written, merged and read', async () => {

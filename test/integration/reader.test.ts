@@ -5,7 +5,7 @@ import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
 import { createEngineClient } from '../../src/actors/history/engine-client.ts';
 import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { createReader } from '../../src/actors/reader/create-reader.ts';
-import type { Pace, Reader, SeriesSet } from '../../src/actors/reader/reader.ts';
+import type { Reader, SeriesSet } from '../../src/actors/reader/reader.ts';
 import type { Files } from '../../src/actors/reader/sources.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
@@ -22,6 +22,8 @@ import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { selectSeries } from '../../src/core/prometheus/selector.ts';
+import { finish } from '../../src/core/work.ts';
+import type { Pace } from '../../src/streams/run-work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
@@ -131,7 +133,7 @@ async function linesOf<Series>(set: SeriesSet<Series>, lineOf: (series: Series) 
   return lines.sort();
 }
 
-const EVERYTHING = { selector: selectSeries([{ label: '__name__', op: '!=', value: '' }]), ...RANGE };
+const EVERYTHING = { selector: finish(selectSeries([{ label: '__name__', op: '!=', value: '' }])), ...RANGE };
 
 test('aggregates and top k are the same, and have each group once', async () => {
   const top = { k: 2, lowest: false, rest: true };
@@ -161,7 +163,7 @@ test('aggregates and top k are the same, and have each group once', async () => 
     };
     const nameOf = (key: string, at: number) => (request.by[at] === 'series' ? seriesKey(decodeSeries(key)) : key);
     const { groups } = await assertSame(`${fn} ${JSON.stringify(change)}`, async (reader, shard) => {
-      const result = merge(request, [await reader.reduce([shard], request)]);
+      const result = finish(merge(request, [await reader.reduce([shard], request)]));
       return {
         groups: [...result.groups, ...(result.rest === null ? [] : [{ ...result.rest, key: [] }])].map(
           ({ key, values, samples }) => ({
@@ -216,7 +218,11 @@ test('a host with many series is read in batches, and the caller can cancel the 
   const many = Array.from({ length: 1_000 }, (_, n) => series('many', '', 'gauge', { n: `${n}` }));
   window.add(hostRows('a', many, [START + MINUTE], many.keys()));
   window.add(hostRows('a', many.toReversed(), [START + 2 * MINUTE], many.keys()));
-  const query = { selector: selectSeries([{ label: '__name__', op: '=', value: 'many' }]), ...RANGE, thinnings: [] };
+  const query = {
+    selector: finish(selectSeries([{ label: '__name__', op: '=', value: 'many' }])),
+    ...RANGE,
+    thinnings: [],
+  };
   const sizes: number[] = [];
   for await (const batch of (await reader.samples([shard], query, GO_ON)).batches) {
     sizes.push(batch.length);

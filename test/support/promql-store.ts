@@ -6,11 +6,12 @@ import {
   type QueryValue,
   type SelectedSeries,
 } from '../../src/core/promql/evaluate.ts';
-import { compileMatchers } from '../../src/core/promql/matchers.ts';
+import { compileMatchers, resolved } from '../../src/core/promql/matchers.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { type Labels, labelKey, type Samples } from '../../src/core/promql/samples.ts';
 import { type Selection, selectSteps, spanOf } from '../../src/core/promql/select.ts';
 import { type Warning, warningTexts } from '../../src/core/promql/warnings.ts';
+import { finish } from '../../src/core/work.ts';
 
 export interface StoredSample {
   readonly time: number;
@@ -22,20 +23,20 @@ export function createPromqlStore() {
   const series = new Map<string, { readonly labels: Labels; samples: StoredSample[] }>();
 
   function select(selection: Selection): SelectedSeries[] {
-    const matches = compileMatchers(selection.matchers);
+    const matches = finish(compileMatchers(selection.matchers));
     const { fromMs, toMs } = spanOf(selection);
     return [...series.values()].flatMap(({ labels, samples }): SelectedSeries[] => {
-      if (!matches(labels)) return [];
+      if (!finish(resolved(matches(labels)))) return [];
       const all = toSamples(samples.filter(({ time }) => time > fromMs && time <= toMs));
       if (selection.fn === 'samples') return [{ labels, ...all, has: new Uint8Array(all.times.length).fill(1) }];
-      const found = selectSteps(all, selection);
+      const found = finish(selectSteps(all, selection));
       return found === null ? [] : [{ labels, ...found }];
     });
   }
 
   function run<T>(evaluation: Evaluation<T>): T {
     let next = evaluation.next();
-    while (next.done !== true) next = evaluation.next(next.value === null ? [] : select(next.value));
+    while (next.done !== true) next = evaluation.next(typeof next.value === 'number' ? [] : select(next.value));
     return next.value;
   }
 

@@ -22,6 +22,7 @@ import { hostMetrics } from '../../src/core/host-metrics.ts';
 import { promqlName } from '../../src/core/prometheus/names.ts';
 import { formatPromql } from '../../src/core/promql/format.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
+import { finish } from '../../src/core/work.ts';
 import { runPromqlScript } from '../support/promql-script.ts';
 import { createPromqlStore } from '../support/promql-store.ts';
 
@@ -65,6 +66,28 @@ test('a formatted query means the same', () => {
 
 test('if a query uses the dotted name of a metric, the error gives its PromQL name', () => {
   assert.throws(() => parsePromql('avg(system.cpu.utilization)'), /is called system_cpu_utilization_ratio/);
+});
+
+test('a query that could not end in time is refused before it starts, but panels over a month are not', () => {
+  const query = (text: string, rangeMs: number, stepMs: number) =>
+    createPromqlStore().query(text, { startMs: 1e12, endMs: 1e12 + rangeMs, stepMs });
+  const table = [
+    ['quantile_over_time(0.5, vector(time()%977)[10h:1s])', /quantile_over_time would read about .* use a longer step/],
+    [`x{a=~"${'(.*a){1000}'.repeat(100)}"}`, /instructions; at most 40000 are allowed: use fewer counts/],
+    [`x{${'a=~"(a.){999}",'.repeat(100)}}`, /instructions; at most 40000/],
+    [`label_replace(vector(1), "a", "", "", "(?i)${'[B-\\\\x{1e942}]'.repeat(100)}")`, /instructions; at most 40000/],
+    [`${'-'.repeat(2_500)}x`, /more than 1200 levels/],
+  ] as const;
+  for (const [text, message] of table) assert.throws(() => query(text, 10_000_000, 1_000), message);
+  const [month, step] = [30 * 86_400_000, 3_600_000];
+  const hosts = Array.from({ length: 1_500 }, (_, at) => `web-${at}\\\\.example`).join('|');
+  for (const text of [
+    'quantile_over_time(0.95, vector(time())[1d:1m])',
+    'avg_over_time(vector(time())[30d:5m])',
+    `absent(x{instance=~"(${hosts}):9100"})`,
+    `${'-'.repeat(1_100)}vector(1)`,
+  ])
+    assert.is(query(text, month, step).value.type, 'vector');
 });
 
 test('a query that would fill the memory is refused', () => {
@@ -123,13 +146,13 @@ test('a range of a hundred years is refused, and series can be listed over it', 
   assert.match(describeError(error), /use a shorter one/);
 });
 
-test('an alert rule sees a value of minus infinity', async () => {
+test('an alert rule sees a value of minus infinity', () => {
   const rule = parseRule('low', { promql: 'ln(x)', when: 'below', threshold: 0 });
   const series = [
     { labels: { instance: 'web-1' }, values: Float64Array.of(-Infinity), has: Uint8Array.of(1), dropsName: false },
   ];
-  const query = async () => ({ value: { type: 'vector', series } as const, warnings: [] });
-  const { subjects } = await promqlValues({ query }, rule, { startMs: 1_000, endMs: 1_000, stepMs: 1_000 });
+  const answer = { value: { type: 'vector', series } as const, warnings: [] };
+  const { subjects } = finish(promqlValues(answer, rule, { startMs: 1_000, endMs: 1_000, stepMs: 1_000 }));
   assert.is(subjects.get('web-1')?.get(1_000), Number.NEGATIVE_INFINITY);
 });
 

@@ -16,6 +16,7 @@ import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRecord, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
+import { finish } from '../../src/core/work.ts';
 import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { hostRecord } from '../support/fake-shard.ts';
 import { hostRows } from '../support/rows.ts';
@@ -93,14 +94,17 @@ function fleetOf(blocks: readonly Block[]) {
       const memory = shard.budget.read(request.startMs, request.endMs);
       // It is safe to release the memory already, because no more rows are added.
       memory.release();
-      return plan(request, [shard], memory, shard.budget.numbers);
+      return finish(plan(request, [shard], memory, shard.budget.numbers));
     });
   const answer = (implementation: Reduce, request: ReduceRequest) =>
-    merge(
-      request,
-      planned(request).map(
-        ({ job, nameGroups: name }) =>
-          decodePart(request, encodePart({ partial: name(implementation(job)), missing: [] })).partial,
+    finish(
+      merge(
+        request,
+        planned(request).map(
+          ({ job, nameGroups: name }) =>
+            finish(decodePart(request, finish(encodePart({ partial: finish(name(implementation(job))), missing: [] }))))
+              .partial,
+        ),
       ),
     );
   const jobs = (request: ReduceRequest) => planned(request).map(({ job }) => job);

@@ -9,6 +9,7 @@ import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
+import { finish } from '../../src/core/work.ts';
 import { series } from '../support/fake-shard.ts';
 import { hostRows } from '../support/rows.ts';
 import { fc } from '../support/fast-check.ts';
@@ -77,10 +78,10 @@ test('a query sees the same rows until it ends, whatever is added, evicted or dr
           const request = sumUntil(time);
           const memory = budget.read(request.startMs, request.endMs);
           const shards = windows.map((window) => ({ window, hosts: new Map() }));
-          const { job, nameGroups: name } = plan(request, shards, memory, budget.numbers);
+          const { job, nameGroups: name } = finish(plan(request, shards, memory, budget.numbers));
           const expected = sumsOf(windows, time);
           const check = () => {
-            const { groups } = merge(request, [name(reduce(job))]);
+            const { groups } = finish(merge(request, [finish(name(reduce(job)))]));
             assert.equal(Object.fromEntries(groups.map(({ key, values }) => [key[0], values[0]])), expected);
           };
           readers.push({ check, end: memory.release });

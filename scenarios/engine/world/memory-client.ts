@@ -126,19 +126,26 @@ export function createMemoryClient(
           await service.getMetrics(copy(v1.MetricsRequest, request), context(options?.forwarded)),
         ),
       ),
-    aggregate: (request) =>
-      call(async (service) => copy(v1.AggregateResponse, await service.aggregate(copy(v1.AggregateRequest, request)))),
-    topK: (request) =>
-      call(async (service) => copy(v1.TopKResponse, await service.topK(copy(v1.TopKRequest, request)))),
+    aggregate: (request, options) =>
+      call(async (service) =>
+        copy(v1.AggregateResponse, await service.aggregate(copy(v1.AggregateRequest, request), options?.signal)),
+      ),
+    topK: (request, options) =>
+      call(async (service) =>
+        copy(v1.TopKResponse, await service.topK(copy(v1.TopKRequest, request), options?.signal)),
+      ),
     prometheus: (request, options) =>
       call(async (service) =>
         copy(
           v1.PrometheusResponse,
-          await service.prometheus(copy(v1.PrometheusRequest, request), context(options?.forwarded)),
+          await service.prometheus(copy(v1.PrometheusRequest, request), {
+            ...context(options?.forwarded),
+            signal: options?.signal,
+          }),
         ),
       ),
-    reduce: (request) => call((service) => service.reduce(request)),
-    select: (request) => call((service) => service.select(request)),
+    reduce: (request, options) => call((service) => service.reduce(request, options?.signal)),
+    select: (request, options) => call((service) => service.select(request, options?.signal)),
     readHistory: (request) => call((service) => service.readHistory(request)),
     listHosts: (request, options) =>
       call(async (service) =>

@@ -67,7 +67,7 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       withWindow(shards, recent, async (window) => {
         const endMs = Math.min(request.endMs, beforeMs - 1);
         const clipped = { ...request, endMs, top: null };
-        const all = await reduceMemory(memory, [{ window, hosts: recordsOf(hosts) }], clipped);
+        const all = await reduceMemory(memory, [{ window, hosts: recordsOf(hosts) }], clipped, () => null);
         return { ...all, groups: all.groups.map((group) => placeSteps(group, 0, stepsOf(request))) };
       }),
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>

@@ -27,11 +27,11 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
 
   return [
     route('GET /api/v1/alerts', () => alerts.list()),
-    route('POST /api/v1/alerts/test', async ({ body }) => {
+    route('POST /api/v1/alerts/test', async ({ body, signal }) => {
       const { since = '1d', ...rule } = fieldsOf(body);
       const span = typeof since === 'string' ? durationOf(since) : null;
       if (span === null) throw invalidArgument('since', `since is ${JSON.stringify(since)}; write 6h or 1d`);
-      return changed(await alerts.test(rule, clock.now() - span), null);
+      return changed(await alerts.test(rule, clock.now() - span, signal), null);
     }),
     route('GET /api/v1/alerts/rules', () => ({ rules: alerts.rules() })),
     route('PUT /api/v1/alerts/rules', ({ body }) => putRule(nameIn(body), body)),

@@ -33,7 +33,7 @@ export interface Alerts {
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;
   /** Finds when a rule would have fired. */
-  test(rule: unknown, sinceMs: Millis): Promise<RuleTest>;
+  test(rule: unknown, sinceMs: Millis, signal?: AbortSignal): Promise<RuleTest>;
   /** True while this broker tells the receivers of an overload by itself, because the alert could not be recorded. */
   isAnnouncingOverload(): boolean;
   stop(): void;

@@ -28,7 +28,7 @@ import { createOverloadAlarm } from './overload-alarm.ts';
 import { queryWarnings } from './promql-values.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
 import type { SendMessage } from './send-message.ts';
-import { testRule } from './test-rule.ts';
+import { createRuleTester } from './test-rule.ts';
 import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
@@ -152,6 +152,10 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       void record({ documentChanged: { kind: 'silence', name: id, version, body: '' } });
   });
 
+  /** Reading the names goes through every series, and the warnings about a query do not use them. */
+  const namesFor = async (rule: Rule): Promise<KnownNames | null> => (rule.promql === '' ? names.read() : null);
+  const testRule = createRuleTester({ pool, promql, clock });
+
   const warningsAbout = (rule: Rule, knownNames: KnownNames | null): string[] => [
     ...ruleWarnings(rule, knownNames),
     ...receiverWarnings(rule, [...documents.receivers().keys()]),
@@ -205,12 +209,16 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       [...documents.rules().values()].map((rule) => {
         const version = storedVersion('rule', rule.name);
         // Built-in rules also watch metrics that not every cluster has.
-        return ruleAnswer(rule, version, warningsAbout(rule, builtInRules.has(rule.name) ? null : names.recent()));
+        return ruleAnswer(
+          rule,
+          version,
+          warningsAbout(rule, builtInRules.has(rule.name) || rule.promql !== '' ? null : names.recent()),
+        );
       }),
     async putRule(name, written, version) {
       const rule = parseRule(name, withBuiltIn(name, written));
       const warnings = [
-        ...warningsAbout(rule, await names.read()),
+        ...warningsAbout(rule, await namesFor(rule)),
         ...(await queryWarnings(promql, rule, clock.now())),
       ];
       return ruleAnswer(rule, await put('rule', name, ruleJson(rule), version), warnings);
@@ -258,14 +266,14 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${describeError(error)}`);
       });
     },
-    async test(written, sinceMs) {
+    async test(written, sinceMs, signal) {
       const rule = parseRule('test', written);
       if (isBuiltInMetric(rule.metric))
         throw new VedetteError('FAILED_PRECONDITION', `${rule.metric} has no history to test with`, {
           field: 'metric',
         });
-      const warnings = ruleWarnings(rule, await names.read());
-      return { ...(await testRule(rule, { pool, promql, clock, sinceMs })), warnings };
+      const warnings = ruleWarnings(rule, await namesFor(rule));
+      return { ...(await testRule(rule, sinceMs, signal)), warnings };
     },
     stop() {
       evaluator.stop();

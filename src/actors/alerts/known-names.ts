@@ -2,6 +2,7 @@
 import type { KnownNames } from '../../core/alerts/warnings.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
 
 const RECENT_MS: Millis = 60_000;
 
@@ -10,10 +11,21 @@ export function createKnownNames(readNames: () => Promise<KnownNames | null>, cl
   let names: KnownNames | null = null;
   let readAt = Number.NEGATIVE_INFINITY;
 
-  async function read(): Promise<KnownNames | null> {
+  /** One read at a time, however many rules are being saved. */
+  const enqueue = createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
+  let next: Promise<KnownNames | null> | null = null;
+
+  /** Callers that wait for the same read share it. It begins after their call. */
+  function read(): Promise<KnownNames | null> {
     readAt = clock.monotonic();
-    names = await readNames();
-    return names;
+    next ??= Promise.resolve().then(() =>
+      enqueue(async () => {
+        next = null;
+        names = await readNames();
+        return names;
+      }),
+    );
+    return next;
   }
 
   return {

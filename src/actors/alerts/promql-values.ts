@@ -4,9 +4,12 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { sortedLabels } from '../../core/names.ts';
-import { type Labels, presentSteps, sortedByLabels, type StepSeries } from '../../core/promql/samples.ts';
+import type { QueryValue } from '../../core/promql/evaluate.ts';
+import { type Labels, labelUnits, presentSteps, sortedByLabels, type StepSeries } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
-import type { Promql, PromqlRange } from '../promql/promql.ts';
+import type { Work } from '../../core/work.ts';
+import { checkAnswerValues } from '../promql/encode-result.ts';
+import type { Promql, PromqlAnswer, PromqlRange } from '../promql/promql.ts';
 
 export type RuleQueries = Pick<Promql, 'query'>;
 
@@ -18,13 +21,13 @@ export interface PromqlValues {
   readonly complete: boolean;
 }
 
-/** @throws VedetteError */
-export async function promqlValues(
-  queries: RuleQueries,
-  { promql, when }: Rule,
+/** @param answer to the query of the rule, over `range`. @throws VedetteError INVALID_ARGUMENT if it is too large. */
+export function* promqlValues(
+  { value: result, warnings }: PromqlAnswer<QueryValue>,
+  { when }: Rule,
   range: PromqlRange,
-): Promise<PromqlValues> {
-  const { value: result, warnings } = await queries.query(promql, range);
+): Work<PromqlValues> {
+  checkAnswerValues(result);
   const series: readonly Omit<StepSeries, 'dropsName'>[] =
     result.type === 'scalar'
       ? [{ labels: {}, values: result.values, has: new Uint8Array(result.values.length).fill(1) }]
@@ -35,7 +38,7 @@ export async function promqlValues(
   const worst = new Map<string, Labels>();
   const isWorse = (value: number, than: number) => (when === 'above' ? value > than : value < than);
   // Of equally bad series, the same one must count each time, in whatever order the brokers have answered.
-  for (const one of sortedByLabels(series)) {
+  for (const one of yield* sortedByLabels(series)) {
     const { __name__: _, ...labels } = sortedLabels(one.labels);
     const subject = subjectOf(labels);
     const points = subjects.get(subject) ?? new Map<Millis, number>();
@@ -47,6 +50,7 @@ export async function promqlValues(
       points.set(at, value);
       worst.set(subject, labels);
     }
+    yield labelUnits(one) + 10 * one.values.length;
   }
   return { subjects, labels: worst, complete: !warnings.some(isMissingData) };
 }
@@ -55,7 +59,7 @@ export async function promqlValues(
 export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Millis): Promise<string[]> {
   if (rule.promql === '') return [];
   const range = { startMs: now, endMs: now, stepMs: 1_000 };
-  return promqlValues(queries, rule, range).then(
+  return queries.query(rule.promql, range, { isRule: true }).then(
     () => [],
     (error: unknown) => [`the query fails: ${describeError(error)}`],
   );

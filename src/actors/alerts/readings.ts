@@ -10,7 +10,9 @@ import { limits } from '../../core/limits.ts';
 import { labelOf, matchNames } from '../../core/names.ts';
 import { isOwnHost, matchHosts, NO_HOST, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
+import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
 import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/fetch-hosts.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
@@ -236,10 +238,10 @@ export function createReadings(ports: ReadingsPorts): Readings {
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
     const range = { startMs: now, endMs: now, stepMs: 1_000 };
-    const { subjects, labels, complete } = await promqlValues(ports.promql, rule, range);
-    const values = new Map(
-      [...subjects].flatMap(([subject, points]) => [...points.values()].map((value) => [subject, value] as const)),
-    );
+    const answer = await ports.promql.query(rule.promql, range, { isRule: true });
+    const { subjects, labels, complete } = await runWork(promqlValues(answer, rule, range), clock);
+    const values = new Map<string, number>();
+    for (const [subject, points] of subjects) for (const value of points.values()) values.set(subject, value);
     return {
       values,
       labels,
@@ -257,12 +259,13 @@ export function createReadings(ports: ReadingsPorts): Readings {
     const { series, complete } = await ruleSamples(pool, rule, { startMs: now - windowMs, endMs: now, stepMs });
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
-    for (const entry of series) {
+    const add = (entry: vedette.v1.IAggregateSeries) => {
       const { subject, times, points } = subjectSeries(rule, entry);
       const value = (aheadMs === 0 ? points.at(-1) : valueAhead(times, points, windowMs, aheadMs)) ?? null;
       if (value !== null) values.set(subject, worseOf(rule, value, values.get(subject)));
       withSamples.add(subject);
-    }
+    };
+    await runWork(each(series, 300, add), clock);
     if (rule.together) {
       // The leader reports its own rows. So if no broker has the series, it no longer exists. For example, Redis is no longer used.
       const isSeriesGone = complete && series.length === 0 && rule.hosts.some(isOwnHost);
@@ -291,14 +294,23 @@ export function createReadings(ports: ReadingsPorts): Readings {
       pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs })),
       fetchHosts(['*', OWN_HOSTS]),
     ]);
-    const metrics = series.map(({ group }) => group?.['metric'] ?? '');
+    const [metrics, counters] = [new Set<string>(), new Set<string>()];
     const labels = new Map<string, Set<string>>();
-    for (const named of [...series.map(({ group }) => group ?? {}), ...all.map((host) => host.labels)])
+    const addLabels = (named: Readonly<Record<string, string>>) => {
       for (const [label, value] of Object.entries(named))
         labels.set(label, (labels.get(label) ?? new Set()).add(value));
+    };
+    const add = ({ group, kind }: vedette.v1.IAggregateSeries) => {
+      const metric = group?.['metric'] ?? '';
+      metrics.add(metric);
+      if (kind === vedette.v1.MetricKind.COUNTER) counters.add(metric);
+      addLabels(group ?? {});
+    };
+    await runWork(each(series, 200, add), clock);
+    for (const host of all) addLabels(host.labels);
     return {
       metrics: [...new Set([...metrics, ...BUILT_IN_METRICS])],
-      counters: metrics.filter((_, at) => series[at]?.kind === vedette.v1.MetricKind.COUNTER),
+      counters: [...counters],
       hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST],
       labels,
     };

@@ -10,6 +10,7 @@ export async function ruleSamples(
   pool: QueryPool,
   rule: Rule,
   { startMs, endMs, stepMs }: { readonly startMs: Millis; readonly endMs: Millis; readonly stepMs: Millis },
+  signal?: AbortSignal,
 ): Promise<vedette.v1.AggregateResponse> {
   const request = {
     metric: rule.metric,
@@ -22,7 +23,7 @@ export async function ruleSamples(
     consistency: vedette.v1.Consistency.EVENTUAL,
   };
   const read = (groupBy: string[]) =>
-    pool.call((client, deadlineMs) => client.aggregate({ ...request, groupBy }, { deadlineMs }));
+    pool.call((client, deadlineMs) => client.aggregate({ ...request, groupBy }, { deadlineMs, signal }));
   if (rule.together) return read([]);
   if (rule.aheadMs === 0) return read(['host']);
   try {

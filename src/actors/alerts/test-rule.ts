@@ -2,10 +2,16 @@
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
+import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import type { vedette } from '../../core/proto.ts';
+import { durationText } from '../../core/units.ts';
+import { sorted, type Work } from '../../core/work.ts';
 import { alertMachine } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+import { runWork, withDeadline } from '../../streams/run-work.ts';
 import { createStepper } from '../../streams/stepper.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { RuleTest } from './alerts.ts';
@@ -14,37 +20,56 @@ import { ruleSamples, subjectSeries } from './rule-samples.ts';
 
 const STEPS_MAX = 1_440;
 
-interface TestOptions {
+/** The units of work (core/work.ts) for one step of the statechart. */
+const STEP_UNITS = 500;
+
+interface TesterPorts {
   readonly pool: QueryPool;
   readonly promql: RuleQueries;
   readonly clock: Clock;
-  readonly sinceMs: Millis;
 }
 
-export async function testRule(
-  rule: Rule,
-  { pool, promql, clock, sinceMs }: TestOptions,
-): Promise<Omit<RuleTest, 'warnings'>> {
-  const now = clock.now();
-  const startMs = Math.max(sinceMs, now - limits.alerts.testMaxMs);
-  const pointMs = rule.aheadMs === 0 ? rule.windowMs : Math.ceil(rule.windowMs / TREND_STEPS);
-  const stepMs = Math.max(1_000, Math.min(pointMs, now - startMs), Math.ceil((now - startMs) / STEPS_MAX));
-  if (rule.promql !== '') {
-    const { subjects, complete } = await promqlValues(promql, rule, { startMs, endMs: now, stepMs });
+type Outcome = Omit<RuleTest, 'warnings'>;
+type Subjects = ReadonlyMap<string, ReadonlyMap<Millis, number>>;
+
+/** The function throws VedetteError DEADLINE_EXCEEDED if a test takes too long, and RESOURCE_EXHAUSTED if too many are waiting. */
+export function createRuleTester({ pool, promql, clock }: TesterPorts) {
+  const { deadlineMs: timeoutMs, ...queue } = limits.alerts.tests;
+  const enqueue = createQueryQueue(queue);
+  const timedOut = () =>
+    new VedetteError(
+      'DEADLINE_EXCEEDED',
+      `the test took longer than ${durationText(timeoutMs)}: test fewer hosts, or a shorter time`,
+    );
+
+  async function test(rule: Rule, sinceMs: Millis, signal: AbortSignal): Promise<Outcome> {
+    const now = clock.now();
+    const startMs = Math.max(sinceMs, now - limits.alerts.testMaxMs);
+    const pointMs = rule.aheadMs === 0 ? rule.windowMs : Math.ceil(rule.windowMs / TREND_STEPS);
+    const stepMs = Math.max(1_000, Math.min(pointMs, now - startMs), Math.ceil((now - startMs) / STEPS_MAX));
+    const range = { startMs, endMs: now, stepMs };
+    const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock, signal);
+    if (rule.promql === '') {
+      const { series, complete } = await ruleSamples(pool, rule, range, signal);
+      return { ...(await run(replay(rule, await run(worstValues(rule, series)), null))), complete };
+    }
+    const { subjects, complete } = await run(
+      promqlValues(await promql.query(rule.promql, range, { signal }), rule, range),
+    );
     const times = Array.from(
       { length: Math.floor((now - startMs) / stepMs) + 1 },
       (_, step) => startMs + step * stepMs,
     );
-    const found = [...subjects].flatMap(([hostId, points]) =>
-      firingsOf(
-        rule,
-        times,
-        times.map((at) => points.get(at)),
-      ).map((firing) => ({ hostId, ...firing })),
-    );
-    return { fired: found.sort((a, b) => b.firedMs - a.firedMs), hosts: subjects.size, complete };
+    return { ...(await run(replay(rule, subjects, times))), complete };
   }
-  const { series, complete } = await ruleSamples(pool, rule, { startMs, endMs: now, stepMs });
+
+  return (rule: Rule, sinceMs: Millis, callerSignal?: AbortSignal): Promise<Outcome> =>
+    withDeadline(clock, { timeoutMs, timedOut, signal: callerSignal }, (signal) =>
+      enqueue(() => test(rule, sinceMs, signal), signal),
+    );
+}
+
+function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]): Work<Subjects> {
   const subjects = new Map<string, Map<Millis, number>>();
   for (const entry of series) {
     const { subject, times, points } = subjectSeries(rule, entry);
@@ -54,16 +79,21 @@ export async function testRule(
       const value = valueAt(rule, times, points, step);
       if (value !== null) worst.set(at, worseOf(rule, value, worst.get(at)));
     }
+    yield 100 * times.length;
   }
-  const fired = [...subjects].flatMap(([hostId, worst]) => {
-    const times = [...worst.keys()].sort((a, b) => a - b);
-    return firingsOf(
-      rule,
-      times,
-      times.map((at) => worst.get(at)),
-    ).map((firing) => ({ hostId, ...firing }));
-  });
-  return { fired: fired.sort((a, b) => b.firedMs - a.firedMs), hosts: subjects.size, complete };
+  return subjects;
+}
+
+/** @param allTimes the times at which the rule is evaluated; null for only those at which a subject has a value. */
+function* replay(rule: Rule, subjects: Subjects, allTimes: readonly Millis[] | null): Work<Omit<Outcome, 'complete'>> {
+  const fired: (Firing & { readonly hostId: string })[] = [];
+  for (const [hostId, points] of subjects) {
+    const times = allTimes ?? [...points.keys()].sort((a, b) => a - b);
+    const values = times.map((at) => points.get(at));
+    for (const firing of firingsOf(rule, times, values)) fired.push({ hostId, ...firing });
+    yield STEP_UNITS * times.length;
+  }
+  return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts: subjects.size };
 }
 
 /** The value that the rule compares at this step: the point itself, or the prediction from the points before it. */

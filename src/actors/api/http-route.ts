@@ -13,6 +13,8 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   /** Missing if the request does not come over the network. */
   readonly caller?: Caller;
+  /** Aborted when the client closes the connection before it has the answer. */
+  readonly signal?: AbortSignal;
 }
 
 /** A response that needs more than a JSON body with status 200. Create it with `reply`. */

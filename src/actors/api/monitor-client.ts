@@ -8,6 +8,8 @@ export interface CallOptions {
   readonly deadlineMs?: number;
   /** Set if a broker forwards a call. The receiver must not forward it again. */
   readonly forwarded?: boolean;
+  /** Cancels the call, so that the broker stops working on it. The call fails with the reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** All promises and streams fail with a VedetteError. */

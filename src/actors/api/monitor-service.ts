@@ -11,6 +11,8 @@ export interface CallContext {
   readonly remoteAddress: string;
   /** The hosts that the caller may report for: names and globs. Missing or empty: all. */
   readonly hosts?: readonly string[];
+  /** Aborted when the caller has left. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The open session of an agent. `requests` completes when the agent closes its side, and fails if the stream breaks. */
@@ -36,14 +38,14 @@ export interface MonitorService {
     request: vedette.v1.BatchMetricsRequest,
     context: CallContext,
   ): Promise<vedette.v1.IBatchMetricsResponse>;
-  aggregate(request: vedette.v1.AggregateRequest): Promise<vedette.v1.IAggregateResponse>;
-  topK(request: vedette.v1.TopKRequest): Promise<vedette.v1.ITopKResponse>;
+  aggregate(request: vedette.v1.AggregateRequest, signal?: AbortSignal): Promise<vedette.v1.IAggregateResponse>;
+  topK(request: vedette.v1.TopKRequest, signal?: AbortSignal): Promise<vedette.v1.ITopKResponse>;
   /** Requests to Prometheus's HTTP API. */
   prometheus(request: vedette.v1.PrometheusRequest, context: CallContext): Promise<vedette.v1.IPrometheusResponse>;
   /** Only for brokers: takes a PartRequest for shards on this broker, and returns a Part (core/compute/codec.ts). */
-  reduce(request: Uint8Array): Promise<Uint8Array>;
+  reduce(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   /** Only for brokers: like `reduce`, for a selector of a PromQL query (core/promql/codec.ts). */
-  select(request: Uint8Array): Promise<Uint8Array>;
+  select(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   /** Only for brokers: copies history files between them (history/file-exchange.ts). */
   readHistory(request: Uint8Array): Promise<Uint8Array>;
   listHosts(request: vedette.v1.ListHostsRequest, context: CallContext): Promise<vedette.v1.IListHostsResponse>;

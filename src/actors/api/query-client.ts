@@ -10,9 +10,20 @@ export type QueryClient = Pick<
   'getMetrics' | 'listHosts' | 'listBrokers' | 'aggregate' | 'topK' | 'prometheus'
 >;
 
+export interface PoolCallOptions {
+  /** Aborted when the caller has left. */
+  readonly signal?: AbortSignal | undefined;
+  /** False if a slow answer is more likely caused by the query than by the broker. Then only one broker at a time works on it. */
+  readonly hedges?: boolean;
+}
+
 export interface QueryPool {
   /** @param timeoutFactor how many times longer than usual the call may take. @throws VedetteError from the broker that was asked. */
-  call<T>(ask: (client: QueryClient, deadlineMs: Millis) => Promise<T>, timeoutFactor?: number): Promise<T>;
+  call<T>(
+    ask: (client: QueryClient, deadlineMs: Millis, signal?: AbortSignal) => Promise<T>,
+    timeoutFactor?: number,
+    options?: PoolCallOptions,
+  ): Promise<T>;
 }
 
 const { v1 } = vedette;
@@ -25,11 +36,17 @@ export function createLocalPool(service: MonitorService): QueryPool {
     listHosts: async (request) =>
       v1.ListHostsResponse.create(await service.listHosts(v1.ListHostsRequest.create(request), context)),
     listBrokers: async () => v1.ListBrokersResponse.create(await service.listBrokers(context)),
-    aggregate: async (request) =>
-      v1.AggregateResponse.create(await service.aggregate(v1.AggregateRequest.create(request))),
-    topK: async (request) => v1.TopKResponse.create(await service.topK(v1.TopKRequest.create(request))),
-    prometheus: async (request) =>
-      v1.PrometheusResponse.create(await service.prometheus(v1.PrometheusRequest.create(request), context)),
+    aggregate: async (request, options) =>
+      v1.AggregateResponse.create(await service.aggregate(v1.AggregateRequest.create(request), options?.signal)),
+    topK: async (request, options) =>
+      v1.TopKResponse.create(await service.topK(v1.TopKRequest.create(request), options?.signal)),
+    prometheus: async (request, options) =>
+      v1.PrometheusResponse.create(
+        await service.prometheus(v1.PrometheusRequest.create(request), { ...context, signal: options?.signal }),
+      ),
   };
-  return { call: (ask, timeoutFactor = 1) => ask(client, limits.dashboard.callDeadlineMs * timeoutFactor) };
+  return {
+    call: (ask, timeoutFactor = 1, options = {}) =>
+      ask(client, limits.dashboard.callDeadlineMs * timeoutFactor, options.signal),
+  };
 }

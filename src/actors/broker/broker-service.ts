@@ -110,13 +110,13 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   /** Only the leader of the control group evaluates rules, so it alone knows their health. */
   async function askPrometheus(
     request: vedette.v1.PrometheusRequest,
-    { forwarded }: CallContext,
+    { forwarded, signal }: CallContext,
   ): Promise<vedette.v1.IPrometheusResponse> {
     const leader = request.path === 'rules' && !forwarded ? ports.controlLeader() : null;
     const client = leader === null ? null : directory.client(leader);
-    if (client === null) return prometheus(request);
-    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + directory.slackMs() };
-    return client.prometheus(request, options).catch(() => prometheus(request));
+    if (client === null) return prometheus(request, signal);
+    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + directory.slackMs(), signal };
+    return client.prometheus(request, options).catch(() => prometheus(request, signal));
   }
 
   async function unlessRefused<T>(ask: () => Promise<T>): Promise<T> {
@@ -138,11 +138,11 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       else sink.close(error);
     },
     batchGetMetrics: (request, context) => unlessRefused(() => queries.batchGetMetrics(request, context)),
-    aggregate: (request) => unlessRefused(() => aggregates.aggregate(request)),
-    topK: (request) => unlessRefused(() => aggregates.topK(request)),
+    aggregate: (request, signal) => unlessRefused(() => aggregates.aggregate(request, signal)),
+    topK: (request, signal) => unlessRefused(() => aggregates.topK(request, signal)),
     prometheus: (request, context) => unlessRefused(() => askPrometheus(request, context)),
-    reduce: (request) => unlessRefused(() => aggregates.reduce(request)),
-    select: (request) => unlessRefused(() => promql.answer(request)),
+    reduce: (request, signal) => unlessRefused(() => aggregates.reduce(request, signal)),
+    select: (request, signal) => unlessRefused(() => promql.answer(request, signal)),
     readHistory: (request) =>
       unlessRefused(async () => {
         if (history === null) throw unavailable(`${id} keeps no history`);

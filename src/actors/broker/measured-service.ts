@@ -12,7 +12,7 @@ export interface QueryFigures {
 }
 
 /** Errors that the client has caused. */
-const CLIENT_ERRORS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'FAILED_PRECONDITION', 'PERMISSION_DENIED']);
+const CLIENT_ERRORS = new Set(['INVALID_ARGUMENT', 'NOT_FOUND', 'FAILED_PRECONDITION', 'PERMISSION_DENIED', 'ABORTED']);
 
 export function measureQueries(
   service: MonitorService,
@@ -39,8 +39,8 @@ export function measureQueries(
       ...service,
       getMetrics: (request, context) => measured(service.getMetrics(request, context), context),
       batchGetMetrics: (request, context) => measured(service.batchGetMetrics(request, context), context),
-      aggregate: (request) => measured(service.aggregate(request)),
-      topK: (request) => measured(service.topK(request)),
+      aggregate: (request, signal) => measured(service.aggregate(request, signal)),
+      topK: (request, signal) => measured(service.topK(request, signal)),
       prometheus: (request, context) => measured(service.prometheus(request, context), context),
       listHosts: (request, context) => measured(service.listHosts(request, context), context),
     },

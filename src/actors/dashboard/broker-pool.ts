@@ -13,6 +13,7 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import type { Source } from '../../streams/sink.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
+import type { PoolCallOptions } from '../api/query-client.ts';
 import { createBrokerBalancer } from './broker-balancer.ts';
 import { firstAnswer } from './first-answer.ts';
 import { sleep } from '../../streams/sleep.ts';
@@ -24,7 +25,7 @@ export interface KnownBroker {
 }
 
 /** Makes a call to one broker. */
-type Ask<T> = (client: MonitorClient, deadlineMs: Millis) => Promise<T>;
+type Ask<T> = (client: MonitorClient, deadlineMs: Millis, signal: AbortSignal) => Promise<T>;
 
 export interface BrokerPool {
   readonly brokers: readonly KnownBroker[];
@@ -35,7 +36,7 @@ export interface BrokerPool {
    * @param timeoutFactor how many times longer than usual the call may take.
    * @throws VedetteError from a broker, if it would be the same on all of them; UNAVAILABLE with the error of each broker, if all failed.
    */
-  call<T>(ask: Ask<T>, timeoutFactor?: number): Promise<T>;
+  call<T>(ask: Ask<T>, timeoutFactor?: number, options?: PoolCallOptions): Promise<T>;
   /** Opens a stream from one broker. If the broker fails, or its first message does not come in time, the next stream prefers another one. */
   subscribe(request: vedette.v1.ISubscribeRequest): Source<vedette.v1.SubscribeResponse>;
   stop(): void;
@@ -59,6 +60,7 @@ const WORTH_ANOTHER_BROKER: ReadonlySet<ErrorCode> = new Set([
   'INTERNAL',
 ]);
 const isRetryable = (error: unknown): boolean => error instanceof VedetteError && WORTH_ANOTHER_BROKER.has(error.code);
+const isTimeout = (error: unknown): boolean => error instanceof VedetteError && error.code === 'DEADLINE_EXCEEDED';
 
 const { membersIntervalMs, foundingIntervalMs, callDeadlineMs, callTimeoutMs, answerTimeoutMs, callRetry } =
   limits.dashboard;
@@ -77,39 +79,45 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
   let isCutOff = false;
   let stopped = false;
 
-  async function call<T>(ask: Ask<T>, timeoutFactor = 1): Promise<T> {
+  async function call<T>(ask: Ask<T>, timeoutFactor = 1, options: PoolCallOptions = {}): Promise<T> {
     const began = clock.monotonic();
-    return callWithRetry(ask, timeoutFactor, began).finally(() =>
+    return callWithRetry(() => askAll(ask, timeoutFactor, options), began).finally(() =>
       durations.observe((clock.monotonic() - began) / 1000),
     );
   }
 
-  async function callWithRetry<T>(ask: Ask<T>, timeoutFactor: number, began: Millis): Promise<T> {
+  async function callWithRetry<T>(askBrokers: () => Promise<T>, began: Millis): Promise<T> {
     try {
-      return await askAll(ask, timeoutFactor);
+      return await askBrokers();
     } catch (error) {
       // Usually this happens during an election, which ends in a moment.
       const delay = backoffDelay(1, callRetry, random);
       const isInTime = clock.monotonic() + delay - began < callDeadlineMs;
       if (!(error instanceof VedetteError && error.code === 'UNAVAILABLE' && isInTime) || stopped) throw error;
       await sleep(clock, delay);
-      return askAll(ask, timeoutFactor);
+      return askBrokers();
     }
   }
 
-  function askAll<T>(ask: Ask<T>, timeoutFactor: number): Promise<T> {
-    async function askOne(client: MonitorClient): Promise<T> {
+  function askAll<T>(ask: Ask<T>, timeoutFactor: number, { signal, hedges = true }: PoolCallOptions): Promise<T> {
+    const slowMs = callTimeoutMs * timeoutFactor + slackMs();
+    async function askOne(client: MonitorClient, cancelled: AbortSignal): Promise<T> {
+      const began = clock.monotonic();
       try {
-        return await ask(client, callDeadlineMs * timeoutFactor + slackMs());
+        return await ask(client, callDeadlineMs * timeoutFactor + slackMs(), cancelled);
       } catch (error) {
-        if (isRetryable(error)) balancer.failed(client.address);
+        // A broker that another one has overtaken may hang, but its call is cancelled before it could time out.
+        const isSlow = hedges && clock.monotonic() - began >= slowMs;
+        if (isRetryable(error) || (cancelled.aborted && isSlow)) balancer.failed(client.address);
         throw error;
       }
     }
     return firstAnswer(balancer.next().map(clients), askOne, {
       clock,
-      timeoutMs: callTimeoutMs * timeoutFactor + slackMs(),
-      isRetryable,
+      signal,
+      timeoutMs: hedges ? slowMs : null,
+      // A query that has used up its time at one broker would do so at the next.
+      isRetryable: (error) => isRetryable(error) && (hedges || !isTimeout(error)),
       nameOf: ({ address }) => knownBrokers.find(({ grpcAddress }) => grpcAddress === address)?.id ?? address,
       failureMessage: 'no broker could answer',
     });

@@ -1,8 +1,9 @@
 // Sends a request to several candidates in turn, until one responds. The next one is tried when one fails or is slow (a hedged request). The
-// first response counts, so a candidate that hangs costs only a moment.
+// first response counts, so a candidate that hangs costs only a moment. The other requests are then cancelled.
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
+import { callerLeft, whenAborted } from '../../streams/run-work.ts';
 
 export interface FirstAnswerOptions<Candidate> {
   readonly clock: Clock;
@@ -13,24 +14,30 @@ export interface FirstAnswerOptions<Candidate> {
   readonly nameOf: (candidate: Candidate) => string;
   /** The start of the error message if all candidates fail. */
   readonly failureMessage: string;
+  /** Cancels all requests. */
+  readonly signal?: AbortSignal | undefined;
 }
 
-/** @throws VedetteError UNAVAILABLE with the error of each candidate; or an error for which `isRetryable` is false. */
+/** @throws VedetteError UNAVAILABLE with the error of each candidate; or an error for which `isRetryable` is false; or the reason of `signal`. */
 export function firstAnswer<Candidate, Answer>(
   candidates: readonly Candidate[],
-  ask: (candidate: Candidate) => Promise<Answer>,
-  { clock, timeoutMs, isRetryable, nameOf, failureMessage }: FirstAnswerOptions<Candidate>,
+  ask: (candidate: Candidate, signal: AbortSignal) => Promise<Answer>,
+  { clock, timeoutMs, isRetryable, nameOf, failureMessage, signal }: FirstAnswerOptions<Candidate>,
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const failures: string[] = [];
     let nextIndex = 0;
     let isOver = false;
     let timeout: Timer | null = null;
+    const open = new Set<AbortController>();
+    let stopListening = () => {};
 
     function end(settle: () => void): void {
       if (isOver) return;
       isOver = true;
       timeout?.cancel();
+      stopListening();
+      for (const request of open) request.abort(callerLeft());
       settle();
     }
 
@@ -40,9 +47,17 @@ export function firstAnswer<Candidate, Answer>(
       if (isOver || candidate === undefined) return;
       nextIndex++;
       if (timeoutMs !== null) timeout = clock.after(timeoutMs, askNext);
-      ask(candidate).then(
-        (answer) => end(() => resolve(answer)),
-        (error: unknown) => failed(candidate, error),
+      const request = new AbortController();
+      open.add(request);
+      ask(candidate, request.signal).then(
+        (answer) => {
+          open.delete(request);
+          end(() => resolve(answer));
+        },
+        (error: unknown) => {
+          open.delete(request);
+          failed(candidate, error);
+        },
       );
     }
 
@@ -57,6 +72,7 @@ export function firstAnswer<Candidate, Answer>(
       end(() => reject(new VedetteError('UNAVAILABLE', `${failureMessage} (${causes})`, { retryAfterMs: 500 })));
     }
 
+    stopListening = whenAborted(signal, (reason) => end(() => reject(reason)));
     if (candidates.length === 0) failWith('none is known yet');
     else askNext();
   });

@@ -15,7 +15,9 @@ import { type SeriesSelector, selectSeries } from '../../core/prometheus/selecto
 import { type Samples, timeOf } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
-import type { Pace, ReadableShard, Reader } from '../reader/reader.ts';
+import type { Work } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
+import type { ReadableShard, Reader } from '../reader/reader.ts';
 import type { Results } from './read-shards.ts';
 import { rangeOf, thinningsFor } from './thinning.ts';
 
@@ -36,34 +38,44 @@ const UP = { __name__: 'up' };
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
 export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<void> {
-  const { shards, selection, selector, reader, pace } = request;
+  const { selection, selector, pace } = request;
   const times = timesOf(selection);
+  const records = await runPaced(addTargetInfo(request, times, results), pace);
+  if (!(await runPaced(selector.series(UP), pace))) return;
+  const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
+  const changed = agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
+  const seen = changed.length === 0 || results.listsOnly ? new Map() : await rowTimes(request, changed);
+  for (const record of agents)
+    await runPaced(results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? [])), pace);
+}
+
+/** @returns the records of all hosts that match. */
+function* addTargetInfo(
+  { shards, selector, reader }: HostSeriesRequest,
+  times: Float64Array,
+  results: Results,
+): Work<HostRecord[]> {
   const records: HostRecord[] = [];
+  const mayMatch = selector.matchers.every(
+    ({ label, op, value }) => label !== '__name__' || op !== '=' || value === 'target_info',
+  );
   for (const shard of shards)
-    for (const record of [...shard.hosts.values()]) {
-      const { host, labels, state, lastSeenMs } = record;
-      if (state === 'retired' || host === NO_HOST || !selector.hosts(host)) continue;
+    for (const host of yield* selector.learnHosts([...shard.hosts.keys()])) {
+      const record = shard.hosts.get(host);
+      if (record === undefined || record.state === 'retired' || host === NO_HOST) continue;
+      const { labels, state, lastSeenMs } = record;
       records.push(record);
+      if (!mayMatch) continue;
       const info: Record<string, string> = { __name__: 'target_info' };
       for (const [name, value] of Object.entries(labels)) info[promqlLabel(name)] = value;
-      if (!selector.series(info)) continue;
+      if (!(yield* selector.series(info))) continue;
       const lastMs =
         state === 'offline' ? Math.max(lastSeenMs, reader.newest(shard, host) ?? 0) : Number.POSITIVE_INFINITY;
       const sampleTimes = times.filter((time) => time < lastMs + staleAfterMs);
       const values = new Float64Array(sampleTimes.length).fill(1);
-      results.add(host, info, { times: sampleTimes, values, ends: Float64Array.of(lastMs + staleAfterMs) });
-      const wait = pace(times.length);
-      if (wait !== null) await wait;
+      yield* results.add(host, info, { times: sampleTimes, values, ends: Float64Array.of(lastMs + staleAfterMs) });
     }
-  if (!selector.series(UP)) return;
-  const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
-  const changed = agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
-  const seen = changed.length === 0 || results.listsOnly ? new Map() : await rowTimes(request, changed);
-  for (const record of agents) {
-    results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? []));
-    const wait = pace(times.length);
-    if (wait !== null) await wait;
-  }
+  return records;
 }
 
 /** The times that need a sample: each step, or often enough for functions over a range. */
@@ -101,7 +113,7 @@ async function rowTimes(
 ): Promise<Map<HostId, ArrayLike<Millis>>> {
   const names = new Set<string>(hosts.map(({ host }) => host));
   const matchers = [IN_EVERY_ROW, ...selection.matchers.filter(({ label }) => label === 'instance')];
-  const selector = { ...selectSeries(matchers), hosts: (host: string) => names.has(host) };
+  const selector = { ...(await runPaced(selectSeries(matchers), pace)), hosts: (host: string) => names.has(host) };
   const thinnings = thinningsFor({ ...selection, fn: isInstant(selection.fn) ? 'value' : 'last_over_time' });
   const { batches } = await reader.samples(shards, { selector, ...rangeOf(selection), thinnings }, pace);
   const found = new Map<HostId, ArrayLike<Millis>>();

@@ -4,18 +4,22 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { labelOf, sortedLabels } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
+import type { Evaluation } from '../../core/promql/evaluate.ts';
 import { formatPromql } from '../../core/promql/format.ts';
 import { promqlDuration } from '../../core/promql/literals.ts';
-import { parsePromql } from '../../core/promql/parse.ts';
-import { type Labels, labelKey } from '../../core/promql/samples.ts';
+import { parseQuery } from '../../core/promql/parse.ts';
+import { type Labels, labelKey, labelUnits } from '../../core/promql/samples.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
-import { warningTexts } from '../../core/promql/warnings.ts';
+import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
+import { jsonBytes } from '../../core/text-output.ts';
 import { parseDate } from '../../core/units.ts';
+import { each, mapped, sortedTexts, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { encodeResult } from './encode-result.ts';
+import { runWork } from '../../streams/run-work.ts';
+import { checkAnswerBytes, encodeResult } from './encode-result.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
-import type { Promql } from './promql.ts';
+import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
 
 export interface PrometheusError {
   readonly status: number;
@@ -29,6 +33,7 @@ const ERRORS: Partial<Record<ErrorCode, PrometheusError>> = {
   RESOURCE_EXHAUSTED: { status: 503, errorType: 'unavailable' },
   UNAVAILABLE: { status: 503, errorType: 'unavailable' },
   DEADLINE_EXCEEDED: { status: 503, errorType: 'timeout' },
+  ABORTED: { status: 499, errorType: 'canceled' },
 };
 
 export function errorJson(error: VedetteError): { readonly status: number; readonly body: object } {
@@ -36,122 +41,145 @@ export function errorJson(error: VedetteError): { readonly status: number; reado
   return { status, body: { status: 'error', errorType, error: error.message } };
 }
 
-/** Errors that every broker would return. Other errors are thrown, so that the dashboard asks another broker. */
-const FINAL: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'UNIMPLEMENTED', 'NOT_FOUND']);
+/** Errors that every broker would return, such as a query that takes too long. Other errors are thrown, so that the dashboard asks another broker. */
+const FINAL: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'UNIMPLEMENTED', 'NOT_FOUND', 'DEADLINE_EXCEEDED']);
 
-export type PrometheusApi = (request: vedette.v1.PrometheusRequest) => Promise<vedette.v1.IPrometheusResponse>;
+export type PrometheusApi = (
+  request: vedette.v1.PrometheusRequest,
+  signal?: AbortSignal,
+) => Promise<vedette.v1.IPrometheusResponse>;
 
 /** `sources` is a function because the rules are created after this API. */
 export function createPrometheusApi(promql: Promql, clock: Clock, sources: () => RuleSources): PrometheusApi {
   const rules = createPrometheusRules(sources);
-  const calls: Readonly<Record<string, (parameters: URLSearchParams) => Promise<string>>> = {
-    async query(parameters) {
+
+  function* query(parameters: URLSearchParams, range: PromqlRange, warnings: Warning[]): Evaluation<Uint8Array> {
+    const limit = limitFrom(parameters);
+    const value = yield* evaluateText(textFrom(parameters), range, warnings);
+    return yield* encodeResult({ value, warnings }, range, limit);
+  }
+
+  /** The calls that read series. They wait in the queue of queries. */
+  const reading: Readonly<
+    Record<string, (parameters: URLSearchParams, warnings: Warning[]) => Evaluation<Uint8Array>>
+  > = {
+    query(parameters, warnings) {
       const at = timeFrom(parameters, 'time') ?? clock.now();
-      const range = { startMs: at, endMs: at, stepMs: 0 };
-      return encodeResult(await promql.query(textFrom(parameters), range), range, clock, limitFrom(parameters));
+      return query(parameters, { startMs: at, endMs: at, stepMs: 0 }, warnings);
     },
-    async query_range(parameters) {
-      const range = rangeFrom(parameters);
-      return encodeResult(await promql.query(textFrom(parameters), range), range, clock, limitFrom(parameters));
+    query_range: (parameters, warnings) => query(parameters, rangeFrom(parameters), warnings),
+    *series(parameters, warnings) {
+      if (!parameters.has('match[]')) throw invalidArgument('match[]', 'no match[] parameter provided');
+      const limit = limitFrom(parameters);
+      const found = new Map<string, Labels>();
+      let length = 0;
+      yield* visitSeries(parameters, (labels) => {
+        const key = labelKey(labels);
+        if (found.size > limit || found.has(key)) return;
+        found.set(key, labels);
+        length += key.length;
+        checkAnswerBytes(length);
+      });
+      const list = yield* mapped(found.values(), (labels) => labelUnits({ labels }), sortedLabels);
+      return yield* listAnswer(list, parameters, warnings);
     },
-    async series(parameters) {
-      const { value, warnings } = await list(parameters, true);
-      return listAnswer(value.map(sortedLabels), parameters, warnings);
+    *labels(parameters, warnings) {
+      return yield* listAnswer(yield* distinct(parameters, Object.keys), parameters, warnings);
     },
-    async labels(parameters) {
-      const { value, warnings } = await list(parameters, false);
-      return listAnswer([...new Set(value.flatMap(Object.keys))].sort(), parameters, warnings);
-    },
-    async metadata(parameters) {
+    *metadata(parameters, warnings) {
       const metric = parameters.get('metric');
       if (metric !== null) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
-      const { value, warnings } = await list(parameters, false);
-      const names = [...new Set(value.map(({ __name__: name = '' }) => name))].sort().slice(0, limitFrom(parameters));
-      const entries = names.map((name) => {
+      const names = yield* distinct(parameters, ({ __name__: name = '' }) => [name]);
+      const entries = yield* mapped(names.slice(0, limitFrom(parameters)), 500, (name) => {
         const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
-        return [name, [{ type: kind, help: '', unit }]];
+        return [name, [{ type: kind, help: '', unit }]] as const;
       });
-      return success(Object.fromEntries(entries), warnings);
-    },
-    async format_query(parameters) {
-      return success(formatPromql(parsePromql(textFrom(parameters))), []);
-    },
-    async query_exemplars() {
-      return success([], []);
-    },
-    async rules(parameters) {
-      return success(rules.rules(parameters), []);
-    },
-    async alerts() {
-      return success(rules.alerts(), []);
-    },
-    async 'status/buildinfo'() {
-      // Grafana chooses features by the version of Prometheus.
-      const unknown = { branch: '', buildUser: '', buildDate: '', goVersion: '' };
-      return success({ version: '3.0.0', revision: 'vedette', ...unknown }, []);
+      return yield* success(Object.fromEntries(entries), warningTexts(warnings));
     },
   };
 
-  /** The labels of all series that match one of `match[]`. */
-  async function list(
-    parameters: URLSearchParams,
-    needsMatch: boolean,
-  ): Promise<{ readonly value: readonly Labels[]; readonly warnings: readonly string[] }> {
-    const texts = parameters.getAll('match[]');
-    if (texts.length === 0 && needsMatch) throw invalidArgument('match[]', 'no match[] parameter provided');
-    const selectors = texts.length === 0 ? [EVERYTHING] : texts.map(matchersFrom);
+  const others: Readonly<Record<string, (parameters: URLSearchParams) => Work<Uint8Array>>> = {
+    *format_query(parameters) {
+      return yield* success(formatPromql(yield* parseQuery(textFrom(parameters))));
+    },
+    query_exemplars: () => success([]),
+    rules: (parameters) => success(rules.rules(parameters)),
+    alerts: () => success(rules.alerts()),
+    'status/buildinfo'() {
+      // Grafana chooses features by the version of Prometheus.
+      const unknown = { branch: '', buildUser: '', buildDate: '', goVersion: '' };
+      return success({ version: '3.0.0', revision: 'vedette', ...unknown });
+    },
+  };
+
+  /** Visits the labels of the series that match each `match[]`. */
+  function* visitSeries(parameters: URLSearchParams, visit: (labels: Labels) => void): Evaluation<void> {
+    const selectors: (readonly Matcher[])[] = [];
+    for (const text of new Set(parameters.getAll('match[]'))) selectors.push(yield* matchersFrom(text));
     const endMs = timeFrom(parameters, 'end') ?? clock.now();
     const startMs = timeFrom(parameters, 'start') ?? endMs - limits.compute.rangeMs;
     if (endMs < startMs) throw invalidArgument('end', 'end timestamp must not be before start time');
     const steps = { startMs: endMs, stepMs: 1, count: 1 };
-    const answers = await Promise.all(
-      selectors.map((matchers) =>
-        promql.select({
-          matchers,
-          fn: 'series',
-          parameters: [],
-          rangeMs: endMs - startMs + 1,
-          offsetMs: 0,
-          atMs: null,
-          steps,
-        }),
-      ),
-    );
-    const found = new Map(
-      answers.flatMap(({ value }) => value.map(({ labels }) => [labelKey(labels), labels] as const)),
-    );
-    return { value: [...found.values()], warnings: warningTexts(answers.flatMap(({ warnings }) => warnings)) };
-  }
-
-  async function call(path: string, parameters: URLSearchParams): Promise<string> {
-    const label = /^label\/([^/]+)\/values$/.exec(path)?.[1];
-    if (label !== undefined) {
-      const name = decodeLabel(decodeURIComponent(label));
-      const { value, warnings } = await list(parameters, false);
-      const values = new Set(value.flatMap((labels) => labelOf(labels, name) ?? []));
-      return listAnswer([...values].sort(), parameters, warnings);
+    const rangeMs = endMs - startMs + 1;
+    for (const matchers of selectors.length === 0 ? [EVERYTHING] : selectors) {
+      const series = yield { matchers, fn: 'series', parameters: [], rangeMs, offsetMs: 0, atMs: null, steps };
+      yield* each(series, labelUnits, ({ labels }) => visit(labels));
     }
-    const handler = Object.hasOwn(calls, path) ? calls[path] : undefined;
-    if (handler === undefined) throw new VedetteError('NOT_FOUND', `/prometheus/api/v1/${path} is not supported`);
-    return handler(parameters);
   }
 
-  return async ({ path, parameters }) => {
-    const encoder = new TextEncoder();
+  /** The texts that `pick` finds in the labels of the matching series, sorted. */
+  function* distinct(parameters: URLSearchParams, pick: (labels: Labels) => readonly string[]): Evaluation<string[]> {
+    const texts = new Set<string>();
+    yield* visitSeries(parameters, (labels) => {
+      for (const text of pick(labels)) texts.add(text);
+    });
+    return yield* sortedTexts(texts);
+  }
+
+  function* labelValues(name: string, parameters: URLSearchParams, warnings: Warning[]): Evaluation<Uint8Array> {
+    const values = yield* distinct(parameters, (labels) => [labelOf(labels, name) ?? []].flat());
+    return yield* listAnswer(values, parameters, warnings);
+  }
+
+  function call(path: string, parameters: URLSearchParams, signal?: AbortSignal): Promise<Uint8Array> {
+    const label = /^label\/([^/]+)\/values$/.exec(path)?.[1];
+    if (label !== undefined)
+      return promql.run((warnings) => labelValues(decodeLabel(decodeURIComponent(label)), parameters, warnings), {
+        signal,
+      });
+    const read = Object.hasOwn(reading, path) ? reading[path] : undefined;
+    // As in Prometheus, only queries have the parameter `timeout`.
+    const timeoutMs = path === 'query' || path === 'query_range' ? durationFrom(parameters, 'timeout') : null;
+    if (read !== undefined) return promql.run((warnings) => read(parameters, warnings), { signal, timeoutMs });
+    const other = Object.hasOwn(others, path) ? others[path] : undefined;
+    if (other === undefined) throw new VedetteError('NOT_FOUND', `/prometheus/api/v1/${path} is not supported`);
+    return runWork(other(parameters), clock, signal);
+  }
+
+  return async ({ path, parameters }, signal) => {
     try {
-      return { status: 200, body: encoder.encode(await call(path, new URLSearchParams(parameters))) };
+      const { parametersLengthMax } = limits.promql;
+      if (parameters.length > parametersLengthMax)
+        throw invalidArgument(
+          'parameters',
+          `the parameters have ${parameters.length} characters; the limit is ${parametersLengthMax}`,
+        );
+      return { status: 200, body: await call(path, new URLSearchParams(parameters), signal) };
     } catch (error) {
       if (!(error instanceof VedetteError && FINAL.has(error.code))) throw error;
       const { status, body } = errorJson(error);
-      return { status, body: encoder.encode(JSON.stringify(body)) };
+      return { status, body: new TextEncoder().encode(JSON.stringify(body)) };
     }
   };
 }
 
 const EVERYTHING: readonly Matcher[] = [{ label: '__name__', op: '!=', value: '' }];
 
-const success = (data: unknown, warnings: readonly string[]): string =>
-  JSON.stringify({ status: 'success', data, ...(warnings.length === 0 ? {} : { warnings }) });
+function* success(data: unknown, warnings: readonly string[] = []): Work<Uint8Array> {
+  const bytes = yield* jsonBytes({ status: 'success', data, ...(warnings.length === 0 ? {} : { warnings }) });
+  checkAnswerBytes(bytes.length);
+  return bytes;
+}
 
 /** Grafana escapes names that have special characters: `my.metric` becomes `U__my_2e_metric`. */
 function decodeLabel(name: string): string {
@@ -163,8 +191,8 @@ function decodeLabel(name: string): string {
     );
 }
 
-function matchersFrom(text: string): readonly Matcher[] {
-  const expr = parsePromql(text);
+function* matchersFrom(text: string): Work<readonly Matcher[]> {
+  const expr = yield* parseQuery(text);
   if (expr.type !== 'selector') throw invalidArgument('match[]', `${JSON.stringify(text)} is not a series selector`);
   return expr.matchers;
 }
@@ -187,17 +215,26 @@ function timeFrom(parameters: URLSearchParams, name: string): Millis | null {
   );
 }
 
+const notDuration = (name: string, text: string): VedetteError =>
+  invalidArgument(name, `invalid parameter "${name}": cannot parse ${JSON.stringify(text)} to a valid duration`);
+
+/** Seconds, or a duration such as `1m30s`. */
+function durationFrom(parameters: URLSearchParams, name: string): Millis | null {
+  const text = parameters.get(name) ?? '';
+  if (text === '') return null;
+  const ms = Math.round(promqlDuration(text) ?? Number(text) * 1000);
+  if (!Number.isFinite(ms)) throw notDuration(name, text);
+  return ms;
+}
+
 function rangeFrom(parameters: URLSearchParams) {
   const [startMs, endMs] = ['start', 'end'].map((name) => timeFrom(parameters, name));
   if (typeof startMs !== 'number') throw invalidArgument('start', 'invalid parameter "start": it is missing');
   if (typeof endMs !== 'number') throw invalidArgument('end', 'invalid parameter "end": it is missing');
   if (endMs < startMs)
     throw invalidArgument('end', 'invalid parameter "end": end timestamp must not be before start time');
-  const text = parameters.get('step') ?? '';
-  const duration = promqlDuration(text) ?? Number(text) * 1000;
-  const stepMs = text === '' ? Number.NaN : Math.round(duration);
-  if (!Number.isFinite(stepMs))
-    throw invalidArgument('step', `invalid parameter "step": cannot parse ${JSON.stringify(text)} to a valid duration`);
+  const stepMs = durationFrom(parameters, 'step');
+  if (stepMs === null) throw notDuration('step', '');
   if (stepMs <= 0)
     throw invalidArgument(
       'step',
@@ -219,8 +256,13 @@ function limitFrom(parameters: URLSearchParams): number {
   return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
-function listAnswer(list: readonly unknown[], parameters: URLSearchParams, warnings: readonly string[]): string {
+function listAnswer(
+  list: readonly unknown[],
+  parameters: URLSearchParams,
+  found: readonly Warning[],
+): Work<Uint8Array> {
   const limit = limitFrom(parameters);
+  const warnings = warningTexts(found);
   return success(
     list.slice(0, limit),
     list.length > limit ? [...warnings, 'results truncated due to limit'] : warnings,

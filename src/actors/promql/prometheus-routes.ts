@@ -11,11 +11,13 @@ import { fillPath } from '../api/http-path.ts';
 const PREFIX = '/prometheus/api/v1/';
 
 export function prometheusRoutes(pool: QueryPool): Route[] {
-  async function ask(path: string, parameters: URLSearchParams): Promise<unknown> {
+  async function ask(path: string, parameters: URLSearchParams, signal?: AbortSignal): Promise<unknown> {
     try {
       const { status, body } = await pool.call(
-        (client, deadlineMs) => client.prometheus({ path, parameters: parameters.toString() }, { deadlineMs }),
+        (client, deadlineMs, cancelled) =>
+          client.prometheus({ path, parameters: parameters.toString() }, { deadlineMs, signal: cancelled }),
         limits.promql.callTimeoutFactor,
+        { signal, hedges: false },
       );
       return reply({ status, body });
     } catch (error) {
@@ -27,10 +29,11 @@ export function prometheusRoutes(pool: QueryPool): Route[] {
   return routeKeys
     .filter((key) => entryOf(key).protocol === 'prometheus')
     .map((key) =>
-      relayRoute(key, ({ params, query, body }) =>
+      relayRoute(key, ({ params, query, body, signal }) =>
         ask(
           fillPath(splitKey(key)[1].slice(PREFIX.length), params),
           body instanceof URLSearchParams ? new URLSearchParams([...query, ...body]) : query,
+          signal,
         ),
       ),
     );

@@ -1,6 +1,7 @@
 // PromQL over the rows of the whole cluster. A selection is a selector with its steps and its function (core/promql/select.ts).
 //
 //   query ─▶ evaluate ─ selection ─▶ each shard's broker: reads its rows, one value per step and series ─▶ evaluate ─▶ … ─▶ result
+import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { hostsOf } from '../../core/prometheus/selector.ts';
@@ -11,10 +12,13 @@ import {
   encodeSelection,
   type FoundSeries,
 } from '../../core/promql/codec.ts';
-import { evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
-import { parsePromql } from '../../core/promql/parse.ts';
+import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
+import { parseQuery } from '../../core/promql/parse.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
 import type { Warning } from '../../core/promql/warnings.ts';
+import { durationText } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
+import { runWork, withDeadline } from '../../streams/run-work.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -24,7 +28,6 @@ import { missingReason } from '../queries/list-hosts.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { createReadShards } from './read-shards.ts';
-import { createTimeSlicer } from './time-slicer.ts';
 
 export interface PromqlRange {
   readonly startMs: Millis;
@@ -42,15 +45,42 @@ export interface PromqlAnswer<Value> {
 const NEED_ALL_SAMPLES =
   /^(?:changes|resets|idelta|double_exponential_smoothing|(?:quantile|stddev|stdvar|mad|ts_of_m..)_over_time)$/;
 
+export interface QueryOptions {
+  /** Aborted when the caller has left. */
+  readonly signal?: AbortSignal | undefined;
+  /** Includes the time in the queue. It cannot be longer than `limits.promql.deadlineMs`. */
+  readonly timeoutMs?: Millis | null;
+  /** Rules have a queue of their own, so that the queries of viewers cannot keep alerts from firing. */
+  readonly isRule?: boolean;
+}
+
 export interface Promql {
   /**
    * @throws VedetteError INVALID_ARGUMENT or UNIMPLEMENTED if the query is invalid or not supported; UNAVAILABLE if no shard can be read;
    * RESOURCE_EXHAUSTED if there are too many queries; DEADLINE_EXCEEDED if it takes too long.
    */
-  query(text: string, range: PromqlRange): Promise<PromqlAnswer<QueryValue>>;
-  select(selection: Selection): Promise<PromqlAnswer<readonly SelectedSeries[]>>;
+  query(text: string, range: PromqlRange, options?: QueryOptions): Promise<PromqlAnswer<QueryValue>>;
+  /**
+   * Runs work that needs series, like `query`. It keeps its place among the running queries until it has returned, so encoding an answer
+   * belongs into it. @param job gets the list to which the warnings of its selections are added.
+   */
+  run<T>(job: (warnings: Warning[]) => Evaluation<T>, options?: QueryOptions): Promise<T>;
   /** Answers another broker: takes a PartRequest for a selection, and returns a Part with series (core/promql/codec.ts). */
-  answer(request: Uint8Array): Promise<Uint8Array>;
+  answer(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
+}
+
+export function* evaluateText(text: string, range: PromqlRange, warnings: Warning[]): Evaluation<QueryValue> {
+  const expr = yield* parseQuery(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
+  return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
+}
+
+/** Continues an evaluation with the series that it has asked for, until it asks again or is done. */
+function* advance<T>(evaluation: Evaluation<T>, series: readonly SelectedSeries[]): Work<IteratorResult<Selection, T>> {
+  for (let next = evaluation.next(series); ; next = evaluation.next([])) {
+    if (next.done === true) return next;
+    if (typeof next.value !== 'number') return { value: next.value };
+    yield next.value;
+  }
 }
 
 export interface PromqlPorts {
@@ -65,16 +95,17 @@ export function createPromql(ports: PromqlPorts): Promql {
   const gathering = createGathering<Selection, FoundSeries>(ports, {
     empty: { series: [], missingThroughMs: null, isThinned: false },
     timeoutFactor: limits.promql.timeoutFactor,
+    patienceMs: limits.promql.deadlineMs,
     hostsOf: ({ matchers }) => hostsOf(matchers),
     startOf: (selection) => spanOf(selection).fromMs,
     read: createReadShards(ports),
     ask: async (client, shardRequest, options) =>
-      decodeFound(await client.select(encodeSelection(shardRequest), options)),
+      runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
   });
-  const enqueue = createQueryQueue(limits.promql);
+  const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
-  async function select(selection: Selection): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
-    const { partials, missing, unconfirmed } = await gathering.gather(selection, true);
+  async function select(selection: Selection, signal: AbortSignal): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
+    const { partials, missing, unconfirmed } = await gathering.gather(selection, true, signal);
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
     const isRough = NEED_ALL_SAMPLES.test(selection.fn) && partials.some(({ isThinned }) => isThinned);
     const gaps = [
@@ -91,30 +122,44 @@ export function createPromql(ports: PromqlPorts): Promql {
     return { value: partials.flatMap(({ series }) => series), warnings };
   }
 
+  function limited<T>(
+    { signal, timeoutMs: asked }: QueryOptions,
+    run: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { deadlineMs } = limits.promql;
+    const timeoutMs = Math.max(0, Math.min(asked ?? deadlineMs, deadlineMs));
+    const advice = `add matchers, or use a longer step${timeoutMs < deadlineMs ? ' or timeout' : ''}`;
+    const timedOut = () =>
+      new VedetteError('DEADLINE_EXCEEDED', `query timed out after ${durationText(timeoutMs)}: ${advice}`);
+    return withDeadline(clock, { timeoutMs, timedOut, signal }, run);
+  }
+
+  async function complete<T>(job: (warnings: Warning[]) => Evaluation<T>, signal: AbortSignal): Promise<T> {
+    const warnings: Warning[] = [];
+    const evaluation = job(warnings);
+    let series: readonly SelectedSeries[] = [];
+    for (;;) {
+      const next: IteratorResult<Selection, T> = await runWork(advance(evaluation, series), clock, signal);
+      if (next.done === true) return next.value;
+      const found = await select(next.value, signal);
+      warnings.push(...found.warnings);
+      series = found.value;
+    }
+  }
+
+  const run: Promql['run'] = (job, options = {}) =>
+    limited(options, (signal) => (options.isRule === true ? rules : viewers)(() => complete(job, signal), signal));
+
   return {
-    select,
-    answer: async (request) => encodeFound(await gathering.readLocal(decodeSelection(request))),
-    query: (text, range) =>
-      enqueue(async () => {
-        const { startMs, endMs, stepMs } = range;
-        const expr = parsePromql(text, { stepMs, rangeMs: endMs - startMs });
-        const warnings: Warning[] = [];
-        const evaluation = evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
-        const timeSlicer = createTimeSlicer(clock);
-        let next = evaluation.next();
-        while (next.done !== true) {
-          // Null: the evaluator needs no series, but offers to pause.
-          if (next.value === null) {
-            const wait = timeSlicer();
-            if (wait !== null) await wait;
-            next = evaluation.next([]);
-            continue;
-          }
-          const found = await select(next.value);
-          warnings.push(...found.warnings);
-          next = evaluation.next(found.value);
-        }
-        return { value: next.value, warnings };
-      }),
+    run,
+    query: (text, range, options) =>
+      run(function* (warnings) {
+        return { value: yield* evaluateText(text, range, warnings), warnings };
+      }, options),
+    // These need no queue: each running query of another broker has one selection at a time.
+    answer: (request, callerSignal) =>
+      limited({ signal: callerSignal }, async (signal) =>
+        runWork(encodeFound(await gathering.readLocal(decodeSelection(request), signal)), clock, signal),
+      ),
   };
 }

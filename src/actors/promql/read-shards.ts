@@ -9,11 +9,12 @@ import type { SelectedSeries } from '../../core/promql/evaluate.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, selectSteps } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
+import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
-import type { Pace, ReadableShard, Reader } from '../reader/reader.ts';
+import { createPace, runPaced } from '../../streams/run-work.ts';
+import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
 import { addHostSeries } from './host-series.ts';
 import { type Computation, computationFor, rangeOf, thinningsFor } from './thinning.ts';
-import { createTimeSlicer } from './time-slicer.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;
@@ -21,32 +22,31 @@ export interface ReadShardsPorts {
 }
 
 /** @throws VedetteError INVALID_ARGUMENT if the selector matches too much. */
-export type ReadShards = (shards: readonly ReadableShard[], selection: Selection) => Promise<FoundSeries>;
+export type ReadShards = (
+  shards: readonly ReadableShard[],
+  selection: Selection,
+  signal?: AbortSignal,
+) => Promise<FoundSeries>;
 
 export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards {
-  return async (shards, selection) => {
-    const pace: Pace = createTimeSlicer(clock);
-    const selector = selectSeries(selection.matchers);
+  return async (shards, selection, signal) => {
+    const pace = createPace(clock, signal);
+    const selector = await runPaced(selectSeries(selection.matchers), pace);
     const query = { selector, ...rangeOf(selection) };
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
+    function* addAll(batch: readonly (HostSeries | HostSamples)[], computation?: Computation): Work<void> {
+      for (const series of batch)
+        yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING, computation);
+    }
     await addHostSeries({ shards, selection, selector, reader, pace }, results);
     if (results.listsOnly) {
       const listed = await reader.series(shards, query, pace);
-      for await (const batch of listed.batches) {
-        for (const { host, labels } of batch) results.add(host, labels, NOTHING);
-        const wait = pace(batch.length);
-        if (wait !== null) await wait;
-      }
+      for await (const batch of listed.batches) await runPaced(addAll(batch), pace);
       return { series: results.found, missingThroughMs: listed.missingThroughMs(), isThinned: false };
     }
     const read = await reader.samples(shards, { ...query, thinnings: thinningsFor(selection) }, pace);
     const computation = computationFor(selection, read.thinning);
-    for await (const batch of read.batches)
-      for (const series of batch) {
-        results.add(series.host, series.labels, series, computation);
-        const wait = pace(series.times.length + selection.steps.count);
-        if (wait !== null) await wait;
-      }
+    for await (const batch of read.batches) await runPaced(addAll(batch, computation), pace);
     return { series: results.found, missingThroughMs: read.missingThroughMs(), isThinned: computation.isThinned };
   };
 }
@@ -56,7 +56,7 @@ export interface Results {
   readonly listsOnly: boolean;
   readonly found: readonly SelectedSeries[];
   /** @throws VedetteError INVALID_ARGUMENT at a limit. */
-  add(host: HostId, labels: Labels, samples: Samples, computation?: Computation): void;
+  add(host: HostId, labels: Labels, samples: Samples, computation?: Computation): Work<void>;
 }
 
 /** The time of the host's newest row. Infinity if the host is offline or has no rows, because then all its series have ended. */
@@ -75,7 +75,7 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
   return {
     listsOnly: selection.fn === 'series',
     found,
-    add(host, labels, all, { fn, rangeMs, scale } = computationFor(selection, null)) {
+    *add(host, labels, all, { fn, rangeMs, scale } = computationFor(selection, null)) {
       samples += all.times.length;
       const own = { ...labels, ...instanceOf(host) };
       if (fn === 'samples' || fn === 'series') {
@@ -84,12 +84,13 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         values += times.length;
       } else {
         const withEnds = isInstant(fn) ? { ends: endsOf(all.times, lastRowTime(host)), ...all } : all;
-        const selected = selectSteps(withEnds, { ...selection, fn, rangeMs });
+        const selected = yield* selectSteps(withEnds, { ...selection, fn, rangeMs });
         if (selected === null) return;
         if (scale !== 1) selected.values.set(selected.values.map((value) => value * scale));
         found.push({ labels: own, ...selected });
         values += selection.steps.count;
       }
+      yield 100 + all.times.length;
       if (found.length > seriesMax)
         throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
       if (samples > samplesMax)

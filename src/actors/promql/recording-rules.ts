@@ -10,12 +10,15 @@ import { limits } from '../../core/limits.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { parseRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
+import type { Labels } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { durationText } from '../../core/units.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
+import { mapped, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
+import { runWork } from '../../streams/run-work.ts';
 import type { Route } from '../api/http-route.ts';
 import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
 import type { SampleForwarder } from '../protocols/sample-forwarder.ts';
@@ -44,6 +47,7 @@ export interface RecordingRulesPorts extends StoredDocumentsPorts {
 }
 
 const { recordPollMs } = limits.promql;
+const AS_RULE = { isRule: true };
 
 export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules {
   const { isLeading, promql, samples, clock } = ports;
@@ -55,12 +59,12 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
 
   const evaluate = (rule: RecordingRule, at: Millis): Promise<void> =>
     runner.run(rule.name, at, async () => {
-      const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 });
+      const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE);
       // Do not store an incomplete result: a sample cannot carry a warning.
       const missing = warnings.find(isMissingData);
       if (missing !== undefined)
         throw unavailable(`the result is not stored, because data is missing: ${missing.message}`);
-      const { reason } = await samples.store(seriesOf(rule, value, at), 'computed');
+      const { reason } = await samples.store(await runWork(seriesOf(rule, value, at), clock), 'computed');
       if (reason !== '') throw new VedetteError('INVALID_ARGUMENT', reason);
     });
 
@@ -85,7 +89,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       const rule = parseRecordingRule(name, body);
       await documents.put('recording rule', name, ruleJson(rule));
       const at = clock.now();
-      const warnings = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }).then(
+      const warnings = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE).then(
         () => [],
         (error: unknown) => [`the query fails: ${describeError(error)}`],
       );
@@ -96,18 +100,19 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   };
 }
 
-function seriesOf({ name, labels: added }: RecordingRule, value: QueryValue, at: Millis): ReportedSeries[] {
-  const found =
+function* seriesOf({ name, labels: added }: RecordingRule, value: QueryValue, at: Millis): Work<ReportedSeries[]> {
+  const found: readonly { readonly labels: Labels; readonly sample: number | undefined }[] =
     value.type === 'vector'
       ? value.series.map(({ labels, values }) => ({ labels, sample: values[0] }))
       : value.type === 'scalar'
         ? [{ labels: {}, sample: value.values[0] }]
         : [];
-  return found.flatMap(({ labels, sample = Number.NaN }) => {
+  const reported = yield* mapped(found, 1_000, ({ labels, sample = Number.NaN }) => {
     if (Number.isNaN(sample)) return [];
     const { host, series } = fromPromqlLabels({ ...labels, ...added, __name__: name });
     return [{ host: hostIdFrom(host), definition: series, times: [at], values: [sample] }];
   });
+  return reported.flat();
 }
 
 const ruleJson = ({ promql, everyMs, labels }: RecordingRule) => ({

@@ -8,6 +8,7 @@ import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
+import { each, type Work } from '../../core/work.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
 import { missingReason } from './list-hosts.ts';
 import { ceilMillis, floorMillis, parseInstant } from './timestamps.ts';
@@ -50,7 +51,7 @@ function checked(request: ReduceRequest, names: Readonly<Record<string, string>>
     checkRequest(request);
     return request;
   } catch (error) {
-    throw renameField(error, { start: 'start_time', ...names });
+    throw renameField(error, { start: 'start_time', labels: 'label_filters', ...names });
   }
 }
 
@@ -70,23 +71,22 @@ function completeness({ missingThroughMs }: ReduceResult, { missing, unconfirmed
 }
 
 /** Steps without a value are left out, and so are groups without any values. */
-export function aggregateResponse(
+export function* aggregateResponse(
   { fn, by }: ReduceRequest,
   result: ReduceResult,
   gaps: Gaps,
-): vedette.v1.IAggregateResponse {
-  const series = result.groups.flatMap((group): vedette.v1.IAggregateSeries[] => {
+): Work<vedette.v1.IAggregateResponse> {
+  const series: vedette.v1.IAggregateSeries[] = [];
+  yield* each(result.groups, 300 + 10 * result.timestamps.length, (group) => {
     const steps = Array.from(group.values.keys()).filter((step) => hasValue(group, step));
-    if (steps.length === 0) return [];
+    if (steps.length === 0) return;
     const pick = (numbers: Float64Array) => steps.map((step) => numbers[step] ?? Number.NaN);
-    return [
-      {
-        ...groupOf(by, group.key, fn.name),
-        timestampsMs: pick(result.timestamps),
-        values: pick(group.values),
-        counts: pick(group.samples),
-      },
-    ];
+    series.push({
+      ...groupOf(by, group.key, fn.name),
+      timestampsMs: pick(result.timestamps),
+      values: pick(group.values),
+      counts: pick(group.samples),
+    });
   });
   return { series, ...completeness(result, gaps) };
 }

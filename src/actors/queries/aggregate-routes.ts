@@ -21,16 +21,21 @@ const TOP_K_FIELDS = { ...FIELDS, by: 'fn' };
 
 export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
   return [
-    route('GET /api/v1/aggregate', async ({ query }) => {
+    route('GET /api/v1/aggregate', async ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/aggregate');
       const by = listOf(query, 'by');
       const answer = aggregateJson(
-        await askAggregate(pool, clock.now(), {
-          ...commonOf(query, clock.now()),
-          function: query.get('fn') ?? '',
-          groupBy: by,
-          stepMs: stepOf(query),
-        }),
+        await askAggregate(
+          pool,
+          clock.now(),
+          {
+            ...commonOf(query, clock.now()),
+            function: query.get('fn') ?? '',
+            groupBy: by,
+            stepMs: stepOf(query),
+          },
+          signal,
+        ),
       );
       const isEmpty = answer.series.length === 0;
       const unused = by.filter(
@@ -38,16 +43,21 @@ export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
       );
       return { ...answer, ...(await warningsJson(pool, clock.now(), query, isEmpty, unused)) };
     }),
-    route('GET /api/v1/topk', async ({ query }) => {
+    route('GET /api/v1/topk', async ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/topk');
       const answer = topKJson(
-        await askTopK(pool, clock.now(), {
-          ...commonOf(query, clock.now()),
-          k: countOf(query.get('k') ?? String(DEFAULT_K)),
-          by: query.get('fn') ?? '',
-          ascending: choiceOf(query, 'order', ['desc', 'asc']) === 'asc',
-          includeOther: ['true', '1'].includes(choiceOf(query, 'other', ['false', 'true', '0', '1'])),
-        }),
+        await askTopK(
+          pool,
+          clock.now(),
+          {
+            ...commonOf(query, clock.now()),
+            k: countOf(query.get('k') ?? String(DEFAULT_K)),
+            by: query.get('fn') ?? '',
+            ascending: choiceOf(query, 'order', ['desc', 'asc']) === 'asc',
+            includeOther: ['true', '1'].includes(choiceOf(query, 'other', ['false', 'true', '0', '1'])),
+          },
+          signal,
+        ),
       );
       return { ...answer, ...(await warningsJson(pool, clock.now(), query, answer.rows.length === 0, [])) };
     }),
@@ -75,12 +85,15 @@ export async function askAggregate(
   pool: QueryPool,
   now: Millis,
   request: vedette.v1.IAggregateRequest,
+  signal?: AbortSignal,
 ): Promise<vedette.v1.AggregateResponse> {
   const consistency = vedette.v1.Consistency.EVENTUAL;
   return pool
     .call(
-      (client, deadlineMs) => client.aggregate({ ...request, consistency }, { deadlineMs }),
+      (client, deadlineMs, cancelled) =>
+        client.aggregate({ ...request, consistency }, { deadlineMs, signal: cancelled }),
       timeoutFactorOf(request, now),
+      { signal },
     )
     .catch((error: unknown) => Promise.reject(renameField(error, AGGREGATE_FIELDS)));
 }
@@ -90,12 +103,14 @@ export async function askTopK(
   pool: QueryPool,
   now: Millis,
   request: vedette.v1.ITopKRequest,
+  signal?: AbortSignal,
 ): Promise<vedette.v1.TopKResponse> {
   const consistency = vedette.v1.Consistency.EVENTUAL;
   return pool
     .call(
-      (client, deadlineMs) => client.topK({ ...request, consistency }, { deadlineMs }),
+      (client, deadlineMs, cancelled) => client.topK({ ...request, consistency }, { deadlineMs, signal: cancelled }),
       timeoutFactorOf(request, now),
+      { signal },
     )
     .catch((error: unknown) => Promise.reject(renameField(error, TOP_K_FIELDS)));
 }

@@ -2,8 +2,13 @@
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../core/compute/codec.ts';
 import { merge, type PartialResult, type ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
+import { durationText } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+import { createPace, runWork, withDeadline } from '../../streams/run-work.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
@@ -31,43 +36,71 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     timeoutFactor: 1,
     hostsOf: ({ hosts }) => hosts,
     startOf: ({ startMs }) => startMs,
-    read: (shards, request) => ports.reader.reduce(shards, request),
+    read: (shards, request, signal) => ports.reader.reduce(shards, request, createPace(clock, signal)),
     ask: async (client, partRequest, options) =>
-      decodePart(partRequest.request, await client.reduce(encodeRequest(partRequest), options)),
+      runWork(
+        decodePart(partRequest.request, await client.reduce(encodeRequest(partRequest), options)),
+        clock,
+        options.signal,
+      ),
   });
   const aggregates = createSharedResults<vedette.v1.IAggregateResponse>(clock, ({ series }) =>
     (series ?? []).reduce((sum, { values }) => sum + (values?.length ?? 0), 0),
   );
   const tops = createSharedResults<vedette.v1.ITopKResponse>(clock, ({ rows }) => rows?.length ?? 0);
 
-  async function compute(request: ReduceRequest, eventual: boolean): Promise<[ReduceResult, Gaps]> {
-    const { partials, missing, unconfirmed } = await gathering.gather(request, eventual);
-    const result = merge(request, partials);
+  const enqueueLarge = createQueryQueue(limits.compute.large);
+  const { deadlineMs: timeoutMs } = limits.compute;
+  const timedOut = () =>
+    new VedetteError(
+      'DEADLINE_EXCEEDED',
+      `the query took longer than ${durationText(timeoutMs)}: use fewer groups or a longer step`,
+    );
+  /** Returns a run (shared-results.ts) that ends at the deadline. */
+  const limited =
+    <T>(run: (signal: AbortSignal) => Promise<T>) =>
+    (signal?: AbortSignal): Promise<T> =>
+      withDeadline(clock, { timeoutMs, timedOut, signal }, run);
+
+  async function compute(
+    request: ReduceRequest,
+    eventual: boolean,
+    signal: AbortSignal,
+  ): Promise<[ReduceResult, Gaps]> {
+    const { partials, missing, unconfirmed } = await gathering.gather(request, eventual, signal);
+    const result = await runWork(merge(request, partials), clock, signal);
     if (missing.length === 0) ports.reader.publish(request, result);
     return [result, { missing, unconfirmed }];
   }
 
   return {
-    async aggregate(request) {
+    async aggregate(request, callerSignal) {
       const eventual = isEventual(request.consistency);
-      return aggregates.get(keyOf(request), eventual, async () => {
+      const run = limited(async (signal) => {
         const parsed = parseAggregate(request, clock.now());
-        return aggregateResponse(parsed, ...(await compute(parsed, eventual)));
+        const answer = async () =>
+          runWork(aggregateResponse(parsed, ...(await compute(parsed, eventual, signal))), clock, signal);
+        return mayBeLarge(parsed) ? enqueueLarge(answer, signal) : answer();
       });
+      return aggregates.get(keyOf(request), eventual, run, callerSignal);
     },
-    async topK(request) {
+    async topK(request, callerSignal) {
       const eventual = isEventual(request.consistency);
-      return tops.get(keyOf(request), eventual, async () => {
-        const parsed = parseTopK(request, clock.now());
-        return topKResponse(...(await compute(parsed, eventual)));
-      });
+      const run = limited(async (signal) =>
+        topKResponse(...(await compute(parseTopK(request, clock.now()), eventual, signal))),
+      );
+      return tops.get(keyOf(request), eventual, run, callerSignal);
     },
-    reduce: async (request) => encodePart(await gathering.readLocal(decodeRequest(request))),
+    reduce: async (request, signal) =>
+      runWork(encodePart(await gathering.readLocal(decodeRequest(request), signal)), clock, signal),
     get shared() {
       const [ofAggregates, ofTops] = [aggregates.figures, tops.figures];
       return { hits: ofAggregates.hits + ofTops.hits, misses: ofAggregates.misses + ofTops.misses };
     },
   };
 }
+
+const mayBeLarge = ({ by, stepMs }: ReduceRequest): boolean =>
+  by.includes('series') || (by.length > 0 && stepMs !== null);
 
 const keyOf = (request: vedette.v1.AggregateRequest | vedette.v1.TopKRequest): string => JSON.stringify(request);

@@ -2,6 +2,7 @@
 import { invalidArgument } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { globsLength } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if there are too many names or globs, or one is empty. */
@@ -12,6 +13,9 @@ export function checkPatterns(
 ): void {
   if (patterns.length > patternsMax)
     throw invalidArgument(field, `there are ${patterns.length} names or globs; the limit is ${patternsMax}`);
+  const [length, { globsLengthMax }] = [globsLength(patterns), limits.queries];
+  if (length > globsLengthMax)
+    throw invalidArgument(field, `the globs have ${length} characters together; the limit is ${globsLengthMax}`);
   if (patterns.includes('')) throw invalidArgument(field, 'a name is empty; for all, use * or an empty list');
 }
 

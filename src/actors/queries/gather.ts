@@ -13,7 +13,8 @@ import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
+import { repeat } from '../../streams/repeat.ts';
+import { whenAborted } from '../../streams/run-work.ts';
 import type { Directory } from '../shard/directory.ts';
 import { missingReason, shardsOf } from './list-hosts.ts';
 import type { Shard } from '../shard/shard.ts';
@@ -34,9 +35,9 @@ export interface Gathering<Request, Result> {
    * @throws VedetteError if the request is invalid; RESOURCE_EXHAUSTED if a broker has too many queries or too little memory; UNAVAILABLE if no
    * shard could be read, so that the caller can try another broker.
    */
-  gather(request: Request, eventual: boolean): Promise<Gathered<Result>>;
+  gather(request: Request, eventual: boolean, signal?: AbortSignal): Promise<Gathered<Result>>;
   /** Reads shards of this broker. */
-  readLocal(asked: PartRequest<Request>): Promise<Part<Result>>;
+  readLocal(asked: PartRequest<Request>, signal?: AbortSignal): Promise<Part<Result>>;
 }
 
 export interface GatheringPorts {
@@ -51,10 +52,12 @@ export interface Gatherable<Request, Result> {
   readonly empty: Result;
   /** How many times longer than an aggregate this kind of query may take. */
   readonly timeoutFactor: number;
+  /** How long another broker may take while it stays connected. Asking again would only begin a heavy query anew. */
+  readonly patienceMs?: Millis;
   /** The hosts of a request, as names or globs; empty for all. */
   hostsOf(request: Request): readonly string[];
   startOf(request: Request): Millis;
-  read(shards: readonly Shard[], request: Request): Promise<Result>;
+  read(shards: readonly Shard[], request: Request, signal?: AbortSignal): Promise<Result>;
   /** Asks another broker to read its shards. */
   ask(client: MonitorClient, asked: PartRequest<Request>, options: CallOptions): Promise<Part<Result>>;
 }
@@ -63,16 +66,19 @@ const { listMs: allShardsMs, attemptMs } = limits.queries;
 
 export function createGathering<Request, Result>(
   { directory, clock, reach }: GatheringPorts,
-  { empty, timeoutFactor: kindFactor, hostsOf, startOf, read, ask }: Gatherable<Request, Result>,
+  { empty, timeoutFactor: kindFactor, patienceMs = 0, hostsOf, startOf, read, ask }: Gatherable<Request, Result>,
 ): Gathering<Request, Result> {
-  async function readLocal({ request, shards, readFrom }: PartRequest<Request>): Promise<Part<Result>> {
+  async function readLocal(
+    { request, shards, readFrom }: PartRequest<Request>,
+    signal?: AbortSignal,
+  ): Promise<Part<Result>> {
     const replicas = shards.flatMap((shard) => directory.shards.get(shard) ?? []);
     const confirmed = await readable(replicas, readFrom);
     // A shard may have moved away meanwhile, and its rows with it.
     const stillHere = confirmed.filter((shard) => directory.shards.get(shard.id) === shard);
     const ids = new Set(stillHere.map(({ id }) => id));
     const missing = shards.filter((shard) => !ids.has(shard));
-    const partial = stillHere.length === 0 ? empty : await read(stillHere, request);
+    const partial = stillHere.length === 0 ? empty : await read(stillHere, request, signal);
     const hasMoved = stillHere.some((shard) => directory.shards.get(shard.id) !== shard);
     return hasMoved ? { partial: empty, missing: shards } : { partial, missing };
   }
@@ -87,15 +93,31 @@ export function createGathering<Request, Result>(
     broker: BrokerId,
     partRequest: PartRequest<Request>,
     withinMs: Millis,
+    signal?: AbortSignal,
   ): Promise<Part<Result>> {
     const client = directory.client(broker);
     if (client === null) return { partial: empty, missing: partRequest.shards };
+    const call = new AbortController();
+    const stopListening = whenAborted(signal, (reason) => call.abort(reason));
+    const deadlineMs = Math.max(withinMs, patienceMs);
+    let waitedMs = 0;
+    const watch = repeat(clock, withinMs, () => {
+      waitedMs += withinMs;
+      const isUp = directory.brokers.some(({ id, state }) => id === broker && state === 'up');
+      if (waitedMs >= deadlineMs || !isUp) call.abort(unavailable(`${broker} has not answered`));
+    });
     try {
-      const answer = ask(client, partRequest, { forwarded: true, deadlineMs: withinMs });
-      return await withTimeout(clock, withinMs, `${broker} has not answered`, answer);
+      return await new Promise((resolve, reject) => {
+        whenAborted(call.signal, reject);
+        ask(client, partRequest, { forwarded: true, deadlineMs, signal: call.signal }).then(resolve, reject);
+      });
     } catch (error) {
+      signal?.throwIfAborted();
       if (!isTransient(error)) throw error;
       return { partial: empty, missing: partRequest.shards };
+    } finally {
+      watch.cancel();
+      stopListening();
     }
   }
 
@@ -110,7 +132,9 @@ export function createGathering<Request, Result>(
     shardIds: readonly ShardId[],
     attempt: number,
     readFrom: ReadFrom,
+    signal?: AbortSignal,
   ): Promise<Part<Result>[]> {
+    signal?.throwIfAborted();
     const timeoutFactor = kindFactor * timeoutFactorFor(startOf(request), clock.now());
     const byBroker = new Map<BrokerId | null, ShardId[]>();
     for (const shard of shardIds) {
@@ -122,14 +146,16 @@ export function createGathering<Request, Result>(
       [...byBroker].map(async ([broker, shards]): Promise<Part<Result>> => {
         const partRequest = { request, shards, readFrom };
         if (broker === null) return { partial: empty, missing: shards };
-        return broker === directory.self ? readLocal(partRequest) : readRemote(broker, partRequest, withinMs);
+        return broker === directory.self
+          ? readLocal(partRequest, signal)
+          : readRemote(broker, partRequest, withinMs, signal);
       }),
     );
   }
 
   return {
     readLocal,
-    async gather(request, eventual) {
+    async gather(request, eventual, signal) {
       const until =
         clock.monotonic() +
         directory.slackMs() +
@@ -139,13 +165,13 @@ export function createGathering<Request, Result>(
       let missing: readonly ShardId[] = shards;
       for (let attempt = 0; missing.length > 0 && (attempt === 0 || clock.monotonic() < until); attempt++) {
         if (attempt > 0) await reach.pause();
-        const answers = await readRound(request, missing, attempt, eventual ? 'current' : 'confirmed');
+        const answers = await readRound(request, missing, attempt, eventual ? 'current' : 'confirmed', signal);
         parts.push(...answers);
         missing = answers.flatMap((part) => part.missing);
       }
       const missingBefore = missing;
       if (eventual && missing.length > 0) {
-        const answers = await readRound(request, missing, 0, 'any');
+        const answers = await readRound(request, missing, 0, 'any', signal);
         parts.push(...answers);
         missing = answers.flatMap((part) => part.missing);
       }

@@ -6,10 +6,12 @@ import type { HostRecord, HostState } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
 import { type BrokerId, type HostId, parseHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { learnNames } from '../../core/names.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
 import { shortList } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { Reader } from '../reader/reader.ts';
@@ -95,6 +97,10 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
 
   async function listLocal(listing: Listing, shards: readonly ShardId[]): Promise<Part> {
     const read = await readable(shards, listing.eventual);
+    await runWork(
+      learnNames(listing.patterns, () => read.flatMap(({ hosts }) => [...hosts.keys()])),
+      clock,
+    );
     const found = read.flatMap((shard) =>
       [...shard.hosts.values()]
         .filter(

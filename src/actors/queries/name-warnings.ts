@@ -24,6 +24,8 @@ interface KnownSeries {
 /** A series is known if it was reported in the last ten minutes. */
 const RECENT_MS = 600_000;
 const NAMES_SHOWN = 5;
+/** Each warning searches all known names. */
+const WARNINGS_MAX = 10;
 
 const isPattern = (name: string): boolean => /[*?]/.test(name);
 
@@ -36,13 +38,16 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
     const ids = knownHosts.map(({ hostId }) => hostId);
     const unknown = hosts.filter((host) => !isPattern(host) && !ids.includes(host));
     if (unknown.length > 0)
-      return unknown.map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
+      return unknown
+        .slice(0, WARNINGS_MAX)
+        .map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
     const series = await recentSeries(pool, now, hosts);
     if (series.length === 0) return [];
     const labels = [...knownHosts, ...series].flatMap((entry) => Object.keys(entry.labels));
     return [
-      ...metrics.flatMap((selector) => metricWarning(selector, series, hosts)),
+      ...metrics.slice(0, WARNINGS_MAX).flatMap((selector) => metricWarning(selector, series, hosts)),
       ...by
+        .slice(0, WARNINGS_MAX)
         .filter((label) => !labels.includes(label))
         .map((label) => `no host or series has the label ${JSON.stringify(label)}${hint(label, labels, 'labels')}`),
     ];

@@ -16,6 +16,7 @@ import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchNames, sameLabels } from '../../core/names.ts';
+import { finish } from '../../core/work.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import type { Shard } from '../shard/shard.ts';
 
@@ -95,7 +96,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
     // The missing rows may be there next time.
     const isComplete = partial.missingThroughMs === null;
     const mayFit = partial.groups.length * stepsOf(watched.request) * CELL * 8 <= resultBytesMax;
-    const bytes = isComplete && mayFit ? encodePart({ partial, missing: [] }) : null;
+    const bytes = isComplete && mayFit ? finish(encodePart({ partial, missing: [] })) : null;
     if (bytes === null || bytes.length > resultBytesMax) return drop(watched);
     watched.written = { id: redis.put(bytes), bytes: bytes.length, checksum: crc32c(bytes) };
     keptBytes += bytes.length;
@@ -111,7 +112,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
       results.delete(key);
       results.set(key, known);
       const bytes = await redis.get(known.written.id);
-      if (bytes !== null && crc32c(bytes) === known.written.checksum) return decodePart(request, bytes).partial;
+      if (bytes !== null && crc32c(bytes) === known.written.checksum) return finish(decodePart(request, bytes)).partial;
     }
     const outdated = results.get(key);
     if (outdated !== undefined) drop(outdated);

@@ -2,15 +2,16 @@
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
 import type { HostId } from '../../core/ids.ts';
-import { matchNames } from '../../core/names.ts';
+import { learnNames, matchNames } from '../../core/names.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { PublishedAggregates } from '../redis/published-aggregates.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
 import { readRows } from './read-rows.ts';
 import { listSeries, readSamples } from './read-series.ts';
-import type { Pace, ReadableShard, Reader } from './reader.ts';
+import type { ReadableShard, Reader } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 
@@ -33,7 +34,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       sources.files,
       sources.files === null ? null : evictedThrough(shards, matchNames(request.hosts), request),
       (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
-      () => reduceMemory(sources, shards, request),
+      () => reduceMemory(sources, shards, request, pace),
     );
   }
 
@@ -44,6 +45,8 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     samples: (shards, query, pace) => readSamples(sources, shards, query, pace),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
+      const hosts = () => shards.flatMap((shard) => [...shard.window.hosts.keys(), ...shard.hosts.keys()]);
+      await runPaced(learnNames(request.hosts, hosts), pace);
       const compute = () => reduce(shards, request, pace);
       return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);
     },

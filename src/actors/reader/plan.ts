@@ -12,12 +12,14 @@ import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
+import { each, mapped, type Work } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import { evictedThrough, type Sources } from './sources.ts';
 
 export interface Plan {
   readonly job: Job;
   /** Replaces group numbers with keys. */
-  nameGroups(reduced: Reduced): PartialResult;
+  nameGroups(reduced: Reduced): Work<PartialResult>;
 }
 
 /** Takes the rows that are in memory at the time of the call. @throws VedetteError INVALID_ARGUMENT, and like `ReducePool.run`. */
@@ -25,45 +27,49 @@ export async function reduceMemory(
   { budget, pool }: Pick<Sources, 'budget' | 'pool'>,
   shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
   request: ReduceRequest,
+  pace: Pace,
 ): Promise<PartialResult> {
   const memory = budget.read(request.startMs, request.endMs);
   try {
-    const { job, nameGroups } = plan(request, shards, memory, budget.numbers);
-    return nameGroups(await pool.run(job));
+    const { job, nameGroups } = await runPaced(plan(request, shards, memory, budget.numbers), pace);
+    return await runPaced(nameGroups(await pool.run(job)), pace);
   } finally {
     memory.release();
   }
 }
 
-/** @param hostNumbers all numbers of hosts are below this one (shard/window/window-budget.ts). */
-export function plan(
+/**
+ * Reads the shards before its first pause, so that their hosts fit `memory`.
+ * @param hostNumbers all numbers of hosts are below this one (shard/window/window-budget.ts).
+ */
+export function* plan(
   request: ReduceRequest,
   shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
   memory: WindowMemory,
   hostNumbers: number,
-): Plan {
+): Work<Plan> {
   const selection = selectLabels(request);
-  const { job, nameGroups } = planGroups(selection?.request ?? request, shards, memory, hostNumbers);
+  const { job, nameGroups } = yield* planGroups(selection?.request ?? request, shards, memory, hostNumbers);
   if (selection === null) return { job, nameGroups };
   return {
     job,
-    nameGroups(reduced) {
-      const { groups, missingThroughMs } = nameGroups(reduced);
-      return { ...selection.select(groups), missingThroughMs };
+    *nameGroups(reduced) {
+      const { groups, missingThroughMs } = yield* nameGroups(reduced);
+      return { ...(yield* selection.select(groups)), missingThroughMs };
     },
   };
 }
 
-function planGroups(
+function* planGroups(
   request: ReduceRequest,
   shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
   memory: WindowMemory,
   hostNumbers: number,
-): Plan {
+): Work<Plan> {
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchNames(request.hosts), request);
-  const { groups: seriesGroups, ...series } = describeSeries(request, memory.schemas);
+  const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory.schemas);
   const steps = stepsOf(request);
   const cells = hostGroups.keys.length * seriesGroups.keys.length * steps;
   const { cellsMax } = limits.compute;
@@ -81,11 +87,13 @@ function planGroups(
   };
   return {
     job: { fn, startMs, endMs, stepMs: stepMs ?? 0, steps, slabs, headers, hosts, ...series, ...sizes, top },
-    nameGroups: (reduced) => ({
-      groups: split(reduced, steps, keyOf),
-      groupsWithValue: reduced.groupsWithValue,
-      missingThroughMs,
-    }),
+    *nameGroups(reduced) {
+      return {
+        groups: yield* split(reduced, steps, keyOf),
+        groupsWithValue: reduced.groupsWithValue,
+        missingThroughMs,
+      };
+    },
   };
 }
 
@@ -109,18 +117,21 @@ function describeHosts(
   return { hosts, groups };
 }
 
-function describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
+function* describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
   const columnsOf = columnMatcher(metrics);
   const schemas = new Int32Array(3 * allSchemas.length);
   const columns: number[] = [];
   const groups = new Groups();
   const groupOfSeries: number[] = [];
   const numbers = new Map<string, number>();
-  allSchemas.forEach((schema, at) => {
-    if (schema === undefined) return;
+  for (const [at, schema] of allSchemas.entries()) {
+    if (schema === undefined) continue;
     schemas[3 * at] = schema.series.length;
     schemas[3 * at + 1] = columns.length / 2;
-    for (const column of columnsOf(schema)) {
+    const known = numbers.size;
+    const wanted = columnsOf(schema);
+    const chosen = 'next' in wanted ? yield* wanted : wanted;
+    for (const column of chosen) {
       const [key = '', series] = [schema.keys[column], schema.series[column]];
       const number = cached(numbers, separatesUnits ? `${series?.kind} ${series?.unit}\0${key}` : key, () => {
         return groupOfSeries.push(groups.numberOf(series === undefined ? [] : seriesGroupKey(by, series))) - 1;
@@ -128,15 +139,19 @@ function describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchem
       columns.push(column, number);
     }
     schemas[3 * at + 2] = columns.length / 2;
-  });
+    if (chosen.length > 0) yield 10 * chosen.length + 300 * (numbers.size - known);
+  }
   return { schemas, columns: Int32Array.from(columns), groupOfSeries: Int32Array.from(groupOfSeries), groups };
 }
 
+/** Returns work if it has not seen the schema yet. */
+type ColumnMatcher = (schema: Schema) => readonly number[] | Work<readonly number[]>;
+
 /** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
-const selections = new Map<string, (schema: Schema) => readonly number[]>();
+const selections = new Map<string, ColumnMatcher>();
 const SELECTIONS_MAX = 64;
 
-function columnMatcher(metrics: readonly string[]): (schema: Schema) => readonly number[] {
+function columnMatcher(metrics: readonly string[]): ColumnMatcher {
   const text = JSON.stringify(metrics);
   const known = selections.get(text);
   const matcher = known ?? compile(metrics);
@@ -147,11 +162,17 @@ function columnMatcher(metrics: readonly string[]): (schema: Schema) => readonly
   return matcher;
 }
 
-function compile(metrics: readonly string[]): (schema: Schema) => readonly number[] {
+function compile(metrics: readonly string[]): ColumnMatcher {
   const isWanted = matchSeries(metrics, 'metric');
   const found = new WeakMap<Schema, readonly number[]>();
-  return (schema) =>
-    cached(found, schema, () => schema.series.flatMap((series, column) => (isWanted(series) ? [column] : [])));
+  const units = 10 + 5 * metrics.join().length;
+  function* match(schema: Schema): Work<readonly number[]> {
+    const columns: number[] = [];
+    yield* each(schema.series.entries(), units, ([column, series]) => isWanted(series) && columns.push(column));
+    found.set(schema, columns);
+    return columns;
+  }
+  return (schema) => found.get(schema) ?? match(schema);
 }
 
 /** Splits the result of a job by group. */
@@ -159,7 +180,7 @@ function split(
   { groups, cells, sizes, buckets, counts }: Reduced,
   steps: number,
   keyOf: (group: number) => readonly string[] | null,
-): PartialGroup[] {
+): Work<PartialGroup[]> {
   let end = 0;
   const sketchesOf = (at: number) =>
     Array.from(sizes.subarray(at * steps, (at + 1) * steps), (size) => {
@@ -167,8 +188,8 @@ function split(
       end += size;
       return { buckets: buckets.subarray(from, end), counts: counts.subarray(from, end) };
     });
-  return Array.from(groups, (group, at) => ({
-    key: keyOf(group),
+  return mapped(groups.keys(), 100 + (sizes.length === 0 ? 0 : 20 * steps), (at) => ({
+    key: keyOf(groups[at] ?? -1),
     cells: cells.subarray(at * steps * CELL, (at + 1) * steps * CELL),
     sketches: sketchesOf(at),
   }));

@@ -10,8 +10,10 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { hostsOf, identityOf, labelsOf, metricsOf, type SeriesSelector } from '../../core/prometheus/selector.ts';
+import { finish, type Work } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { HotWindow } from '../shard/shard.ts';
-import type { HostSamples, HostSeries, Pace, ReadableShard, SampleQuery, SampleSet } from './reader.ts';
+import type { HostSamples, HostSeries, ReadableShard, SampleQuery, SampleSet } from './reader.ts';
 import type { SeriesQuery, SeriesSet, Thinning } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { cutAfter, evictedThrough, filesOrMemory, hasTooManyValues, type Sources, storedHosts } from './sources.ts';
@@ -19,12 +21,13 @@ import { cutAfter, evictedThrough, filesOrMemory, hasTooManyValues, type Sources
 /** Series in one batch, which is read without a pause. With an hour of samples each, that takes about 10 ms. */
 const BATCH_SERIES = 256;
 
-export function readSamples(
+export async function readSamples(
   sources: Sources,
   shards: readonly ReadableShard[],
   query: SampleQuery,
   pace: Pace,
 ): Promise<SampleSet> {
+  await runPaced(learnMemory(shards, query), pace);
   return filesOrMemory<SampleSet>(
     sources.files,
     evictedThrough(shards, query.selector.hosts, query),
@@ -39,7 +42,7 @@ export function readSamples(
             { ...sources, files, shards, evictedMs, pace },
             request,
           );
-          const found = await seriesOfGroups(groups, query.selector, pace);
+          const found = await runPaced(seriesOfGroups(groups, query.selector), pace);
           return {
             batches: thinnedSamples(found, request, thinning),
             thinning,
@@ -63,13 +66,14 @@ export function readSamples(
   );
 }
 
-export function listSeries(
+export async function listSeries(
   sources: Sources,
   shards: readonly ReadableShard[],
   query: SeriesQuery,
   pace: Pace,
 ): Promise<SeriesSet<HostSeries>> {
   const { selector } = query;
+  await runPaced(learnMemory(shards, query), pace);
   /** @param listed series that are left out, by host. */
   const inMemory = (range: SeriesQuery, listed: SeriesByHost = new Map()) =>
     fromMemory(shards, range, pace, (window, host) => [
@@ -88,7 +92,7 @@ export function listSeries(
         sources.admit(request);
         const hosts = storedHosts(shards, request.hosts);
         const stored = await files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next: [] });
-        const found = await seriesOfGroups(stored.groups, selector, pace);
+        const found = await runPaced(seriesOfGroups(stored.groups, selector), pace);
         const newer = beforeMs > query.endMs ? null : inMemory({ ...query, startMs: beforeMs }, found);
         async function* batches(): AsyncIterable<readonly HostSeries[]> {
           for (const [host, series] of found) yield Array.from(series.values(), ({ labels }) => ({ host, labels }));
@@ -104,6 +108,19 @@ export function listSeries(
     },
     () => inMemory(query),
   );
+}
+
+/** Matches the hosts and series that are in memory, because a read of memory cannot pause. */
+function* learnMemory(shards: readonly ReadableShard[], { selector, startMs, endMs }: SeriesQuery): Work<void> {
+  const learned = new Set<Schema>();
+  for (const { window } of shards)
+    for (const host of yield* selector.learnHosts([...window.hosts.keys()])) {
+      for (const schema of window.schemas(host, startMs, endMs)) {
+        if (!learned.has(schema)) yield* selector.learnSchema(schema);
+        learned.add(schema);
+      }
+      yield 50;
+    }
 }
 
 /** Reads host by host. Rows can leave memory during each pause, so each batch is checked for that. */
@@ -192,22 +209,19 @@ function requestFor({ selector, startMs, endMs }: SeriesQuery, thinning: Thinnin
 /** For each host, its series by identity. A series has several groups if its unit or kind has changed, but not its name in PromQL. */
 type SeriesByHost = ReadonlyMap<HostId, Map<string, Pick<HostSeries, 'labels'> & { readonly groups: PartialGroup[] }>>;
 
-async function seriesOfGroups(
-  groups: readonly PartialGroup[],
-  selector: SeriesSelector,
-  pace: Pace,
-): Promise<SeriesByHost> {
+function* seriesOfGroups(groups: readonly PartialGroup[], selector: SeriesSelector): Work<SeriesByHost> {
   const found = new Map<HostId, NonNullable<ReturnType<SeriesByHost['get']>>>();
   const definitions = new Map<string, SeriesDefinition | null>();
+  const hosts = new Set(yield* selector.learnHosts([...new Set(groups.map(({ key }) => key?.[0] ?? ''))]));
   for (const group of groups) {
-    const wait = pace(1);
-    if (wait !== null) await wait;
+    yield 200;
     const [host = '', name = ''] = group.key ?? [];
-    const series = cached(definitions, name, () => {
+    if (!definitions.has(name)) {
       const decoded = decodeSeries(name);
-      return selector.series(labelsOf(decoded)) ? decoded : null;
-    });
-    if (series === null || !selector.hosts(host)) continue;
+      definitions.set(name, (yield* selector.series(labelsOf(decoded))) ? decoded : null);
+    }
+    const series = definitions.get(name) ?? null;
+    if (series === null || !hosts.has(host) || !selector.hosts(host)) continue;
     const ofHost = cached(found, host as HostId, () => new Map());
     cached(ofHost, identityOf(series), () => ({ labels: labelsOf(series), groups: [] })).groups.push(group);
   }
@@ -224,7 +238,7 @@ function* thinnedSamples(
   const latestMs = keep === 'sum' || keep === 'count' ? Number.POSITIVE_INFINITY : request.endMs;
   for (const [host, series] of found)
     for (const { labels, groups } of series.values()) {
-      const { cells } = mergeGroups(request.fn, groups);
+      const { cells } = finish(mergeGroups(request.fn, groups));
       const [times, values] = [new Float64Array(cells.length / CELL), new Float64Array(cells.length / CELL)];
       let count = 0;
       for (let step = 0; step < times.length; step++) {

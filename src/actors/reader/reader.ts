@@ -14,6 +14,7 @@ import type { HostRecord } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import type { SeriesSelector } from '../../core/prometheus/selector.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
+import type { Pace } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 
 export type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts'>;
@@ -23,12 +24,6 @@ export interface TimeRange {
   readonly startMs: Millis;
   readonly endMs: Millis;
 }
-
-/**
- * The reader calls this in its long loops, with the number of values or series that it has handled since the last call. The function returns
- * null to go on, or a promise to wait for. It throws to cancel the read.
- */
-export type Pace = (work: number) => Promise<void> | null;
 
 export interface RowQuery extends TimeRange {
   readonly host: HostId;

@@ -10,10 +10,12 @@ import type { HostRows } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { MINUTE_MS } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { StoredHost } from '../history/history-store.ts';
 import { rowsInWindow } from '../history/rows-in-memory.ts';
 import { reduceMemory } from './plan.ts';
-import type { Pace, ReadableShard } from './reader.ts';
+import type { ReadableShard } from './reader.ts';
 import { cutAfter, type Files, type Sources, storedHosts } from './sources.ts';
 
 /** Most series have a sample within this time. Looking further takes longer. */
@@ -34,11 +36,13 @@ export interface LongReduction extends Pick<Sources, 'budget' | 'pool'> {
 export async function reduceWithFiles(reduction: LongReduction, request: ReduceRequest): Promise<PartialResult> {
   const { groups, missingThroughMs } = await reduceSteps(reduction, request);
   const merged: PartialGroup[] = [];
-  for (const parts of groupsByKey(request, groups)) {
-    merged.push(mergeGroups(request.fn, parts));
-    const wait = reduction.pace(parts.length * stepsOf(request));
-    if (wait !== null) await wait;
+  function* mergeAll(): Work<void> {
+    for (const parts of yield* groupsByKey(request, groups)) {
+      merged.push(yield* mergeGroups(request.fn, parts));
+      yield 10;
+    }
   }
+  await runPaced(mergeAll(), reduction.pace);
   const hasValue = ({ cells, sketches }: PartialGroup) => !Number.isNaN(valueOf(request.fn, cells, 0, sketches[0]));
   return {
     groups: merged,
@@ -65,7 +69,8 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
   const { startMs, endMs, stepMs } = request;
   const cut = cutAfter(evictedMs);
   // Must come before the first `await`, because more rows may leave memory meanwhile.
-  const newer = borderMs > endMs ? null : reduceMemory(reduction, shards, { ...request, startMs: cut, top: null });
+  const newer =
+    borderMs > endMs ? null : reduceMemory(reduction, shards, { ...request, startMs: cut, top: null }, pace);
   const hosts = storedHosts(shards, request.hosts);
   const next = newer === null || request.fn.kind !== 'increase' ? [] : firstRows(shards, hosts, request, cut);
   const beforeMs = cutAfter(borderMs - 1);
@@ -80,7 +85,7 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
     const placed = placeSteps(group, stepAt(cut), stepsOf(request));
     if (overlaps) placed.cells.fill(0, 0, stepAt(borderMs) * CELL);
     groups.push(placed);
-    const wait = pace(stepsOf(request));
+    const wait = pace(CELL * stepsOf(request));
     if (wait !== null) await wait;
   }
   return { groups, missingThroughMs: stored.missingThroughMs };
@@ -123,7 +128,7 @@ async function ratesFromIncreases(reduction: LongReduction, request: ReduceReque
   for (const { cells } of others?.groups ?? []) cells.fill(0, step * CELL, (step + 1) * CELL);
   const rates = new Map<string, PartialGroup>();
   for (const { key: series, cells } of increases.groups) {
-    const wait = reduction.pace(1);
+    const wait = reduction.pace(300);
     if (wait !== null) await wait;
     const identity = identityOf(series ?? []);
     const [first, last, key] = [firstCells.get(identity), lastCells.get(identity), series?.slice(0, request.by.length)];

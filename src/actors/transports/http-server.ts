@@ -9,7 +9,9 @@ import { assert } from '../../core/assert.ts';
 import { type ErrorCode, errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { cannotListen } from './connection-problem.ts';
 import { limits } from '../../core/limits.ts';
+import { jsonBytes } from '../../core/text-output.ts';
 import { sizeText, splitAddress } from '../../core/units.ts';
+import { callerLeft } from '../../streams/run-work.ts';
 import type { Caller } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
 import { hasSafeAccess } from '../access/rules.ts';
@@ -20,6 +22,7 @@ import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, ope
 import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
 import { http } from './node-http.ts';
 import type { StaticFiles } from './static-files.ts';
+import { runTransportWork } from './transport-work.ts';
 
 export type TakeUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller) => void;
 
@@ -139,11 +142,14 @@ export async function startHttpServer({
     response: ServerResponse,
   ): Promise<void> {
     checkContentType(request, kind);
+    const left = new AbortController();
+    const { signal } = left;
+    response.once('close', () => response.writableEnded || left.abort(callerLeft()));
     const caller = await gate.admit(access, callOf(request));
     const body = await readBody(request, kind);
     // Check again, because a caller can hold back the body until long after its token was revoked.
     if (method !== 'GET') await gate.admit(access, callOf(request));
-    const answer = await answerTo({ params, query: url.searchParams, headers: request.headers, caller, body });
+    const answer = await answerTo({ params, query: url.searchParams, headers: request.headers, caller, body, signal });
     if (access === 'admin' && method !== 'GET') {
       const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};
       if (change !== null) audit?.(caller, change);
@@ -151,7 +157,9 @@ export async function startHttpServer({
     if (isReply(answer)) {
       for (const [name, value] of Object.entries(answer.headers ?? {})) response.setHeader(name, value);
       send(request, response, answer.status, answer.body, answer.contentType);
-    } else send(request, response, 200, answer);
+    } else if (typeof answer !== 'object' || answer instanceof Uint8Array || answer instanceof Readable)
+      send(request, response, 200, answer);
+    else send(request, response, 200, await runTransportWork(jsonBytes(answer), signal));
   }
 
   /** Sends browsers without a valid token to the login page. Returns false if the caller is admitted. Throws for other refused clients. */
@@ -284,11 +292,11 @@ function send(
 ): void {
   if (body instanceof Readable) return sendStream(response, body, status, contentType);
   const isText = typeof body === 'string' && !contentType.startsWith('application/json');
-  const plain = Buffer.from(isText || body instanceof Uint8Array ? body : JSON.stringify(body ?? null));
+  const plain = body instanceof Uint8Array ? body : Buffer.from(isText ? body : JSON.stringify(body ?? null));
   response.statusCode = status;
   response.setHeader('Content-Type', contentType);
   response.setHeader('Cache-Control', 'no-store');
-  const finish = (bytes: Buffer) => {
+  const finish = (bytes: Uint8Array) => {
     response.setHeader('Content-Length', bytes.length);
     response.end(request.method === 'HEAD' ? undefined : bytes);
   };

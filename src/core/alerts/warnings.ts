@@ -2,7 +2,7 @@
 import { parseFunction } from '../compute/functions.ts';
 import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
-import { matchNames, parseSelector } from '../names.ts';
+import { isGlob, matchNames, parseSelector } from '../names.ts';
 import { matchHosts } from '../own-hosts.ts';
 import type { Rule } from './rule.ts';
 import type { Silence } from './silence.ts';
@@ -13,6 +13,23 @@ const AGENT_COUNTERS = Object.entries(hostMetrics).flatMap(([name, { kind }]) =>
 function missing(what: string, name: string, names: readonly string[]): string {
   const near = nearest(name, names) ?? names.find((other) => other.includes(name));
   return `${what} ${JSON.stringify(name)}${near === undefined ? '' : `; did you mean ${near}?`}`;
+}
+
+/** Each of these searches all known names, so a long list gets only this many warnings, and only this many of its globs are checked. */
+const WARNINGS_MAX = 10;
+const GLOBS_MAX = 100;
+
+/** Warns about the patterns that match none of the names. */
+function unmatched(what: string, patterns: readonly string[], names: readonly string[], match = matchNames): string[] {
+  const known = new Set(names);
+  let globs = 0;
+  const wrong = patterns.filter((pattern) =>
+    isGlob(pattern) ? ++globs <= GLOBS_MAX && !names.some(match([pattern])) : !known.has(pattern),
+  );
+  const warnings = wrong.slice(0, WARNINGS_MAX).map((pattern) => missing(`no ${what} matches`, pattern, names));
+  return wrong.length > WARNINGS_MAX
+    ? [...warnings, `no ${what} matches ${wrong.length - WARNINGS_MAX} more names`]
+    : warnings;
 }
 
 /** The names that rules can use now. */
@@ -40,7 +57,7 @@ export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
   if (fn === 'avg' && (AGENT_COUNTERS.includes(name) || known?.counters?.includes(name) === true))
     warnings.push(`${name} is a counter, which only grows; add "fn": "rate" to compare its growth per second`);
   if (known === null) return warnings;
-  if (!/[*?]/.test(name) && !known.metrics.includes(name))
+  if (!isGlob(name) && !known.metrics.includes(name))
     warnings.push(missing('no host reports the metric', name, known.metrics));
   return [...warnings, ...selectionWarnings(rule, known)];
 }
@@ -55,11 +72,9 @@ function unusedWarnings({ hosts, labels, together, aheadMs }: Rule): string[] {
 
 /** Warns about hosts and labels that select nothing. */
 function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] {
-  const warnings: string[] = [];
-  for (const pattern of hosts === undefined ? [] : rule.hosts)
-    if (!hosts?.some(matchHosts([pattern]))) warnings.push(missing('no host matches', pattern, hosts ?? []));
+  const warnings = hosts === undefined ? [] : unmatched('host', rule.hosts, hosts, matchHosts);
   const selected = [...Object.entries(rule.labels), ...parseSelector(rule.metric).labels];
-  for (const [label, pattern] of labels === undefined ? [] : selected) {
+  for (const [label, pattern] of labels === undefined ? [] : selected.slice(0, WARNINGS_MAX)) {
     const values = labels?.get(label);
     if (values === undefined) warnings.push(missing('no host has the label', label, [...(labels?.keys() ?? [])]));
     else if (![...values].some(matchNames([pattern])))
@@ -73,16 +88,19 @@ export function silenceWarnings(
   silence: Silence,
   known: { readonly hosts: readonly string[]; readonly rules: readonly string[] },
 ): string[] {
-  const unmatched = (what: string, patterns: readonly string[], names: readonly string[]) =>
-    patterns
-      .filter((pattern) => pattern !== '*' && !names.some(matchNames([pattern])))
-      .map((pattern) => missing(`no ${what} matches`, pattern, names));
-  return [...unmatched('host', silence.hosts, known.hosts), ...unmatched('rule', silence.rules, known.rules)];
+  const named = (patterns: readonly string[]) => patterns.filter((pattern) => pattern !== '*');
+  return [
+    ...unmatched('host', named(silence.hosts), known.hosts),
+    ...unmatched('rule', named(silence.rules), known.rules),
+  ];
 }
 
 /** Warnings about receivers in `to` that do not exist: they are not notified. */
 export const receiverWarnings = ({ to }: Rule, receivers: readonly string[], what = 'there is no receiver'): string[] =>
-  to.filter((name) => !receivers.includes(name)).map((name) => missing(what, name, receivers));
+  to
+    .filter((name) => !receivers.includes(name))
+    .slice(0, WARNINGS_MAX)
+    .map((name) => missing(what, name, receivers));
 
 /**
  * Warns if the threshold is never or always crossed. Predictions are not checked, because they can have any value. For a share, a threshold

@@ -2,7 +2,9 @@
 import { invalidArgument } from '../errors.ts';
 import type { ShardId } from '../ids.ts';
 import { vedette } from '../proto.ts';
+import { decodeInParts, encodeInParts } from '../proto-parts.ts';
 import { pack, unpack } from '../series-codec.ts';
+import type { Work } from '../work.ts';
 import { CELL } from './cells.ts';
 import { parseFunction } from './functions.ts';
 import type { PartialGroup, PartialResult } from './partial.ts';
@@ -65,10 +67,12 @@ export function decodeRequest(bytes: Uint8Array): PartRequest {
   };
 }
 
-export function encodePart({ partial, missing }: Part): Uint8Array {
+export function encodePart({ partial, missing }: Part): Work<Uint8Array> {
   const { groups, groupsWithValue, missingThroughMs } = partial;
-  return vedette.v1.ReducedPart.encode({
-    groups: groups.map(({ key, cells, sketches }) => ({
+  const unitsOf = ({ cells, sketches }: PartialGroup): number =>
+    sketches.reduce((sum, { buckets }) => sum + 100 + 20 * buckets.length, 200 + cells.length);
+  const wrap = (some: readonly PartialGroup[]): vedette.v1.IReducedPart => ({
+    groups: some.map(({ key, cells, sketches }) => ({
       key: [...(key ?? [])],
       rest: key === null,
       cells: pack(cells),
@@ -77,23 +81,30 @@ export function encodePart({ partial, missing }: Part): Uint8Array {
         counts: Array.from(counts),
       })),
     })),
+  });
+  return encodeInParts<vedette.v1.IReducedPart, PartialGroup>(vedette.v1.ReducedPart, groups, unitsOf, wrap, {
     groupsWithValue,
     hasLeft: missingThroughMs !== null,
     missingThroughMs: missingThroughMs ?? 0,
     missingShards: [...missing],
-  }).finish();
+  });
 }
 
 /** @throws VedetteError INVALID_ARGUMENT if the result does not fit the request. */
-export function decodePart(request: ReduceRequest, bytes: Uint8Array): Part {
-  const { groups, groupsWithValue, hasLeft, missingThroughMs, missingShards } = vedette.v1.ReducedPart.decode(bytes);
+export function* decodePart(request: ReduceRequest, bytes: Uint8Array): Work<Part> {
   const steps = stepsOf(request);
   const sketched = request.fn.kind === 'quantile' ? steps : 0;
-  const decoded = groups.map(({ key, rest, cells, sketches }): PartialGroup => {
+  const groupFrom = ({ key, rest, cells, sketches }: vedette.v1.IReducedGroup): PartialGroup => {
     if (cells?.length !== steps * CELL * 8 || sketches?.length !== sketched)
       throw invalidArgument('part', `a group does not have ${steps} steps`);
     return { key: rest === true ? null : (key ?? []), cells: unpack(cells), sketches: sketches.map(sketchFrom) };
-  });
+  };
+  const decoded: PartialGroup[] = [];
+  const { groupsWithValue, hasLeft, missingThroughMs, missingShards } = yield* decodeInParts(
+    vedette.v1.ReducedPart,
+    bytes,
+    ({ groups }) => decoded.push(...groups.map(groupFrom)),
+  );
   return {
     partial: { groups: decoded, groupsWithValue, missingThroughMs: hasLeft ? missingThroughMs : null },
     missing: missingShards,

@@ -6,6 +6,7 @@ import type { ReduceRequest } from './request.ts';
 import { encodeSeries } from './series-group.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import { labelOf, matchNames } from '../names.ts';
+import { each, type Work } from '../work.ts';
 
 /** One value for each name that the request groups by (`by`); undefined if the host or series does not have it. */
 export type Key = readonly (string | undefined)[];
@@ -38,10 +39,10 @@ export interface LabelSelection {
   /** The request to compute instead, with more groups. */
   readonly request: ReduceRequest;
   /** Keeps the groups whose labels match. */
-  select(groups: readonly PartialGroup[]): {
+  select(groups: readonly PartialGroup[]): Work<{
     readonly groups: readonly PartialGroup[];
     readonly groupsWithValue: number;
-  };
+  }>;
 }
 
 /**
@@ -56,13 +57,16 @@ export function selectLabels(request: ReduceRequest): LabelSelection | null {
   const filters = names.map((name) => ({ at: grouped.indexOf(name), matches: matchLabel(labels[name] ?? '') }));
   return {
     request: { ...request, by: grouped, labels: {}, top: null },
-    select(groups) {
-      const kept = groups.flatMap(({ key, ...rest }) => {
-        const isWanted = key !== null && filters.every(({ at, matches }) => matches(key[at] ?? ''));
-        return isWanted ? [{ key: key.slice(0, by.length), ...rest }] : [];
+    *select(groups) {
+      const kept: PartialGroup[] = [];
+      const withValue = new Set<string>();
+      yield* each(groups, 100 + 10 * Object.values(labels).join().length, ({ key, cells, sketches }) => {
+        if (key === null || !filters.every(({ at, matches }) => matches(key[at] ?? ''))) return;
+        const asked = key.slice(0, by.length);
+        kept.push({ key: asked, cells, sketches });
+        if (!Number.isNaN(valueOf(fn, cells, 0, sketches[0]))) withValue.add(asked.join());
       });
-      const groupsWithValue = kept.filter(({ cells, sketches }) => !Number.isNaN(valueOf(fn, cells, 0, sketches[0])));
-      return { groups: kept, groupsWithValue: new Set(groupsWithValue.map(({ key }) => JSON.stringify(key))).size };
+      return { groups: kept, groupsWithValue: withValue.size };
     },
   };
 }

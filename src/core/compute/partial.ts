@@ -3,6 +3,7 @@
 // Invariant: merging gives the same result as if one broker held all shards. So a partial result contains accumulators, not final values,
 // and a top k includes all hosts that tie for the last place.
 import type { Millis } from '../ids.ts';
+import { each, mapped, sorted, type Work } from '../work.ts';
 import { CELL, mergeCell, valueOf } from './cells.ts';
 import type { ReduceFunction } from './functions.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from './request.ts';
@@ -46,68 +47,80 @@ export interface ReduceResult {
 }
 
 /** @param partials must cover different shards. */
-export function merge(request: ReduceRequest, partials: readonly PartialResult[]): ReduceResult {
+export function* merge(request: ReduceRequest, partials: readonly PartialResult[]): Work<ReduceResult> {
   const { stepMs, top } = request;
   const first = firstStepOf(request);
   const parts = partials.flatMap(({ groups }) => groups);
-  const rest = parts.filter(({ key }) => key === null);
-  let groups = groupsByKey(request, parts).map((same) => ({ parts: same, ...valuesOf(request, same) }));
-  groups.sort((a, b) => compareKeys(a.key, b.key));
+  let rest = parts.filter(({ key }) => key === null);
+  let groups: (ReducedGroup & { readonly parts: readonly PartialGroup[] })[] = [];
+  for (const same of yield* groupsByKey(request, parts))
+    groups.push({ parts: same, ...(yield* valuesOf(request, same)) });
+  groups = yield* sorted(groups, 10, (a, b) => compareKeys(a.key, b.key));
   if (top !== null) {
     const sign = top.lowest ? 1 : -1;
     const valueless = groups.filter(({ values }) => Number.isNaN(values[0]));
-    if (top.rest) rest.push(...valueless.flatMap((group) => group.parts));
+    if (top.rest) rest = rest.concat(valueless.flatMap((group) => group.parts));
     // The sort is stable, so ties stay in order of host name.
-    groups = groups
-      .filter(({ values }) => !Number.isNaN(values[0]))
-      .sort((a, b) => (a.values[0] === b.values[0] ? 0 : sign * ((a.values[0] ?? 0) - (b.values[0] ?? 0))));
-    if (top.rest) rest.push(...groups.slice(top.k).flatMap((group) => group.parts));
+    groups = yield* sorted(
+      groups.filter(({ values }) => !Number.isNaN(values[0])),
+      5,
+      (a, b) => (a.values[0] === b.values[0] ? 0 : sign * ((a.values[0] ?? 0) - (b.values[0] ?? 0))),
+    );
+    if (top.rest) rest = rest.concat(groups.slice(top.k).flatMap((group) => group.parts));
     groups.length = Math.min(groups.length, top.k);
   }
   const floors = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
   return {
     timestamps: Float64Array.from({ length: stepsOf(request) }, (_, step) => first + step * (stepMs ?? 0)),
-    groups: groups.map(({ key, values, samples }) => ({ key, values, samples })),
-    rest: rest.length === 0 ? null : valuesOf(request, rest),
+    groups: yield* mapped(groups, 5, ({ key, values, samples }) => ({ key, values, samples })),
+    rest: rest.length === 0 ? null : yield* valuesOf(request, rest),
     groupsWithValue: partials.reduce((sum, { groupsWithValue }) => sum + groupsWithValue, 0),
     missingThroughMs: floors.length === 0 ? null : Math.max(...floors),
   };
 }
 
 /** Collects the parts of each group. The group without a key is left out. */
-export function groupsByKey(request: ReduceRequest, parts: readonly PartialGroup[]): PartialGroup[][] {
+export function* groupsByKey(request: ReduceRequest, parts: readonly PartialGroup[]): Work<PartialGroup[][]> {
   const identityOf = groupIdentity(request);
   const byKey = new Map<string, PartialGroup[]>();
-  for (const part of parts) {
-    if (part.key === null) continue;
+  yield* each(parts, 300, (part) => {
+    if (part.key === null) return;
     const text = identityOf(part.key);
     const others = byKey.get(text);
     if (others === undefined) byKey.set(text, [part]);
     else others.push(part);
-  }
+  });
   return [...byKey.values()];
 }
 
-function valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): ReducedGroup {
-  const { key, cells, sketches } = mergeGroups(fn, parts);
+function* valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): Work<ReducedGroup> {
+  const { key, cells, sketches } = yield* mergeGroups(fn, parts);
   const steps = cells.length / CELL;
   const values = new Float64Array(steps);
   const samples = new Float64Array(steps);
   for (let step = 0; step < steps; step++) {
     values[step] = valueOf(fn, cells, step * CELL, sketches[step]);
     samples[step] = cells[step * CELL] ?? 0;
+    if (sketches.length > 0) yield sketches[step]?.buckets.length ?? 0;
   }
+  yield 100 + cells.length;
   return { key: key ?? [], values, samples };
 }
 
 /** Merges the parts of one group. It gets the key of the last part, which has the newest unit if the parts are in order of time. */
-export function mergeGroups(fn: ReduceFunction, parts: readonly PartialGroup[]): PartialGroup {
+export function* mergeGroups(fn: ReduceFunction, parts: readonly PartialGroup[]): Work<PartialGroup> {
   const [first, ...others] = parts;
   if (first === undefined) return { key: null, cells: new Float64Array(0), sketches: [] };
   if (others.length === 0) return first;
   const cells = first.cells.slice();
-  for (const part of others) for (let at = 0; at < cells.length; at += CELL) mergeCell(fn, cells, at, part.cells, at);
-  const sketches = first.sketches.map((_, step) => mergeSketches(parts.flatMap((part) => part.sketches[step] ?? [])));
+  yield* each(others, cells.length, (part) => {
+    for (let at = 0; at < cells.length; at += CELL) mergeCell(fn, cells, at, part.cells, at);
+  });
+  const unitsOf = (step: number) =>
+    parts.reduce((sum, part) => sum + 20 + 2 * (part.sketches[step]?.buckets.length ?? 0), 0);
+  const sketches = yield* mapped(first.sketches.keys(), unitsOf, (step) =>
+    mergeSketches(parts.flatMap((part) => part.sketches[step] ?? [])),
+  );
   return { key: first.key === null ? null : (others.at(-1)?.key ?? first.key), cells, sketches };
 }
 

@@ -62,6 +62,12 @@ export function checkRequest(request: ReduceRequest): void {
     const message = `the range has ${steps} steps of ${step}; at most ${stepsMax} are allowed: use at least ${advice}`;
     throw invalidArgument('step', message);
   }
+  const { labelsMax } = limits.compute;
+  for (const [field, { length }] of [
+    ['by', by],
+    ['labels', Object.keys(request.labels)],
+  ] as const)
+    if (length > labelsMax) throw invalidArgument(field, `there are ${length} labels; the limit is ${labelsMax}`);
   if (new Set(by).size < by.length) throw invalidArgument('by', `${by.join(', ')} contains a name twice`);
   if (top === null) return;
   if (!Number.isInteger(top.k) || top.k < 1 || top.k > topMax)

@@ -8,6 +8,8 @@ export const alerts = {
   unrecordedMs: 30_000,
   /** The longest time range over which a rule can be tested. */
   testMaxMs: 24 * 60 * 60 * 1000,
+  /** Tests of rules that run at the same time, and that wait. More are refused with RESOURCE_EXHAUSTED. A longer test is ended. */
+  tests: { atOnce: 2, waitingMax: 50, deadlineMs: 30_000 },
   /** Rows or queries per second. A rise is unusual only above this rate, and a drop only if the usual rate was at least this. */
   usualRateMin: 50,
   /** How often a rule is evaluated. One with a long window is evaluated `perWindow` times in it, but at least every `everyMaxMs`. */

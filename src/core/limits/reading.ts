@@ -53,6 +53,8 @@ export const queries = {
   hostsMax: 1_000,
   /** Names or globs in one request, counted separately for hosts and metrics. */
   patternsMax: 1_000,
+  /** Characters in all globs of such a list. Matching one label value against them takes up to 0.1 s. */
+  globsLengthMax: 32 * KIB,
   /** The timeout of a call. It is a little shorter than the dashboard's. */
   deadlineMs: 1_800,
   /** The timeout of one attempt at one broker, so that there is time for another if the leader hangs. */
@@ -68,6 +70,8 @@ export const queries = {
   listMs: 1_000,
   /** Shards whose leadership is confirmed at the same time for one call. */
   readsMax: 16,
+  /** Processing time in one turn of the event loop, for all queries together. */
+  turnMs: 5,
 } as const;
 
 /** Aggregates and top k. */
@@ -76,6 +80,12 @@ export const compute = {
   stepsMax: 11_000,
   cellsMax: 2_000_000,
   topMax: 1_000,
+  /** Labels to group by, and labels to select by. More are refused with INVALID_ARGUMENT. */
+  labelsMax: 100,
+  /** Aggregates with groups and steps, or with a group for each series, that a broker answers at the same time, and that wait. */
+  large: { atOnce: 8, waitingMax: 500 },
+  /** An aggregate that takes longer is ended, even if its caller still waits. */
+  deadlineMs: 60_000,
   /** The range of a query without a start. */
   rangeMs: 60 * 60 * 1000,
   /** Callers that accept an older result get one that is at most this old. */
@@ -130,6 +140,8 @@ export const webTransport = {
 export const promql = {
   /** Characters in a query. The length is limited because locating a syntax error is slow. */
   lengthMax: 32 * KIB,
+  /** Characters in all parameters of a request. An HTTP body has 1 MiB, and escapes make it up to three times as long. */
+  parametersLengthMax: 4 * MIB,
   /** Steps of a range query, as in Prometheus, and of a subquery. */
   stepsMax: 11_000,
   subqueryStepsMax: 50_000,
@@ -142,16 +154,27 @@ export const promql = {
   labelsLengthMax: 8 * KIB,
   /** Values in one answer. They take about 25 MB. */
   answerValuesMax: 1_000_000,
+  /** Bytes in one answer, with its labels. A gRPC message has at most 64 MiB. */
+  answerBytesMax: 60 * MIB,
   /** Samples that one selector may read on one broker. */
   samplesMax: 100_000_000,
-  /** Processing time in one turn of the event loop. */
-  turnMs: 5,
-  /** The timeout of a selector at another broker, as a multiple of that of an aggregate. */
+  /** Units of work (core/work.ts) for the windows of one function such as `quantile_over_time`. They take about as long as `deadlineMs`. */
+  windowUnitsMax: 3_000_000_000,
+  /** Instructions of a regular expression. Counts such as `{1000}` are needed to get more out of a query of `lengthMax`. */
+  regexSizeMax: 40_000,
+  /** Instructions × characters of one match. At worst, they take about 0.1 s. */
+  regexStepsMax: 4_000_000,
+  /** Parts of a query inside each other; `a + b + c` has three levels. The stack has room for about twice as many. */
+  depthMax: 1_200,
+  /** How long a selector waits for a broker that is not connected, as a multiple of the timeout of an aggregate. */
   timeoutFactor: 4,
-  /** A query that takes longer is ended. Calls for PromQL wait this long: `callTimeoutFactor` times the usual timeout. */
+  /** A query that takes longer is ended. Calls for PromQL wait a little longer: `callTimeoutFactor` times the usual timeout. */
   deadlineMs: 30_000,
-  callTimeoutFactor: 15,
-  /** Queries that a broker evaluates at the same time. More wait, and beyond `waitingMax` they are refused with RESOURCE_EXHAUSTED. */
+  callTimeoutFactor: 16,
+  /**
+   * Queries that a broker evaluates at the same time. More wait, and beyond `waitingMax` they are refused with RESOURCE_EXHAUSTED. Rules have
+   * a queue of their own, with the same limits.
+   */
   atOnce: 4,
   waitingMax: 200,
   /** The shortest interval of a recording rule, and how often the leader checks which rules are due. */

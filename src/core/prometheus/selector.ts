@@ -3,35 +3,73 @@ import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import { seriesKey } from '../names.ts';
 import { instanceOf, toPromqlLabels } from './series.ts';
-import { compileMatchers } from '../promql/matchers.ts';
+import { compileMatchers, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
+import { finish, SLICE, type Work } from '../work.ts';
 
 export interface SeriesSelector {
   readonly matchers: readonly Matcher[];
+  /** These two cannot pause, so call `learnHosts` and `learnSchema` first. They are then slow only for what has arrived since. */
   hosts(host: string): boolean;
-  series(labels: Labels): boolean;
   /** The matching columns of a schema. */
   columnsOf(schema: Schema): readonly number[];
+  series(labels: Labels): Work<boolean>;
+  /** @returns the hosts that match. */
+  learnHosts<Host extends string>(hosts: readonly Host[]): Work<readonly Host[]>;
+  learnSchema(schema: Schema): Work<readonly number[]>;
 }
 
 /** The hosts that are named by `instance="…"`. Empty if there is no such matcher: then any host may match. */
 export const hostsOf = (matchers: readonly Matcher[]): readonly string[] =>
   matchers.flatMap(({ label, op, value }) => (label === 'instance' && op === '=' && value !== '' ? [value] : []));
 
-export function selectSeries(matchers: readonly Matcher[]): SeriesSelector {
-  const matchesHost = compileMatchers(matchers.filter(({ label }) => label === 'instance'));
-  const matchesSeries = compileMatchers(matchers.filter(({ label }) => label !== 'instance'));
+export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector> {
+  const ofHosts = matchers.filter(({ label }) => label === 'instance');
+  const matchesHost = yield* compileMatchers(ofHosts);
+  const matchesSeries = yield* compileMatchers(matchers.filter(({ label }) => label !== 'instance'));
   const columnsCache = new WeakMap<Schema, readonly number[]>();
+  const units = 20 + 5 * matchers.length;
+
+  /** The indexes of the items that match. */
+  function* filter<Item>(items: readonly Item[], test: (item: Item) => boolean | Work<boolean>): Work<number[]> {
+    const found: number[] = [];
+    let done = 0;
+    for (let at = 0; at < items.length; at++) {
+      const answer = test(items[at] as Item);
+      if (typeof answer === 'boolean' ? answer : yield* answer) found.push(at);
+      done += units;
+      if (done < SLICE) continue;
+      yield done;
+      done = 0;
+    }
+    yield done;
+    return found;
+  }
+
+  function* learnSchema(schema: Schema): Work<readonly number[]> {
+    const columns =
+      columnsCache.get(schema) ?? (yield* filter(schema.series, (series) => matchesSeries(labelsOf(series))));
+    columnsCache.set(schema, columns);
+    return columns;
+  }
+
   return {
     matchers,
-    hosts: (host) => matchesHost(instanceOf(host)),
-    series: matchesSeries,
-    columnsOf(schema) {
-      return cached(columnsCache, schema, () =>
-        schema.series.flatMap((series, at) => (matchesSeries(labelsOf(series)) ? [at] : [])),
-      );
+    hosts(host) {
+      const answer = ofHosts.length === 0 || matchesHost(instanceOf(host));
+      return typeof answer === 'boolean' ? answer : finish(answer);
     },
+    columnsOf: (schema) => columnsCache.get(schema) ?? finish(learnSchema(schema)),
+    *series(labels) {
+      yield units;
+      return yield* resolved(matchesSeries(labels));
+    },
+    *learnHosts(hosts) {
+      if (ofHosts.length === 0) return hosts;
+      return (yield* filter(hosts, (host) => matchesHost(instanceOf(host)))).flatMap((at) => hosts[at] ?? []);
+    },
+    learnSchema,
   };
 }
 

@@ -161,19 +161,23 @@ export const ACCUMULATORS: Readonly<Record<string, (steps: number, quantiles: Fl
     const variance = new Variance(steps);
     return { add: (step, value) => variance.add(step, value), result: (step) => Math.sqrt(variance.result(step)) };
   },
-  quantile: (_, quantiles) => new Values((values, step) => quantileOf(quantiles[step] ?? Number.NaN, values)),
+  quantile: (_, quantiles) =>
+    new Values((values, step) => quantileOf(quantiles[step] ?? Number.NaN, new Float64Array(values))),
   group: () => ONE,
 };
 
-/** Interpolates between the closest ranks. NaN counts as the smallest value. */
-export function quantileOf(quantile: number, values: number[]): number {
+/** Interpolates between the closest ranks. NaN counts as the smallest value. Sorts `values` in place. */
+export function quantileOf(quantile: number, values: Float64Array): number {
   if (values.length === 0 || Number.isNaN(quantile)) return Number.NaN;
   if (quantile < 0) return Number.NEGATIVE_INFINITY;
   if (quantile > 1) return Number.POSITIVE_INFINITY;
-  values.sort((a, b) => (Number.isNaN(a) ? -1 : Number.isNaN(b) ? 1 : a - b));
+  values.sort();
+  // Typed arrays sort NaN last.
+  const numbers = values.findLastIndex((value) => !Number.isNaN(value)) + 1;
+  const at = (index: number): number => values[index - (values.length - numbers)] ?? Number.NaN;
   const rank = quantile * (values.length - 1);
   const lower = Math.max(0, Math.floor(rank));
   const upper = Math.min(values.length - 1, lower + 1);
   const weight = rank - Math.floor(rank);
-  return (values[lower] ?? Number.NaN) * (1 - weight) + (values[upper] ?? Number.NaN) * weight;
+  return at(lower) * (1 - weight) + at(upper) * weight;
 }

@@ -2,15 +2,22 @@
 import { cached } from '../cached.ts';
 import { invalidArgument } from '../errors.ts';
 import { labelOf } from '../names.ts';
+import { each, mapped, type Work } from '../work.ts';
 import {
+  checkHeld,
   checkResultSize,
   filterLabels,
   labelKey,
   type Labels,
   labelsText,
+  labelUnits,
+  presenceOf,
   presentSteps,
+  seriesUnits,
   setLabel,
+  sizeOf,
   type StepSeries,
+  stepUnits,
 } from './samples.ts';
 import { type Binary, COMPARISONS, type Matching } from './syntax.ts';
 
@@ -22,7 +29,7 @@ function power(base: number, exponent: number): number {
   return base ** exponent;
 }
 
-const COMPUTE: Readonly<Record<string, (a: number, b: number) => number | boolean>> = {
+export const OPERATORS: Readonly<Record<string, (a: number, b: number) => number | boolean>> = {
   '+': (a, b) => a + b,
   '-': (a, b) => a - b,
   '*': (a, b) => a * b,
@@ -38,7 +45,7 @@ const COMPUTE: Readonly<Record<string, (a: number, b: number) => number | boolea
   '>=': (a, b) => a >= b,
 };
 
-const computeOf = (op: string) => COMPUTE[op] ?? (() => Number.NaN);
+const computeOf = (op: string) => OPERATORS[op] ?? (() => Number.NaN);
 
 export function scalarOperation(op: string, left: Float64Array, right: Float64Array): Float64Array {
   const compute = computeOf(op);
@@ -54,10 +61,10 @@ export function withScalar(
   series: readonly StepSeries[],
   scalars: Float64Array,
   isScalarLeft: boolean,
-): StepSeries[] {
+): Work<StepSeries[]> {
   const compute = computeOf(operator.op);
   const filters = isFilter(operator);
-  return series.map(({ labels, dropsName, ...one }) => {
+  return mapped(series, stepUnits, ({ labels, dropsName, ...one }) => {
     const values = one.values.slice();
     const has = one.has.slice();
     for (let step = 0; step < has.length; step++) {
@@ -83,24 +90,24 @@ interface Side {
   readonly series: StepSeries[];
 }
 
-function group(series: readonly StepSeries[], matchOf: (labels: Labels) => Labels): Map<string, Side> {
+function* group(series: readonly StepSeries[], matchOf: (labels: Labels) => Labels): Work<Map<string, Side>> {
   const groups = new Map<string, Side>();
-  for (const member of series) {
+  yield* each(series, labelUnits, (member) => {
     const match = matchOf(member.labels);
     const key = labelKey(match);
     const existing = groups.get(key);
     if (existing === undefined) groups.set(key, { match, series: [member] });
     else existing.series.push(member);
-  }
+  });
   return groups;
 }
 
 /** @throws VedetteError INVALID_ARGUMENT if two series of a group have a value at the same step. */
-function checkUnique(groups: Iterable<Side>, side: 'left' | 'right'): void {
+function* checkUnique(groups: Iterable<Side>, side: 'left' | 'right'): Work<void> {
   for (const { match, series } of groups) {
     if (series.length === 1) continue;
     const owners: StepSeries[] = [];
-    for (const member of series)
+    yield* each(series, stepUnits, (member) => {
       for (let step = 0; step < member.has.length; step++) {
         if (member.has[step] !== 1) continue;
         const other = owners[step];
@@ -112,49 +119,57 @@ function checkUnique(groups: Iterable<Side>, side: 'left' | 'right'): void {
           `found duplicate series for the match group ${labelsText(match)} on the ${side} hand-side of the operation: [${both.join(', ')}];many-to-many matching not allowed: matching labels must be unique on one side`,
         );
       }
+    });
   }
 }
 
-function resultLabels(many: Labels, one: Labels, { on, labels, many: side, include }: Matching): Labels {
-  if (side === null) {
-    const names = new Set(labels);
-    return filterLabels(many, on ? (name) => names.has(name) : (name) => !names.has(name));
-  }
-  return include.reduce((all, name) => setLabel(all, name, labelOf(one, name) ?? ''), many);
+/** Returns a function that gives the labels of the result for two series that match. */
+function resultLabels({ on, labels, many: side, include }: Matching): (many: Labels, one: Labels) => Labels {
+  const names = new Set(labels);
+  if (side === null) return (many) => filterLabels(many, (name) => names.has(name) === on);
+  return (many, one) => include.reduce((all, name) => setLabel(all, name, labelOf(one, name) ?? ''), many);
 }
 
 /** An arithmetic operator or a comparison between two vectors. */
-export function combine(
+export function* combine(
   { op, bool, matching }: Binary,
   left: readonly StepSeries[],
   right: readonly StepSeries[],
-): StepSeries[] {
+): Work<StepSeries[]> {
   const compute = computeOf(op);
   const filters = isFilter({ op, bool });
   const isSwapped = matching.many === 'right';
   const [manySide, oneSide] = isSwapped ? [right, left] : [left, right];
   const matchOf = matchKey(matching);
-  const oneGroups = group(oneSide, matchOf);
-  checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
-  const manyGroups = group(manySide, matchOf);
+  const oneGroups = yield* group(oneSide, matchOf);
+  yield* checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
+  const manyGroups = yield* group(manySide, matchOf);
   // As in Prometheus, fill_left applies to the "many" side, even with group_right.
   const { left: fillLeft, right: fillRight } = matching.fill;
-  fillGaps(manyGroups, oneGroups, fillLeft);
-  fillGaps(oneGroups, manyGroups, fillRight);
+  yield* fillGaps(manyGroups, oneGroups, fillLeft);
+  yield* fillGaps(oneGroups, manyGroups, fillRight);
   const results = new Map<string, StepSeries>();
+  const labelsOf = resultLabels(matching);
+  let size = 0;
   for (const [key, { series }] of manyGroups) {
     // Partners have no step in common, so each series needs one pass over the steps, however many partners it has.
-    const partners = (oneGroups.get(key)?.series ?? []).map((one) => ({ one, present: presentSteps(one) }));
+    const partners = yield* mapped(oneGroups.get(key)?.series ?? [], stepUnits, (one) => ({
+      one,
+      present: presentSteps(one),
+    }));
     const taken = new Uint8Array(series[0]?.has.length ?? 0);
     for (const many of series)
       for (const { one, present } of partners) {
-        const labels = resultLabels(many.labels, one.labels, matching);
+        const labels = labelsOf(many.labels, one.labels);
         const id = labelKey(labels);
         const result = cached(results, id, () => {
           const steps = many.has.length;
           checkResultSize(`the operator ${op}`, results.size + 1, steps);
           const dropsName = !filters || many.dropsName;
-          return { labels, values: new Float64Array(steps), has: new Uint8Array(steps), dropsName };
+          const created = { labels, values: new Float64Array(steps), has: new Uint8Array(steps), dropsName };
+          size += sizeOf(created);
+          checkHeld(size);
+          return created;
         });
         for (const step of present) {
           if (many.has[step] !== 1) continue;
@@ -167,19 +182,20 @@ export function combine(
           result.has[step] = 1;
           result.values[step] = filters ? (isSwapped ? b : a) : Number(value);
         }
+        yield stepUnits(result) + (1 + matching.include.length) * labelUnits(result);
       }
   }
   return [...results.values()];
 }
 
 /** For the `fill` modifiers: adds series with this value at the steps where only the other side has a value. */
-function fillGaps(side: Map<string, Side>, other: ReadonlyMap<string, Side>, value: number | null): void {
+function* fillGaps(side: Map<string, Side>, other: ReadonlyMap<string, Side>, value: number | null): Work<void> {
   if (value === null) return;
   for (const [key, { match, series }] of other) {
     const existing = side.get(key)?.series ?? [];
-    const has = Uint8Array.from(series[0]?.has ?? [], (_, step) =>
-      Number(series.some((one) => one.has[step] === 1) && existing.every((one) => one.has[step] !== 1)),
-    );
+    const steps = series[0]?.has.length ?? 0;
+    const taken = yield* presenceOf(existing, steps);
+    const has = (yield* presenceOf(series, steps)).map((present, step) => (taken[step] === 1 ? 0 : present));
     const filler = { labels: match, values: new Float64Array(has.length).fill(value), has, dropsName: false };
     side.set(key, { match, series: [...existing, filler] });
   }
@@ -194,27 +210,24 @@ function notUnique({ many }: Matching) {
 }
 
 /** `and`, `or`, `unless`. */
-export function combineSets(
+export function* combineSets(
   { op, matching }: Pick<Binary, 'op' | 'matching'>,
   left: readonly StepSeries[],
   right: readonly StepSeries[],
-): StepSeries[] {
+): Work<StepSeries[]> {
   const matchOf = matchKey(matching);
-  const present = (side: readonly StepSeries[]): Map<string, Uint8Array> => {
+  function* present(side: readonly StepSeries[]): Work<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
-    for (const [key, { series }] of group(side, matchOf)) {
-      const has = new Uint8Array(series[0]?.has.length ?? 0);
-      for (const one of series) one.has.forEach((value, step) => (has[step] = (has[step] ?? 0) | value));
-      found.set(key, has);
-    }
+    for (const [key, { series }] of yield* group(side, matchOf))
+      found.set(key, yield* presenceOf(series, series[0]?.has.length ?? 0));
     return found;
-  };
+  }
   /** Keeps the steps at which the other side has a matching series, or has none. */
-  const keep = (side: readonly StepSeries[], other: Map<string, Uint8Array>, wanted: 0 | 1): StepSeries[] =>
-    side.map((one) => {
+  const keep = (side: readonly StepSeries[], other: Map<string, Uint8Array>, wanted: 0 | 1): Work<StepSeries[]> =>
+    mapped(side, seriesUnits, (one) => {
       const has = other.get(labelKey(matchOf(one.labels)));
       return { ...one, has: one.has.map((value, step) => ((has?.[step] ?? 0) === wanted ? value : 0)) };
     });
-  if (op === 'or') return [...left, ...keep(right, present(left), 0)];
-  return keep(left, present(right), op === 'and' ? 1 : 0);
+  if (op === 'or') return left.concat(yield* keep(right, yield* present(left), 0));
+  return yield* keep(left, yield* present(right), op === 'and' ? 1 : 0);
 }

@@ -1,8 +1,10 @@
 // The functions of PromQL whose arguments have one value per step. Functions of ranges are in range-functions.ts.
 import { VedetteError } from '../errors.ts';
-import { boundOf, type Bucket, histogramFraction, histogramQuantile, overHistograms } from './histogram.ts';
+import { each, mapped, sorted, type Work } from '../work.ts';
+import { compareValues } from './aggregate.ts';
+import { type Bucket, histogramFraction, histogramQuantile, overHistograms } from './histogram.ts';
 import { joinEqual, labelJoin, labelReplace, sortByLabels } from './label-functions.ts';
-import { type Steps, type StepSeries, timeOf } from './samples.ts';
+import { type Labels, presenceOf, type Steps, type StepSeries, stepUnits, timeOf } from './samples.ts';
 import { type Call, type Expr, type SourceRange, withoutParens } from './syntax.ts';
 import { BOUNDED_FUNCTIONS, DATE_FUNCTIONS, MATH_FUNCTIONS } from './vector-functions.ts';
 
@@ -24,7 +26,7 @@ export interface EvaluatedCall {
 }
 
 /** @throws VedetteError UNIMPLEMENTED for an unknown function; INVALID_ARGUMENT if `label_replace` or `label_join` fails. */
-export function callFunction({
+export function* callFunction({
   expr,
   argument,
   series,
@@ -33,38 +35,42 @@ export function callFunction({
   steps,
   isRange,
   note,
-}: EvaluatedCall): StepSeries[] {
+}: EvaluatedCall): Work<StepSeries[]> {
   const {
     fn,
     args: [first],
   } = expr;
-  const map = (compute: (value: number, step: number) => number): StepSeries[] =>
-    series.map((one) => ({ ...one, values: one.values.map(compute), dropsName: true }));
+  const map = (compute: (value: number, step: number) => number): Work<StepSeries[]> =>
+    mapped(series, stepUnits, (one) => ({ ...one, values: one.values.map(compute), dropsName: true }));
   const [a = NONE, b = NONE] = scalars;
 
   const compute = MATH_FUNCTIONS[fn] ?? BOUNDED_FUNCTIONS[fn];
   if (compute !== undefined) {
     const missing = fn === 'round' ? 1 : Number.NaN;
-    const result = map((value, step) => compute(value, a[step] ?? missing, b[step] ?? missing));
+    const result = yield* map((value, step) => compute(value, a[step] ?? missing, b[step] ?? missing));
     if (fn !== 'clamp') return result;
     // As in Prometheus, a step has no value if the minimum is above the maximum.
     const isEmpty = (step: number) => (a[step] ?? missing) > (b[step] ?? missing);
-    return result.map((one) => ({ ...one, has: one.has.map((has, step) => (isEmpty(step) ? 0 : has)) }));
+    return yield* mapped(result, stepUnits, (one) => ({
+      ...one,
+      has: one.has.map((has, step) => (isEmpty(step) ? 0 : has)),
+    }));
   }
   const partOfDate = DATE_FUNCTIONS[fn];
   if (partOfDate !== undefined) {
-    if (argument !== undefined) return map((value) => partOfDate(value, 0, 0));
+    if (argument !== undefined) return yield* map((value) => partOfDate(value, 0, 0));
     return [constant(timesOf(steps).map((time) => partOfDate(time, 0, 0)))];
   }
-  const histogram = (compute: (buckets: readonly Bucket[], step: number) => number): StepSeries[] => {
-    const malformed = series.find(({ labels }) => boundOf(labels) === null);
+  function* histogram(compute: (buckets: readonly Bucket[], step: number) => number): Work<StepSeries[]> {
+    let name: string | undefined;
+    let malformed: Labels | undefined;
+    const repaired = (labels: Labels) => (name ??= labels['__name__'] ?? '');
+    const result = yield* overHistograms(series, steps.count, compute, repaired, (labels) => (malformed ??= labels));
     if (malformed !== undefined) {
-      const { le = '', __name__: name = '' } = malformed.labels;
+      const { le = '', __name__: name = '' } = malformed;
       const what = `bucket label "le" is missing or has a malformed value of ${JSON.stringify(le)}`;
       note(argument ?? expr, 'warning', `${what} for metric name ${JSON.stringify(name)}`);
     }
-    let name: string | undefined;
-    const result = overHistograms(series, steps.count, compute, (labels) => (name ??= labels['__name__'] ?? ''));
     if (name !== undefined)
       note(
         argument ?? expr,
@@ -72,30 +78,31 @@ export function callFunction({
         `input to ${fn} needed to be fixed for monotonicity for metric name ${JSON.stringify(name)}`,
       );
     return result;
-  };
+  }
   switch (fn) {
     case 'vector':
       return [constant(a)];
     case 'timestamp':
-      return map((_, step) => timeOf(steps, step) / 1000);
+      return yield* map((_, step) => timeOf(steps, step) / 1000);
     case 'absent':
-      return absent(series, first, steps.count);
+      return yield* absent(series, first, steps.count);
     case 'histogram_quantile':
       if (first !== undefined) checkQuantiles(a, first, note);
-      return histogram((buckets, step) => histogramQuantile(a[step] ?? Number.NaN, buckets));
+      return yield* histogram((buckets, step) => histogramQuantile(a[step] ?? Number.NaN, buckets));
     case 'histogram_fraction':
-      return histogram((buckets, step) => histogramFraction(a[step] ?? 0, b[step] ?? 0, buckets));
+      return yield* histogram((buckets, step) => histogramFraction(a[step] ?? 0, b[step] ?? 0, buckets));
     case 'label_replace':
-      return joinEqual(labelReplace(series, texts), false);
+      return yield* joinEqual(yield* labelReplace(series, texts), false);
     case 'label_join':
-      return joinEqual(labelJoin(series, texts), false);
+      return yield* joinEqual(yield* labelJoin(series, texts), false);
     default:
   }
   if (!fn.startsWith('sort')) throw new VedetteError('UNIMPLEMENTED', `${fn} is not supported`, { field: 'query' });
   if (isRange)
     note(expr, 'warning', 'sort is ineffective for range queries since results are always ordered by labels');
   const sign = fn.endsWith('_desc') ? -1 : 1;
-  return fn.startsWith('sort_by_label') ? sortByLabels(series, texts, sign) : sortByValue(series, sign);
+  if (fn.startsWith('sort_by_label')) return yield* sortByLabels(series, texts, sign);
+  return yield* sorted(series, 5, (one, other) => compareValues(one.values[0] ?? 0, other.values[0] ?? 0, sign));
 }
 
 /** Warns if a quantile is not between 0 and 1. */
@@ -117,29 +124,32 @@ const constant = (values: Float64Array): StepSeries => ({
   dropsName: false,
 });
 
-/** NaN sorts last in both directions. */
-function sortByValue(series: readonly StepSeries[], sign: number): StepSeries[] {
-  const valueOf = ({ values: [value = Number.NaN] }: StepSeries) => value;
-  return [...series].sort((one, other) => {
-    const [a, b] = [valueOf(one), valueOf(other)];
-    if (Number.isNaN(a) || Number.isNaN(b)) return Number(Number.isNaN(a)) - Number(Number.isNaN(b));
-    return a === b ? 0 : sign * (a < b ? -1 : 1);
+/** `scalar()`: the value of each step that has exactly one series; NaN for the others. */
+export function* onlyValues(series: readonly StepSeries[], steps: number): Work<Float64Array> {
+  const only = new Float64Array(steps).fill(Number.NaN);
+  const seen = new Uint8Array(steps);
+  yield* each(series, stepUnits, ({ has, values }) => {
+    for (let step = 0; step < steps; step++) {
+      if (has[step] !== 1) continue;
+      only[step] = seen[step] === 1 ? Number.NaN : (values[step] ?? Number.NaN);
+      seen[step] = 1;
+    }
   });
+  return only;
 }
 
 /** 1 for each step without any series, with the labels that the selector asks for. */
-export function absent(series: readonly StepSeries[], argument: Expr | undefined, steps: number): StepSeries[] {
+export function* absent(series: readonly StepSeries[], argument: Expr | undefined, steps: number): Work<StepSeries[]> {
   const inner = argument === undefined ? undefined : withoutParens(argument);
   const selector = inner?.type === 'range' ? inner.selector : inner;
   const matchers = selector?.type === 'selector' ? selector.matchers : [];
+  const counts = new Map<string, number>();
+  for (const { label } of matchers) counts.set(label, (counts.get(label) ?? 0) + 1);
   const labels = Object.fromEntries(
     matchers
-      .filter(
-        ({ label, op }) =>
-          op === '=' && label !== '__name__' && matchers.filter((other) => other.label === label).length === 1,
-      )
+      .filter(({ label, op }) => op === '=' && label !== '__name__' && counts.get(label) === 1)
       .map(({ label, value }) => [label, value]),
   );
-  const has = Uint8Array.from({ length: steps }, (_, step) => Number(series.every((one) => one.has[step] !== 1)));
+  const has = (yield* presenceOf(series, steps)).map((present) => 1 - present);
   return [{ labels, values: new Float64Array(steps).fill(1), has, dropsName: false }];
 }

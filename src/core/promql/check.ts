@@ -1,6 +1,10 @@
 // Checks that the parts of a query fit together.
+import { cached } from '../cached.ts';
+import { limits } from '../limits.ts';
+import type { Work } from '../work.ts';
 import { signatureOf, UNSUPPORTED_FUNCTIONS, type ValueType } from './functions.ts';
-import { compileMatcher } from './matchers.ts';
+import { compileMatchers, resolved } from './matchers.ts';
+import { regexSize, tooLarge } from './regex.ts';
 import { type Aggregation, type Binary, type Call, COMPARISONS, type Expr, SET_OPERATORS } from './syntax.ts';
 import { promqlError, unsupported } from './syntax-errors.ts';
 
@@ -10,6 +14,9 @@ const NAMES: Readonly<Record<ValueType, string>> = {
   matrix: 'range vector',
   string: 'string',
 };
+
+/** Without it, a chain of operators would be walked again for each of them. */
+const binaryTypes = new WeakMap<Binary, ValueType>();
 
 export function typeOf(expr: Expr): ValueType {
   switch (expr.type) {
@@ -26,23 +33,27 @@ export function typeOf(expr: Expr): ValueType {
     case 'call':
       return signatureOf(expr.fn)?.returns ?? 'vector';
     case 'binary':
-      return typeOf(expr.left) === 'scalar' && typeOf(expr.right) === 'scalar' ? 'scalar' : 'vector';
+      return cached(binaryTypes, expr, ({ left, right }) =>
+        typeOf(left) === 'scalar' && typeOf(right) === 'scalar' ? 'scalar' : 'vector',
+      );
     default:
       return typeOf(expr.expr);
   }
 }
 
 /** @throws VedetteError INVALID_ARGUMENT that says where the types do not fit; UNIMPLEMENTED for functions that are not supported. */
-export function checkTypes(text: string, expr: Expr): void {
+export function* checkTypes(text: string, expr: Expr): Work<void> {
   const fail = (at: Expr, message: string) => promqlError(text, at, message);
+  const { regexSizeMax } = limits.promql;
+  let regexSizes = 0;
 
-  function expect(part: Expr, type: ValueType, where: string): void {
-    check(part);
+  function* expect(part: Expr, type: ValueType, where: string): Work<void> {
+    yield* check(part);
     const found = typeOf(part);
     if (found !== type) throw fail(part, `expected type ${NAMES[type]} in ${where}, got ${NAMES[found]}`);
   }
 
-  function checkCall(call: Call): void {
+  function* checkCall(call: Call): Work<void> {
     const { fn, args } = call;
     const reason = UNSUPPORTED_FUNCTIONS[fn];
     if (reason !== undefined) throw unsupported(fn, reason);
@@ -55,21 +66,20 @@ export function checkTypes(text: string, expr: Expr): void {
       const expected = args.length < least ? least : types.length;
       throw fail(call, `expected ${bound}${expected} argument(s) in call to ${JSON.stringify(fn)}, got ${args.length}`);
     }
-    args.forEach((arg, at) =>
-      expect(arg, types[at] ?? types.at(-1) ?? 'vector', `call to function ${JSON.stringify(fn)}`),
-    );
+    for (const [at, arg] of args.entries())
+      yield* expect(arg, types[at] ?? types.at(-1) ?? 'vector', `call to function ${JSON.stringify(fn)}`);
   }
 
-  function checkAggregation({ op, param, expr: inner }: Aggregation): void {
+  function* checkAggregation({ op, param, expr: inner }: Aggregation): Work<void> {
     if (op === 'limit_ratio') throw unsupported('limit_ratio', 'use limitk');
-    expect(inner, 'vector', 'aggregation expression');
-    if (param !== null) expect(param, op === 'count_values' ? 'string' : 'scalar', 'aggregation parameter');
+    yield* expect(inner, 'vector', 'aggregation expression');
+    if (param !== null) yield* expect(param, op === 'count_values' ? 'string' : 'scalar', 'aggregation parameter');
   }
 
-  function checkBinary(binary: Binary): void {
+  function* checkBinary(binary: Binary): Work<void> {
     const { left, right, op, bool, matching } = binary;
-    check(left);
-    check(right);
+    yield* check(left);
+    yield* check(right);
     const types = [typeOf(left), typeOf(right)];
     if (types.some((type) => type === 'matrix' || type === 'string'))
       throw fail(binary, 'binary expression must contain only scalar and instant vector types');
@@ -82,25 +92,30 @@ export function checkTypes(text: string, expr: Expr): void {
     if (isScalar && hasMatching) throw fail(binary, 'vector matching only allowed between instant vectors');
   }
 
-  function check(part: Expr): void {
+  function* check(part: Expr): Work<void> {
+    yield 50;
     switch (part.type) {
       case 'selector': {
-        const isEverything = part.matchers.every((matcher) => compileMatcher(matcher)(''));
-        if (isEverything) throw fail(part, 'vector selector must contain at least one non-empty matcher');
+        for (const { op, value } of part.matchers) if (op.endsWith('~')) regexSizes += regexSize(value);
+        if (regexSizes > regexSizeMax)
+          throw fail(part, tooLarge('the regular expressions of the query need', regexSizes));
+        const matches = yield* compileMatchers(part.matchers);
+        if (yield* resolved(matches({})))
+          throw fail(part, 'vector selector must contain at least one non-empty matcher');
         return;
       }
       case 'range':
-        return check(part.selector);
+        return yield* check(part.selector);
       case 'subquery':
-        return expect(part.expr, 'vector', 'subquery');
+        return yield* expect(part.expr, 'vector', 'subquery');
       case 'call':
-        return checkCall(part);
+        return yield* checkCall(part);
       case 'aggregation':
-        return checkAggregation(part);
+        return yield* checkAggregation(part);
       case 'binary':
-        return checkBinary(part);
+        return yield* checkBinary(part);
       case 'unary':
-        check(part.expr);
+        yield* check(part.expr);
         if (!['scalar', 'vector'].includes(typeOf(part.expr)))
           throw fail(
             part,
@@ -108,10 +123,10 @@ export function checkTypes(text: string, expr: Expr): void {
           );
         return;
       case 'paren':
-        return check(part.expr);
+        return yield* check(part.expr);
       default:
     }
   }
 
-  check(expr);
+  yield* check(expr);
 }

@@ -4,8 +4,11 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { vedette } from '../proto.ts';
+import { decodeInParts, encodeInParts } from '../proto-parts.ts';
 import { pack, unpack } from '../series-codec.ts';
+import type { Work } from '../work.ts';
 import type { SelectedSeries } from './evaluate.ts';
+import { seriesUnits } from './samples.ts';
 import type { Selection } from './select.ts';
 import type { Matcher } from './syntax.ts';
 
@@ -63,35 +66,41 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
 export function encodeFound({
   partial: { series, missingThroughMs, isThinned },
   missing,
-}: Part<FoundSeries>): Uint8Array {
-  return vedette.v1.SelectedPart.encode({
-    series: series.map(({ labels, values, has, times }) => ({
+}: Part<FoundSeries>): Work<Uint8Array> {
+  const wrap = (some: readonly SelectedSeries[]): vedette.v1.ISelectedPart => ({
+    series: some.map(({ labels, values, has, times }) => ({
       labels: { ...labels },
       values: pack(values),
       has,
       ...(times === undefined ? {} : { times: pack(times) }),
     })),
+  });
+  return encodeInParts<vedette.v1.ISelectedPart, SelectedSeries>(vedette.v1.SelectedPart, series, seriesUnits, wrap, {
     hasLeft: missingThroughMs !== null,
     missingThroughMs: missingThroughMs ?? 0,
     missingShards: [...missing],
     isThinned,
-  }).finish();
+  });
 }
 
-export function decodeFound(bytes: Uint8Array): Part<FoundSeries> {
-  const { series, hasLeft, missingThroughMs, missingShards, isThinned } = vedette.v1.SelectedPart.decode(bytes);
+export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
+  const series: SelectedSeries[] = [];
   const none = new Uint8Array(0);
-  return {
-    partial: {
-      series: series.map(({ labels, values, has, times }) => ({
-        labels: labels ?? {},
-        values: unpack(values ?? none),
-        has: has ?? none,
-        ...(times?.length ? { times: unpack(times) } : {}),
-      })),
-      missingThroughMs: hasLeft ? missingThroughMs : null,
-      isThinned,
+  const { hasLeft, missingThroughMs, missingShards, isThinned } = yield* decodeInParts(
+    vedette.v1.SelectedPart,
+    bytes,
+    (part) => {
+      for (const { labels, values, has, times } of part.series)
+        series.push({
+          labels: labels ?? {},
+          values: unpack(values ?? none),
+          has: has ?? none,
+          ...(times?.length ? { times: unpack(times) } : {}),
+        });
     },
+  );
+  return {
+    partial: { series, missingThroughMs: hasLeft ? missingThroughMs : null, isThinned },
     missing: missingShards,
   };
 }

@@ -3,27 +3,31 @@
 //   parsePromql ─▶ evaluate ─ selection ─▶ brokers with the samples ─ one value per step and series ─▶ evaluate ─▶ … ─▶ result
 //
 // `evaluate` is a generator, because code in src/core cannot wait for other brokers. It yields a selection (a request for series:
-// select.ts), and continues with its series. When it yields null, the caller may let other work run first.
+// select.ts), and continues with its series. When it yields a number, the caller may let other work run first (core/work.ts).
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { each, mapped } from '../work.ts';
 import { aggregate } from './aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from './binary.ts';
-import { absent, callFunction, checkQuantiles, type AddWarning, timesOf } from './call-function.ts';
+import { absent, callFunction, checkQuantiles, type AddWarning, onlyValues, timesOf } from './call-function.ts';
 import { typeOf } from './check.ts';
 import { joinEqual } from './label-functions.ts';
 import { KEEPS_NAME, RANGE_FUNCTIONS } from './range-functions.ts';
 import {
+  checkHeld,
   checkResultSize,
   type Labels,
-  presentSteps,
   type Samples,
+  seriesUnits,
+  sizeOf,
+  stepUnits,
   type Steps,
   type StepSeries,
   stepsBetween,
   timeOf,
 } from './samples.ts';
-import { type Selection, selectSteps, spanOf } from './select.ts';
+import { checkWindows, type Selection, selectSteps, spanOf } from './select.ts';
 import {
   type Aggregation,
   type Binary,
@@ -55,7 +59,7 @@ export type QueryValue =
   | { readonly type: 'matrix'; readonly series: readonly (Samples & { readonly labels: Labels })[] }
   | { readonly type: 'string'; readonly value: string };
 
-export type Evaluation<T> = Generator<Selection | null, T, readonly SelectedSeries[]>;
+export type Evaluation<T> = Generator<Selection | number, T, readonly SelectedSeries[]>;
 
 export interface Query {
   readonly text: string;
@@ -82,10 +86,8 @@ export function* evaluate(query: Query): Evaluation<QueryValue> {
   if (inner.type === 'string') return { type: 'string', value: inner.value };
   if (typeOf(expr) === 'matrix') return { type: 'matrix', series: yield* evaluator.matrix(expr, steps) };
   if (typeOf(expr) === 'scalar') return { type: 'scalar', values: yield* evaluator.scalar(expr, steps) };
-  return { type: 'vector', series: joinEqual(yield* evaluator.vector(expr, steps), true) };
+  return { type: 'vector', series: yield* joinEqual(yield* evaluator.vector(expr, steps), true) };
 }
-
-const isPresent = ({ has }: StepSeries): boolean => has.includes(1);
 
 function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
   const note: AddWarning = (at, kind, message) => warn({ kind, message: `${message} (${positionOf(text, at)})` });
@@ -104,7 +106,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
 
   function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
     const found = yield selection;
-    return found.map(({ labels, values, has }) => ({ labels, values, has, dropsName }));
+    return yield* mapped(found, 10, ({ labels, values, has }) => ({ labels, values, has, dropsName }));
   }
 
   /** The samples of a range, for all steps together. */
@@ -125,13 +127,27 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
         atMs: null,
         steps: only,
       };
-      return found.map(({ labels, values, times }) => ({
+      return yield* mapped(found, 10, ({ labels, values, times }) => ({
         labels,
         values,
         times: times ?? new Float64Array(0),
         dropsName: false,
       }));
     }
+    const inner = innerSteps(expr, steps);
+    return yield* mapped(yield* vector(expr.expr, inner), stepUnits, ({ labels, values, has, dropsName }) => {
+      const samples = { times: new Float64Array(inner.count), values: new Float64Array(inner.count) };
+      let count = 0;
+      for (let step = 0; step < inner.count; step++) {
+        if (has[step] !== 1) continue;
+        samples.times[count] = timeOf(inner, step);
+        samples.values[count++] = values[step] ?? 0;
+      }
+      return { labels, times: samples.times.subarray(0, count), values: samples.values.subarray(0, count), dropsName };
+    });
+  }
+
+  function innerSteps(expr: Subquery, steps: Steps): Steps {
     const { fromMs, toMs } = spanOf({ ...expr, matchers: [], fn: '', parameters: [], atMs: atOf(expr), steps });
     const every = expr.stepMs ?? SUBQUERY_STEP_MS;
     const inner = stepsBetween((Math.floor(fromMs / every) + 1) * every, toMs, every);
@@ -141,15 +157,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
         'query',
         `the subquery at ${positionOf(text, expr)} has ${inner.count} steps; at most ${subqueryStepsMax} are allowed: use a shorter range or a longer step`,
       );
-    return (yield* vector(expr.expr, inner)).map(({ labels, values, has, dropsName }) => {
-      const present = presentSteps({ has });
-      return {
-        labels,
-        times: Float64Array.from(present, (step) => timeOf(inner, step)),
-        values: Float64Array.from(present, (step) => values[step] ?? 0),
-        dropsName,
-      };
-    });
+    return inner;
   }
 
   function* matrix(expr: Expr, steps: Steps): Evaluation<(Samples & { labels: Labels })[]> {
@@ -171,13 +179,20 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
       return yield* selected(select(range.selector, steps, fn, range.rangeMs, constants), dropsName);
     const { rangeMs, offsetMs, at } = range.type === 'range' ? { ...range.selector, rangeMs: range.rangeMs } : range;
     const selection = { matchers: [], fn, parameters: [], rangeMs, offsetMs, atMs: atOf({ offsetMs, at }), steps };
+    // If one series would be too much, the subquery need not run.
+    if (range.type === 'subquery') checkWindows(selection, innerSteps(range, steps).count);
     const series = yield* samplesOf(range, steps);
     checkResultSize(fn, series.length, steps.count);
-    yield null;
-    return series.flatMap((one) => {
-      const found = selectSteps(one, selection, parameters);
-      return found === null ? [] : [{ ...found, labels: one.labels, dropsName: dropsName || one.dropsName }];
-    });
+    checkWindows(
+      selection,
+      series.reduce((sum, { times }) => sum + times.length, 0),
+    );
+    const results: StepSeries[] = [];
+    for (const one of series) {
+      const found = yield* selectSteps(one, selection, parameters);
+      if (found !== null) results.push({ ...found, labels: one.labels, dropsName: dropsName || one.dropsName });
+    }
+    return results;
   }
 
   function checkParameters({ fn, args }: Call, [first = NONE, second = NONE]: readonly Float64Array[]): void {
@@ -193,21 +208,30 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
           throw invalidArgument('query', `invalid ${name} factor. Expected: 0 < factor < 1, got: ${value}`);
   }
 
-  /** The number of values in intermediate results that are still needed. */
+  /** The size of the intermediate results that are still needed, in values. */
   let heldValues = 0;
 
   function* vector(expr: Expr, steps: Steps): Evaluation<StepSeries[]> {
     const before = heldValues;
-    const series = (yield* computeVector(expr, steps)).filter(isPresent);
-    heldValues = before + series.length * steps.count;
-    const { heldValuesMax } = limits.promql;
-    if (heldValues > heldValuesMax)
-      throw invalidArgument(
-        'query',
-        `the query needs more than ${heldValuesMax} values at once (series × steps): add matchers, or use a longer step`,
-      );
-    yield null;
+    const computed = yield* computeVector(expr, steps);
+    const series: StepSeries[] = [];
+    heldValues = before;
+    yield* each(computed, seriesUnits, (one) => {
+      if (!one.has.includes(1)) return;
+      series.push(one);
+      heldValues += sizeOf(one);
+    });
+    checkHeld(heldValues);
     return series;
+  }
+
+  function* scalar(expr: Expr, steps: Steps): Evaluation<Float64Array> {
+    const before = heldValues;
+    const values = yield* computeScalar(expr, steps);
+    heldValues = before + values.length;
+    checkHeld(heldValues);
+    yield stepUnits({ values });
+    return values;
   }
 
   function* computeVector(expr: Expr, steps: Steps): Evaluation<StepSeries[]> {
@@ -220,7 +244,11 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
         const series = yield* vector(expr.expr, steps);
         return expr.op === '+'
           ? series
-          : series.map((one) => ({ ...one, values: one.values.map((value) => -value), dropsName: true }));
+          : yield* mapped(series, stepUnits, (one) => ({
+              ...one,
+              values: one.values.map((value) => -value),
+              dropsName: true,
+            }));
       }
       case 'aggregation':
         return yield* aggregation(expr, steps);
@@ -239,20 +267,20 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     const numbers = param === null || op === 'count_values' ? NONE : yield* scalar(param, steps);
     if (op === 'quantile' && param !== null) checkQuantiles(numbers, param, note);
     const series = yield* vector(expr.expr, steps);
-    return aggregate(series, expr, steps.count, numbers, text);
+    return yield* aggregate(series, expr, steps.count, numbers, text);
   }
 
   function* binary(expr: Binary, steps: Steps): Evaluation<StepSeries[]> {
     const { left, right, op } = expr;
     if (typeOf(left) === 'scalar')
-      return withScalar(expr, yield* vector(right, steps), yield* scalar(left, steps), true);
+      return yield* withScalar(expr, yield* vector(right, steps), yield* scalar(left, steps), true);
     if (typeOf(right) === 'scalar')
-      return withScalar(expr, yield* vector(left, steps), yield* scalar(right, steps), false);
+      return yield* withScalar(expr, yield* vector(left, steps), yield* scalar(right, steps), false);
     const sides = [yield* vector(left, steps), yield* vector(right, steps)] as const;
-    return SET_OPERATORS.has(op) ? combineSets(expr, ...sides) : combine(expr, ...sides);
+    return yield* SET_OPERATORS.has(op) ? combineSets(expr, ...sides) : combine(expr, ...sides);
   }
 
-  function* scalar(expr: Expr, steps: Steps): Evaluation<Float64Array> {
+  function* computeScalar(expr: Expr, steps: Steps): Evaluation<Float64Array> {
     const all = (value: number) => new Float64Array(steps.count).fill(value);
     switch (expr.type) {
       case 'number':
@@ -286,14 +314,14 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
         return all((endMs - startMs) / 1000);
       default:
     }
-    return first === undefined ? all(Number.NaN) : onlyValues(yield* vector(first, steps), steps.count);
+    return first === undefined ? all(Number.NaN) : yield* onlyValues(yield* vector(first, steps), steps.count);
   }
 
   function* call(expr: Call, steps: Steps): Evaluation<StepSeries[]> {
     const { fn, args } = expr;
     const [first] = args;
     if (fn === 'absent_over_time' && first !== undefined)
-      return absent(yield* overRange(expr, 'present_over_time', steps), first, steps.count);
+      return yield* absent(yield* overRange(expr, 'present_over_time', steps), first, steps.count);
     if (Object.hasOwn(RANGE_FUNCTIONS, fn)) return yield* overRange(expr, fn, steps);
     const inner = first === undefined ? undefined : withoutParens(first);
     if (fn === 'timestamp' && inner?.type === 'selector')
@@ -304,7 +332,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     for (const arg of args) if (typeOf(arg) === 'scalar') scalars.push(yield* scalar(arg, steps));
     const argument = args.find((arg) => typeOf(arg) === 'vector');
     const series = argument === undefined ? [] : yield* vector(argument, steps);
-    return callFunction({ expr, series, argument, scalars, texts, steps, isRange: stepMs !== 0, note });
+    return yield* callFunction({ expr, series, argument, scalars, texts, steps, isRange: stepMs !== 0, note });
   }
 
   return { vector, matrix, scalar };
@@ -313,12 +341,4 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
 function stringOf(expr: Expr): string {
   const inner = withoutParens(expr);
   return inner.type === 'string' ? inner.value : '';
-}
-
-/** `scalar()`: the value of each step that has exactly one series; NaN for the others. */
-function onlyValues(series: readonly StepSeries[], steps: number): Float64Array {
-  return Float64Array.from({ length: steps }, (_, step) => {
-    const present = series.filter(({ has }) => has[step] === 1);
-    return present.length === 1 ? (present[0]?.values[step] ?? Number.NaN) : Number.NaN;
-  });
 }

@@ -28,7 +28,7 @@ const takes = (
 const each = (functions: Readonly<Record<string, unknown>>, signature: Signature) =>
   Object.fromEntries(Object.keys(functions).map((name) => [name, signature]));
 
-const SIGNATURES: Readonly<Record<string, Signature>> = {
+export const SIGNATURES: Readonly<Record<string, Signature>> = {
   ...each(RANGE_FUNCTIONS, takes(['matrix'])),
   predict_linear: takes(['matrix', 'scalar']),
   quantile_over_time: takes(['scalar', 'matrix']),

@@ -1,6 +1,7 @@
 // `histogram_quantile` and `histogram_fraction` over classic histograms: one series for each bucket, with its upper bound in the label `le`.
+import { each, sorted, type Work } from '../work.ts';
 import { promqlNumber } from './literals.ts';
-import { filterLabels, labelKey, type Labels, type StepSeries } from './samples.ts';
+import { filterLabels, labelKey, type Labels, labelUnits, type StepSeries } from './samples.ts';
 
 export interface Bucket {
   readonly bound: number;
@@ -8,7 +9,7 @@ export interface Bucket {
 }
 
 /** The upper bound of a bucket; null if the label `le` is missing or is not a number. */
-export function boundOf({ le = '' }: Labels): number | null {
+function boundOf({ le = '' }: Labels): number | null {
   const bound = le.trim() === '' ? Number.NaN : promqlNumber(le);
   return Number.isNaN(bound) ? null : bound;
 }
@@ -16,30 +17,33 @@ export function boundOf({ le = '' }: Labels): number | null {
 /**
  * @param compute gets the buckets in ascending order, with cumulative counts.
  * @param repaired is called for histograms whose counts fall from one bucket to the next.
+ * @param malformed is called for series that are no buckets.
  */
-export function overHistograms(
+export function* overHistograms(
   series: readonly StepSeries[],
   steps: number,
   compute: (buckets: readonly Bucket[], step: number) => number,
-  repaired: (labels: Labels) => void = () => {},
-): StepSeries[] {
+  repaired: (labels: Labels) => void,
+  malformed: (labels: Labels) => void,
+): Work<StepSeries[]> {
   const histograms = new Map<string, { labels: Labels; buckets: { bound: number; series: StepSeries }[] }>();
-  for (const one of series) {
+  yield* each(series, labelUnits, (one) => {
     const bound = boundOf(one.labels);
-    if (bound === null) continue;
+    if (bound === null) return malformed(one.labels);
     const labels = filterLabels(one.labels, (name) => name !== 'le' && name !== '__name__');
     const key = labelKey(labels);
     const histogram = histograms.get(key) ?? { labels, buckets: [] };
     histograms.set(key, histogram);
     histogram.buckets.push({ bound, series: one });
-  }
-  return [...histograms.values()].map(({ labels, buckets }) => {
-    const sorted = buckets.sort((a, b) => a.bound - b.bound);
+  });
+  const results: StepSeries[] = [];
+  for (const { labels, buckets } of histograms.values()) {
+    const ascending = yield* sorted(buckets, 3, (a, b) => a.bound - b.bound);
     const has = new Uint8Array(steps);
     const values = new Float64Array(steps);
-    for (let step = 0; step < steps; step++) {
-      const present = sorted.filter((bucket) => bucket.series.has[step] === 1);
-      if (present.length === 0) continue;
+    yield* each(has.keys(), 20 + 10 * buckets.length, (step) => {
+      const present = ascending.filter((bucket) => bucket.series.has[step] === 1);
+      if (present.length === 0) return;
       has[step] = 1;
       values[step] = compute(
         cumulative(
@@ -48,9 +52,10 @@ export function overHistograms(
         ),
         step,
       );
-    }
-    return { labels, values, has, dropsName: false };
-  });
+    });
+    results.push({ labels, values, has, dropsName: false });
+  }
+  return results;
 }
 
 /** Smaller relative differences come from rounding. */

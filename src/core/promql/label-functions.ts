@@ -1,11 +1,43 @@
 // Functions that change labels, or sort by them.
 import { invalidArgument } from '../errors.ts';
 import { labelOf } from '../names.ts';
-import { compileRegex } from './matchers.ts';
-import { labelKey, type Labels, setLabel, type StepSeries } from './samples.ts';
+import { each, mapped, sorted, type Work } from '../work.ts';
+import { COMPILE_UNITS, compileRegex, regexSize } from './regex.ts';
+import {
+  checkHeld,
+  checkLabelsLength,
+  labelKey,
+  labelUnits,
+  seriesUnits,
+  setLabel,
+  sizeOf,
+  type StepSeries,
+} from './samples.ts';
 
-function renamed(one: StepSeries, label: string, value: string): StepSeries {
-  return { ...one, labels: setLabel(one.labels, label, value), dropsName: one.dropsName && label !== '__name__' };
+/**
+ * Sets a label of each series.
+ * @param partsOf the parts of the new value; null leaves the series as it is. They are joined only if the value is not too long.
+ */
+function relabel(
+  series: readonly StepSeries[],
+  label: string,
+  unitsOf: (one: StepSeries) => number,
+  partsOf: (one: StepSeries) => readonly string[] | null,
+): Work<StepSeries[]> {
+  let size = 0;
+  return mapped(series, unitsOf, (one) => {
+    const parts = partsOf(one);
+    if (parts === null) return one;
+    checkLabelsLength(
+      label,
+      parts.reduce((sum, part) => sum + part.length, 0),
+    );
+    const labels = setLabel(one.labels, label, parts.join(''));
+    const renamed = { ...one, labels, dropsName: one.dropsName && label !== '__name__' };
+    size += sizeOf(renamed);
+    checkHeld(size);
+    return renamed;
+  });
 }
 
 function checkLabel(name: string, fn: string): void {
@@ -14,44 +46,53 @@ function checkLabel(name: string, fn: string): void {
     throw invalidArgument('query', `invalid destination label name in ${fn}(): ${name}`);
 }
 
-export function labelReplace(series: readonly StepSeries[], texts: readonly string[]): StepSeries[] {
+export function* labelReplace(series: readonly StepSeries[], texts: readonly string[]): Work<StepSeries[]> {
   const [target = '', replacement = '', source = '', pattern = ''] = texts;
   checkLabel(target, 'label_replace');
   const regex = compileRegex(pattern);
-  return series.map((one) => {
-    const matcher = regex.matcher(labelOf(one.labels, source) ?? '');
-    if (!matcher.matches()) return one;
-    const value = replacement.replace(
-      /\$(?:(\$)|(\w+)|\{(\w+)\})/g,
-      (_, dollar?: string, plain?: string, braced?: string) => {
-        if (dollar !== undefined) return '$';
-        const name = plain ?? braced ?? '';
-        if (/^\d+$/.test(name)) return Number(name) <= matcher.groupCount() ? (matcher.group(Number(name)) ?? '') : '';
-        return Object.hasOwn(regex.namedGroups(), name) ? (matcher.group(name) ?? '') : '';
-      },
-    );
-    return renamed(one, target, value);
+  yield COMPILE_UNITS * regexSize(pattern);
+  // Plain text and references such as `$1` alternate.
+  const template = replacement
+    .split(/\$(\$|\w+|\{\w+\})/)
+    .map((part, at) => (at % 2 === 0 ? part : part.replace(/[{}]/g, '')));
+  const sourceOf = ({ labels }: StepSeries): string => labelOf(labels, source) ?? '';
+  const unitsOf = (one: StepSeries): number =>
+    labelUnits(one) + regex.unitsFor(sourceOf(one)) + 10 * replacement.length;
+  return yield* relabel(series, target, unitsOf, (one) => {
+    const group = regex.match(sourceOf(one));
+    return group === null ? null : template.map((part, at) => (at % 2 === 0 || part === '$' ? part : group(part)));
   });
 }
 
-export function labelJoin(series: readonly StepSeries[], texts: readonly string[]): StepSeries[] {
+export function labelJoin(series: readonly StepSeries[], texts: readonly string[]): Work<StepSeries[]> {
   const [target = '', separator = '', ...sources] = texts;
   checkLabel(target, 'label_join');
-  return series.map((one) =>
-    renamed(one, target, sources.map((name) => labelOf(one.labels, name) ?? '').join(separator)),
+  const unitsOf = (one: StepSeries): number => labelUnits(one) + 20 * sources.length;
+  return relabel(series, target, unitsOf, ({ labels }) =>
+    sources.flatMap((name, at) => [at === 0 ? '' : separator, labelOf(labels, name) ?? '']),
   );
 }
 
 /** Numbers in values count as numbers: `cpu9` is before `cpu10`. */
-export function sortByLabels(series: readonly StepSeries[], names: readonly string[], sign: number): StepSeries[] {
-  const compare = (a: Labels, b: Labels): number => {
+export function* sortByLabels(
+  series: readonly StepSeries[],
+  names: readonly string[],
+  sign: number,
+): Work<StepSeries[]> {
+  let longest = 0;
+  const keyed = yield* mapped(series, labelUnits, (one) => {
+    const key = labelKey(one.labels);
+    longest = Math.max(longest, key.length);
+    return { one, key };
+  });
+  const ordered = yield* sorted(keyed, 50 + 5 * names.length + 2 * longest, (a, b) => {
     for (const name of names) {
-      const order = compareNaturally(labelOf(a, name) ?? '', labelOf(b, name) ?? '');
-      if (order !== 0) return order;
+      const order = compareNaturally(labelOf(a.one.labels, name) ?? '', labelOf(b.one.labels, name) ?? '');
+      if (order !== 0) return sign * order;
     }
-    return labelKey(a) < labelKey(b) ? -1 : 1;
-  };
-  return [...series].sort((a, b) => sign * compare(a.labels, b.labels));
+    return a.key < b.key ? -sign : sign;
+  });
+  return yield* mapped(ordered, 2, ({ one }) => one);
 }
 
 function compareNaturally(a: string, b: string): number {
@@ -72,16 +113,16 @@ function compareNaturally(a: string, b: string): number {
  * Joins series with equal labels that have values at different steps. With `removeNames`, those marked `dropsName` lose their names first.
  * @throws VedetteError INVALID_ARGUMENT if two have a value at the same step.
  */
-export function joinEqual(series: readonly StepSeries[], removeNames: boolean): StepSeries[] {
+export function* joinEqual(series: readonly StepSeries[], removeNames: boolean): Work<StepSeries[]> {
   const joined = new Map<string, StepSeries>();
-  for (const one of series) {
+  yield* each(series, seriesUnits, (one) => {
     const isRemoved = removeNames && one.dropsName;
     const labels = isRemoved ? setLabel(one.labels, '__name__', '') : one.labels;
     const key = labelKey(labels);
     const existing = joined.get(key);
     if (existing === undefined) {
       joined.set(key, isRemoved ? { ...one, labels, dropsName: false } : one);
-      continue;
+      return;
     }
     const [values, has] = [existing.values.slice(), existing.has.slice()];
     one.has.forEach((value, step) => {
@@ -91,6 +132,6 @@ export function joinEqual(series: readonly StepSeries[], removeNames: boolean): 
       values[step] = one.values[step] ?? 0;
     });
     joined.set(key, { ...existing, values, has });
-  }
+  });
   return [...joined.values()];
 }

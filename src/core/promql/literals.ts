@@ -55,7 +55,7 @@ export function unquote(text: string): string | null {
   const quote = text[0] ?? '';
   if (text.length < 2 || !text.endsWith(quote)) return null;
   const inner = text.slice(1, -1);
-  if (quote === '`') return inner;
+  if (quote === '`' || /^[ -[\]-~]*$/.test(inner)) return inner;
   const bytes: number[] = [];
   const encoder = new TextEncoder();
   for (let at = 0; at < inner.length; ) {

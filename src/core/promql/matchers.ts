@@ -1,47 +1,62 @@
-// Label matchers. Regular expressions have RE2's syntax. Their run time grows only with the length of the text, whatever the pattern is.
-import { RE2JS } from 're2js';
-import { cached } from '../cached.ts';
-import { invalidArgument, describeError } from '../errors.ts';
+// Label matchers.
 import { labelOf } from '../names.ts';
+import type { Work } from '../work.ts';
+import { COMPILE_UNITS, compileRegex, regexSize } from './regex.ts';
 import type { Labels } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
-/** A pattern that must match a whole value. @throws VedetteError INVALID_ARGUMENT */
-export function compileRegex(pattern: string): RE2JS {
-  try {
-    return RE2JS.compile(`^(?s:${pattern})$`);
-  } catch (error) {
-    throw invalidArgument('query', `invalid regular expression ${JSON.stringify(pattern)}: ${describeError(error)}`);
-  }
-}
+/** Tests the value of a label, which is '' if a series does not have it. Returns work if the answer is not known at once. */
+type ValueTest = (value: string) => boolean | Work<boolean>;
 
-function compileText(pattern: string): (value: string) => boolean {
+/** Texts between bars, in which special characters are escaped. Grafana writes the values of a variable like this, in parentheses. */
+const LIST = /^(?:[\w :@/%&=,;<>~#!|-]|\\[.\-+*?^$/()[\]{}])*$/;
+
+function* compileText(pattern: string): Work<ValueTest> {
   if (pattern === '.*') return () => true;
   if (pattern === '.+') return (value) => value !== '';
-  if (/^[\w :@/%&=,;<>~#!-]*(?:\|[\w :@/%&=,;<>~#!-]*)*$/.test(pattern)) {
-    const choices = new Set(pattern.split('|'));
+  const list = pattern.startsWith('(') && pattern.endsWith(')') ? pattern.slice(1, -1) : pattern;
+  if (LIST.test(list)) {
+    const choices = new Set(list.replaceAll('\\', '').split('|'));
+    yield 5 * pattern.length;
     return (value) => choices.has(value);
   }
   const regex = compileRegex(pattern);
-  const cache = new Map<string, boolean>();
-  return (value) => cached(cache, value, () => regex.matches(value));
-}
-
-/** Returns a function that tests the value of the matcher's label, which is '' if a series does not have it. */
-export function compileMatcher({ op, value: expected }: Matcher): (value: string) => boolean {
-  switch (op) {
-    case '=':
-      return (value) => value === expected;
-    case '!=':
-      return (value) => value !== expected;
-    default: {
-      const matches = compileText(expected);
-      return op === '=~' ? matches : (value) => !matches(value);
-    }
+  yield COMPILE_UNITS * regexSize(pattern);
+  const known = new Map<string, boolean>();
+  function* match(value: string): Work<boolean> {
+    const matches = regex.match(value) !== null;
+    known.set(value, matches);
+    yield regex.unitsFor(value);
+    return matches;
   }
+  return (value) => known.get(value) ?? match(value);
 }
 
-export function compileMatchers(matchers: readonly Matcher[]): (labels: Labels) => boolean {
-  const tests = matchers.map((matcher) => ({ label: matcher.label, matches: compileMatcher(matcher) }));
-  return (labels) => tests.every(({ label, matches }) => matches(labelOf(labels, label) ?? ''));
+/** Most answers are known at once, and a generator for each would make ordinary queries slower. */
+export type LabelsTest = (labels: Labels) => boolean | Work<boolean>;
+
+export function* resolved(answer: boolean | Work<boolean>): Work<boolean> {
+  return typeof answer === 'boolean' ? answer : yield* answer;
+}
+
+/** @throws VedetteError INVALID_ARGUMENT for a regular expression that is invalid or too large; the test may throw the latter, too. */
+export function* compileMatchers(matchers: readonly Matcher[]): Work<LabelsTest> {
+  const tests: { readonly label: string; readonly test: ValueTest; readonly wanted: boolean }[] = [];
+  for (const { label, op, value: expected } of matchers) {
+    const test = op === '=' || op === '!=' ? (value: string) => value === expected : yield* compileText(expected);
+    tests.push({ label, test, wanted: op === '=' || op === '=~' });
+  }
+  function* slowly(labels: Labels): Work<boolean> {
+    for (const { label, test, wanted } of tests)
+      if ((yield* resolved(test(labelOf(labels, label) ?? ''))) !== wanted) return false;
+    return true;
+  }
+  return (labels) => {
+    for (const { label, test, wanted } of tests) {
+      const answer = test(labelOf(labels, label) ?? '');
+      if (typeof answer !== 'boolean') return slowly(labels);
+      if (answer !== wanted) return false;
+    }
+    return true;
+  };
 }

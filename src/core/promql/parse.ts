@@ -4,6 +4,7 @@ import { describeError, invalidArgument, VedetteError } from '../errors.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { limits } from '../limits.ts';
 import { promqlName } from '../prometheus/names.ts';
+import { finish, type Work } from '../work.ts';
 import { checkTypes } from './check.ts';
 import { isFunction, UNSUPPORTED_FUNCTIONS } from './functions.ts';
 import type { Expr } from './syntax.ts';
@@ -18,6 +19,8 @@ const strictParser = parser.configure({ strict: true });
  * only this many characters after the error.
  */
 const REREAD = 100;
+/** The name before an error is looked for in this many characters, because the search takes quadratic time. */
+const NAME_MAX = 256;
 
 /**
  * Matches parts that the grammar does not know: numbers such as `1.`, and `STEP()` in capital letters. Also matches strings and comments, so
@@ -27,25 +30,38 @@ const UNREADABLE =
   /"(?:\\[^]|[^"\\])*(?:"|\\?$)|'(?:\\[^]|[^'\\])*(?:'|\\?$)|`[^`]*(?:`|$)|#.*|(?<![\w.])(\d+)\.(?![\w.])|\b(STEP|RANGE)(?=\s*\()/gi;
 
 /** @throws VedetteError INVALID_ARGUMENT that says where the query is wrong; UNIMPLEMENTED for what is not supported. */
-export function parsePromql(text: string, times: QueryTimes = { stepMs: 0, rangeMs: 0 }): Expr {
+export function* parseQuery(text: string, times: QueryTimes = { stepMs: 0, rangeMs: 0 }): Work<Expr> {
   if (text.trim() === '') throw invalidArgument('query', 'the query is empty');
   if (text.length > lengthMax)
     throw invalidArgument('query', `the query has ${text.length} characters; the limit is ${lengthMax}`);
   const readable = text.replace(UNREADABLE, (match, digits?: string, name?: string) =>
     digits === undefined ? (name?.toLowerCase() ?? match) : `${digits} `,
   );
-  const tree = parseStrictly(text, readable);
-  const expr = createReader(text, times).read(onlyChild(tree.topNode));
-  checkTypes(text, expr);
+  const tree = yield* parseStrictly(text, readable);
+  const expr = yield* createReader(text, times).read(onlyChild(tree.topNode));
+  yield* checkTypes(text, expr);
   return expr;
 }
 
-function parseStrictly(text: string, readable: string): ReturnType<typeof parser.parse> {
+/** Like `parseQuery`, without a pause: for the checks of rules. `lengthMax` and `regexSizeMax` bound its time. */
+export const parsePromql = (text: string, times?: QueryTimes): Expr => finish(parseQuery(text, times));
+
+type Tree = ReturnType<typeof parser.parse>;
+
+function* treeOf(parse: ReturnType<typeof parser.startParse>): Work<Tree> {
+  for (;;) {
+    const tree = parse.advance();
+    if (tree !== null) return tree;
+    yield 100;
+  }
+}
+
+function* parseStrictly(text: string, readable: string): Work<Tree> {
   try {
-    return strictParser.parse(readable);
+    return yield* treeOf(strictParser.startParse(readable));
   } catch (error) {
     const at = Number(/\d+$/.exec(describeError(error))?.[0] ?? 0);
-    parser.parse(readable.slice(0, at + REREAD)).iterate({
+    (yield* treeOf(parser.startParse(readable.slice(0, at + REREAD)))).iterate({
       enter: ({ type, from, to }) => {
         if (type.isError) throw syntaxError(text, from, to);
       },
@@ -55,7 +71,7 @@ function parseStrictly(text: string, readable: string): ReturnType<typeof parser
 }
 
 function syntaxError(text: string, from: number, to: number): VedetteError {
-  const called = /([A-Za-z_:][\w:]*)\s*$/.exec(text.slice(0, from))?.[1];
+  const called = /[A-Za-z_:][\w:]*$/.exec(text.slice(0, from).trimEnd().slice(-NAME_MAX))?.[0];
   const rest = text.slice(from).trimStart();
   const name = called?.toLowerCase() ?? '';
   const reason = Object.hasOwn(UNSUPPORTED_FUNCTIONS, name) ? UNSUPPORTED_FUNCTIONS[name] : undefined;

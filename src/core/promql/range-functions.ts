@@ -162,9 +162,9 @@ export const RANGE_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   max_over_time: reduceWindow('max'),
   stddev_over_time: reduceWindow('stddev'),
   stdvar_over_time: reduceWindow('stdvar'),
-  quantile_over_time: ({ values, from, to }, quantile) => quantileOf(quantile, Array.from(values.subarray(from, to))),
+  quantile_over_time: ({ values, from, to }, quantile) => quantileOf(quantile, values.slice(from, to)),
   mad_over_time({ values, from, to }) {
-    const all = Array.from(values.subarray(from, to));
+    const all = values.slice(from, to);
     if (all.some(Number.isNaN)) return Number.NaN;
     const median = quantileOf(0.5, all);
     return quantileOf(
@@ -181,6 +181,16 @@ export const RANGE_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   ts_of_max_over_time: (window) => seconds(at(window.times, extremeOf(window, 1))),
   ts_of_min_over_time: (window) => seconds(at(window.times, extremeOf(window, -1))),
 };
+
+/** The units of work (core/work.ts) for each sample of a window, where they are not those of a plain pass over it. */
+const UNITS: Readonly<Record<string, number>> = {
+  ...{ rate: 0, increase: 0, delta: 0, irate: 0, idelta: 0, count_over_time: 0, present_over_time: 0 },
+  ...{ first_over_time: 0, last_over_time: 0, ts_of_first_over_time: 0, ts_of_last_over_time: 0 },
+  ...{ deriv: 3, predict_linear: 3, stddev_over_time: 2, stdvar_over_time: 2 },
+  ...{ quantile_over_time: 10, mad_over_time: 20 },
+};
+
+export const unitsPerSample = (fn: string): number => (Object.hasOwn(RANGE_FUNCTIONS, fn) ? (UNITS[fn] ?? 1) : 0);
 
 /** These return samples as they are, so the series keep their names. */
 export const KEEPS_NAME: ReadonlySet<string> = new Set(['first_over_time', 'last_over_time']);

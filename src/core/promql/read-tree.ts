@@ -2,6 +2,8 @@
 import type { parser } from '@prometheus-io/lezer-promql';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { mapped, type Work } from '../work.ts';
 import { promqlNumber, unquote } from './literals.ts';
 import type { Binary, Expr, Matcher, Matching, SourceRange, Selector, Shift, Subquery } from './syntax.ts';
 import { COMPARISONS, SET_OPERATORS } from './syntax.ts';
@@ -94,10 +96,10 @@ export function createReader(text: string, times: QueryTimes) {
     return { label, op: textOf(op) as Matcher['op'], value: stringOf(value) };
   }
 
-  function selectorOf(node: Node): Selector {
+  function* selectorOf(node: Node): Work<Selector> {
     const name = node.getChild('Identifier');
     const list = node.getChild('LabelMatchers');
-    const matchers = list === null ? [] : children(list).map(matcherOf);
+    const matchers = list === null ? [] : yield* mapped(children(list), 500, matcherOf);
     if (name !== null) {
       const twice = matchers.find(({ label }) => label === '__name__');
       if (twice !== undefined)
@@ -111,13 +113,13 @@ export function createReader(text: string, times: QueryTimes) {
   }
 
   /** Applies `offset` or `@` to the selector or subquery in front of it. */
-  function shifted(node: Node, shift: Partial<Shift>, name: string): Expr {
+  function* shifted(node: Node, shift: Partial<Shift>, name: string): Work<Expr> {
     const apply = <T extends Selector | Subquery>(target: T): T => {
       if ('offsetMs' in shift ? target.offsetMs !== 0 : target.at !== null)
         throw fail(node, `${name} may not be set multiple times`);
       return { ...target, ...shift };
     };
-    return withLast(read(onlyChild(node)), (inner) => {
+    return withLast(yield* read(onlyChild(node)), (inner) => {
       if (inner.type === 'selector' || inner.type === 'subquery') return apply(inner);
       if (inner.type === 'range') return { ...inner, selector: apply(inner.selector) };
       throw fail(node, `${name} must be preceded by an instant vector selector or range vector selector or a subquery`);
@@ -151,7 +153,7 @@ export function createReader(text: string, times: QueryTimes) {
     };
   }
 
-  function binaryOf(node: Node): Binary | Expr {
+  function* binaryOf(node: Node): Work<Expr> {
     const parts = children(node);
     const [first, operator] = parts;
     const last = parts.at(-1);
@@ -165,11 +167,12 @@ export function createReader(text: string, times: QueryTimes) {
     if (SET_OPERATORS.has(op) && matching.many !== null)
       throw fail(node, `no grouping allowed for ${JSON.stringify(op)} operation`);
     if (matching.on) {
-      const both = matching.include.find((label) => matching.labels.includes(label));
+      const matched = new Set(matching.labels);
+      const both = matching.include.find((label) => matched.has(label));
       if (both !== undefined)
         throw fail(node, `label ${JSON.stringify(both)} must not occur in ON and GROUP clause at once`);
     }
-    const [left, right] = [read(first), read(last)];
+    const [left, right] = [yield* read(first), yield* read(last)];
     // The grammar treats the sign as a part of the number, but -1^2 is -(1^2).
     if (op === '^' && left.type === 'number' && /^[+-]/.test(textOf(first))) {
       const sign = textOf(first).startsWith('-') ? '-' : '+';
@@ -189,7 +192,25 @@ export function createReader(text: string, times: QueryTimes) {
     return { type: 'binary', op, left, right, bool, matching, ...place };
   }
 
-  function read(node: Node): Expr {
+  function* readAll(body: Node | null): Work<Expr[]> {
+    const all: Expr[] = [];
+    for (const child of body === null ? [] : children(body)) all.push(yield* read(child));
+    return all;
+  }
+
+  let depth = 0;
+
+  function* read(node: Node): Work<Expr> {
+    const { depthMax } = limits.promql;
+    if (++depth > depthMax)
+      throw fail(node, `the query has more than ${depthMax} levels of operators and parentheses: split it up`);
+    const expr = yield* readNode(node);
+    depth--;
+    yield 500;
+    return expr;
+  }
+
+  function* readNode(node: Node): Work<Expr> {
     const place = { from: node.from, to: node.to };
     switch (node.name) {
       case 'NumberDurationLiteral':
@@ -197,13 +218,13 @@ export function createReader(text: string, times: QueryTimes) {
       case 'StringLiteral':
         return { type: 'string', value: stringOf(node), ...place };
       case 'ParenExpr':
-        return { type: 'paren', expr: read(onlyChild(node)), ...place };
+        return { type: 'paren', expr: yield* read(onlyChild(node)), ...place };
       case 'VectorSelector':
-        return selectorOf(node);
+        return yield* selectorOf(node);
       case 'MatrixSelector': {
         const [inner, range] = children(node);
         if (inner === undefined || range === undefined) throw fail(node, 'a range needs a selector');
-        return withLast(read(inner), (selector) => {
+        return withLast(yield* read(inner), (selector) => {
           if (selector.type !== 'selector') throw fail(node, 'ranges only allowed for vector selectors');
           if (selector.offsetMs !== 0) throw fail(node, 'no offset modifiers allowed before range');
           if (selector.at !== null) throw fail(node, 'no @ modifiers allowed before range');
@@ -216,7 +237,7 @@ export function createReader(text: string, times: QueryTimes) {
         const stepMs = step === undefined ? null : rangeOf(step);
         return {
           type: 'subquery',
-          expr: read(inner),
+          expr: yield* read(inner),
           rangeMs: rangeOf(range),
           stepMs,
           offsetMs: 0,
@@ -226,26 +247,26 @@ export function createReader(text: string, times: QueryTimes) {
       }
       case 'OffsetExpr': {
         const duration = node.getChild('OffsetDurationExpr');
-        return shifted(node, { offsetMs: duration === null ? 0 : millisOf(duration) }, 'offset modifier');
+        return yield* shifted(node, { offsetMs: duration === null ? 0 : millisOf(duration) }, 'offset modifier');
       }
       case 'StepInvariantExpr':
-        return shifted(node, { at: timeOf(node) }, '@ modifier');
+        return yield* shifted(node, { at: timeOf(node) }, '@ modifier');
       case 'UnaryExpr': {
         const [operator, inner] = children(node);
         if (operator === undefined || inner === undefined) throw fail(node, 'an operand is missing');
-        return { type: 'unary', op: textOf(operator) === '-' ? '-' : '+', expr: read(inner), ...place };
+        return { type: 'unary', op: textOf(operator) === '-' ? '-' : '+', expr: yield* read(inner), ...place };
       }
       case 'BinaryExpr':
-        return binaryOf(node);
+        return yield* binaryOf(node);
       case 'FunctionCall': {
         const [name, body] = children(node);
-        const args = body === undefined ? [] : children(body).map(read);
+        const args = yield* readAll(body ?? null);
         return { type: 'call', fn: name === undefined ? '' : textOf(name).toLowerCase(), args, ...place };
       }
       case 'AggregateExpr': {
         const op = textOf(onlyChild(node)).toLowerCase();
         const body = node.getChild('FunctionCallBody');
-        const args = body === null ? [] : children(body).map(read);
+        const args = yield* readAll(body);
         const expr = args.at(-1);
         if (expr === undefined) throw fail(node, `no arguments for aggregate expression provided`);
         const expected = PARAMETRIC.has(op) ? 2 : 1;

@@ -2,8 +2,9 @@
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { each, mapped, sorted, type Work } from '../work.ts';
 
-const { labelsLengthMax, valuesMax } = limits.promql;
+const { labelsLengthMax, valuesMax, heldValuesMax } = limits.promql;
 
 /** Includes the name of the metric, as `__name__`. */
 export type Labels = Readonly<Record<string, string>>;
@@ -47,6 +48,15 @@ export function presentSteps({ has }: Pick<StepSeries, 'has'>): number[] {
   return steps;
 }
 
+/** 1 for each step at which any of the series has a value. */
+export function* presenceOf(series: readonly StepSeries[], steps: number): Work<Uint8Array> {
+  const any = new Uint8Array(steps);
+  yield* each(series, stepUnits, ({ has }) => {
+    for (let step = 0; step < steps; step++) if (has[step] === 1) any[step] = 1;
+  });
+  return any;
+}
+
 /** Equal for equal labels. */
 export function labelKey(labels: Labels): string {
   let key = '';
@@ -58,11 +68,34 @@ export function labelKey(labels: Labels): string {
   return key;
 }
 
-export function sortedByLabels<T extends { readonly labels: Labels }>(series: readonly T[]): readonly T[] {
-  return series
-    .map((item) => [labelKey(item.labels), item] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, item]) => item);
+function lengthOf(labels: Labels): number {
+  let length = 0;
+  for (const name in labels) length += name.length + (labels[name] ?? '').length;
+  return length;
+}
+
+/** The units of work (core/work.ts) for a pass over the steps of a series, for one over its labels, and for both. */
+export const stepUnits = ({ values }: Pick<StepSeries, 'values'>): number => 50 + 2 * values.length;
+export const labelUnits = ({ labels }: Pick<StepSeries, 'labels'>): number => 100 + 2 * lengthOf(labels);
+export const seriesUnits = (series: Pick<StepSeries, 'values' | 'labels'>): number =>
+  stepUnits(series) + labelUnits(series);
+
+/** The memory of a series, as a number of values. Its objects take as much as 32 values. */
+export const sizeOf = ({ values, labels }: Pick<StepSeries, 'values' | 'labels'>): number =>
+  values.length + 32 + lengthOf(labels) / 8;
+
+/** @throws VedetteError INVALID_ARGUMENT if `size` (from `sizeOf`) is more than a query may keep in memory. */
+export function checkHeld(size: number): void {
+  if (size > heldValuesMax)
+    throw invalidArgument(
+      'query',
+      `the query needs more than ${heldValuesMax} values at once (series × steps, and labels): add matchers, or use a longer step`,
+    );
+}
+
+export function* sortedByLabels<T extends { readonly labels: Labels }>(series: readonly T[]): Work<readonly T[]> {
+  const keyed = yield* mapped(series, labelUnits, (item) => ({ key: labelKey(item.labels), item }));
+  return yield* mapped(yield* sorted(keyed, 20, (a, b) => (a.key < b.key ? -1 : 1)), 2, ({ item }) => item);
 }
 
 /** @param keep whether a label stays. */
@@ -79,14 +112,17 @@ export function filterLabels(labels: Labels, keep: (name: string) => boolean): L
 export function setLabel(labels: Labels, name: string, value: string): Labels {
   const { [name]: _, ...others } = labels;
   if (value === '') return others;
-  let length = name.length + value.length;
-  for (const other in others) length += other.length + (others[other] ?? '').length;
+  checkLabelsLength(name, name.length + value.length + lengthOf(others));
+  return { ...others, [name]: value };
+}
+
+/** @param name the label that is being set. @throws VedetteError INVALID_ARGUMENT */
+export function checkLabelsLength(name: string, length: number): void {
   if (length > labelsLengthMax)
     throw invalidArgument(
       'query',
-      `the label ${JSON.stringify(name)} makes the labels of a series ${length} characters long; at most ${labelsLengthMax} are allowed`,
+      `the label ${JSON.stringify(name)} makes the labels of a series ${length} characters long or more; at most ${labelsLengthMax} are allowed`,
     );
-  return { ...others, [name]: value };
 }
 
 /** For operations that can give more series than they get. @throws VedetteError INVALID_ARGUMENT */

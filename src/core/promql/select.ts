@@ -1,7 +1,10 @@
 // Reads the samples of a series for each step of a query. This usually runs on the broker that has the samples, so that it sends a few
 // values instead of all samples.
-import { RANGE_FUNCTIONS, type Window } from './range-functions.ts';
+import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { SLICE, type Work } from '../work.ts';
+import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
 import { type Samples, type Steps, timeOf } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
@@ -40,14 +43,34 @@ export interface Selected {
 }
 
 /**
+ * Refuses a function that could not go through all its windows before the deadline.
+ * @param samples the number of samples of all series. They are taken to be spread evenly over the span of the selection.
+ * @throws VedetteError INVALID_ARGUMENT
+ */
+export function checkWindows(selection: Selection, samples: number): void {
+  const { fn, rangeMs, steps } = selection;
+  const { fromMs, toMs } = spanOf(selection);
+  const visited = Math.round(steps.count * samples * (rangeMs / (toMs - fromMs)));
+  const visitedMax = Math.floor(limits.promql.windowUnitsMax / unitsPerSample(fn));
+  if (visited > visitedMax)
+    throw invalidArgument(
+      'query',
+      `${fn} would read about ${visited} samples (series × steps × samples in the range); at most ${visitedMax} are allowed: use a longer step, a shorter range in the brackets, or fewer series`,
+    );
+}
+
+/**
  * @param varying parameters that differ from step to step, instead of those of the selection.
  * @returns null if no step has a value.
+ * @throws VedetteError like `checkWindows`.
  */
-export function selectSteps(
+export function* selectSteps(
   { times, values, ends }: Samples,
-  { fn, rangeMs, offsetMs, atMs, steps, parameters }: Selection,
+  selection: Selection,
   varying: readonly Float64Array[] = [],
-): Selected | null {
+): Work<Selected | null> {
+  const { fn, rangeMs, offsetMs, atMs, steps, parameters } = selection;
+  checkWindows(selection, times.length);
   const result = { values: new Float64Array(steps.count), has: new Uint8Array(steps.count) };
   const compute = RANGE_FUNCTIONS[fn];
   const window: Window = {
@@ -61,12 +84,20 @@ export function selectSteps(
     drops: dropsOf(fn, values),
   };
   let found = false;
+  // `rate` and `increase` visit only the resets of a window.
+  const perSample = unitsPerSample(fn) + window.drops.length / (times.length + 1);
+  let units = 50 + times.length;
   for (let step = 0; step < steps.count; step++) {
+    if (units >= SLICE) {
+      yield units;
+      units = 0;
+    }
     window.evalTimeMs = timeOf(steps, step);
     window.endMs = (atMs ?? window.evalTimeMs) - offsetMs;
     window.startMs = window.endMs - rangeMs;
     while (window.to < times.length && (times[window.to] ?? 0) <= window.endMs) window.to++;
     while (window.from < window.to && (times[window.from] ?? 0) <= window.startMs) window.from++;
+    units += 3 + perSample * (window.to - window.from);
     if (window.from === window.to) continue;
     const last = window.to - 1;
     let value: number | undefined;
@@ -83,6 +114,7 @@ export function selectSteps(
     result.has[step] = 1;
     found = true;
   }
+  yield units;
   return found ? result : null;
 }
 

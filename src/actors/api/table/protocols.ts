@@ -7,6 +7,9 @@ const PROTOBUF = 'application/x-protobuf';
 
 const promql = { query: { about: 'A PromQL query.', isRequired: true } } as const;
 const limit = { limit: { about: 'The largest number of results; 0 for all.', type: 'integer' } } as const;
+const timeout = {
+  timeout: { about: 'Ends the query after this time: seconds, or a duration. At most 30 s.' },
+} as const;
 const range = { start: { about: TIME }, end: { about: TIME } } as const;
 const match = { about: 'Series selectors.', type: 'list' } as const;
 const selection = { 'match[]': match, ...range, ...limit } as const;
@@ -20,7 +23,7 @@ const asForm = <Get extends Entry & { query: Parameters }>({ query, ...entry }: 
 
 const instant = get(
   'Evaluates a PromQL query at one time.',
-  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit },
+  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit, ...timeout },
   'PrometheusResult',
 );
 const overRange = get(
@@ -31,6 +34,7 @@ const overRange = get(
     end: { about: TIME, isRequired: true },
     step: { about: 'Seconds, or a duration such as `1m`.', isRequired: true },
     ...limit,
+    ...timeout,
   },
   'PrometheusMatrix',
 );

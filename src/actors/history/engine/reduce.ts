@@ -12,6 +12,7 @@ import { limits } from '../../../core/limits.ts';
 import { matchSeries } from '../../../core/names.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../../core/compute/groups.ts';
+import { finish } from '../../../core/work.ts';
 import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
 import { ask, quoted, type Result, rowsOf } from './database.ts';
@@ -27,7 +28,7 @@ export async function reduceFiles(connection: DuckDBConnection, query: ReduceFil
   checkSamplesKept(query);
   const selection = selectLabels(query.request);
   const { groups } = await reduceGroups(connection, { ...query, request: selection?.request ?? query.request });
-  const selected = selection === null ? groups : selection.select(groups).groups;
+  const selected = selection === null ? groups : finish(selection.select(groups)).groups;
   const keptFromMs = query.keptFromMs[usesMinutes(query) ? 'minute' : 'raw'];
   return {
     groups: selected,

@@ -4,10 +4,19 @@ import { Subject } from 'rxjs';
 import { cached } from '../../../core/cached.ts';
 import { VedetteError } from '../../../core/errors.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 import type { Source } from '../../../streams/sink.ts';
 import type { CallOptions, MonitorClient } from '../../api/monitor-client.ts';
 import { createGrpcClient, type Credentials, type GrpcClient, noCredentials } from '../credentials.ts';
-import { computeDefinition, historyDefinition, type Method, monitorDefinition } from './grpc-definitions.ts';
+import { runTransportWork } from '../transport-work.ts';
+import { decodeAggregate } from './aggregate-codec.ts';
+import {
+  aggregateAsBytes,
+  computeDefinition,
+  historyDefinition,
+  type Method,
+  monitorDefinition,
+} from './grpc-definitions.ts';
 import { fromStatus } from './grpc-status.ts';
 
 const DEADLINE_MS = 5_000;
@@ -42,7 +51,8 @@ export function unaryCall<Request, FullRequest extends Request, Response, FullRe
 ): Promise<FullResponse> {
   return new Promise((resolve, reject) => {
     const deadline = Date.now() + (options.deadlineMs ?? DEADLINE_MS);
-    client.client.makeUnaryRequest(
+    let stopListening = () => {};
+    const call = client.client.makeUnaryRequest(
       path,
       requestSerialize,
       responseDeserialize,
@@ -50,11 +60,16 @@ export function unaryCall<Request, FullRequest extends Request, Response, FullRe
       metadataOf(client, options),
       { deadline },
       (error: ServiceError | null, response?: FullResponse) => {
+        stopListening();
         if (error !== null) reject(fromStatus(error));
         else if (response === undefined) reject(new VedetteError('INTERNAL', 'the response is empty'));
         else resolve(response);
       },
     );
+    stopListening = whenAborted(options.signal, (reason) => {
+      reject(reason);
+      call.cancel();
+    });
   });
 }
 
@@ -104,7 +119,8 @@ function createMonitorClient(address: string, credentials: Credentials): Monitor
       };
     },
     getMetrics: (request, options) => unary(monitorDefinition.GetMetrics, request, options),
-    aggregate: (request, options) => unary(monitorDefinition.Aggregate, request, options),
+    aggregate: async (request, options) =>
+      runTransportWork(decodeAggregate(await unary(aggregateAsBytes, request, options)), options?.signal),
     topK: (request, options) => unary(monitorDefinition.TopK, request, options),
     readHistory: (request, options) => unary(historyDefinition.ReadHistory, request, options),
     reduce: (request, options) => unary(computeDefinition.Reduce, request, options),

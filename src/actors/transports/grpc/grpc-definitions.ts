@@ -60,6 +60,8 @@ const bytes: Codec<Uint8Array, Uint8Array> = {
   encode: (message) => ({ finish: () => message }),
   decode: (encoded) => encoded,
 };
+/** Aggregate with an answer that aggregate-codec.ts encodes. */
+export const aggregateAsBytes = method(monitor('Aggregate'), v1.AggregateRequest, bytes);
 export const historyDefinition = { ReadHistory: method('/vedette.v1.HistoryService/ReadHistory', bytes, bytes) };
 export const computeDefinition = {
   Reduce: method('/vedette.v1.ComputeService/Reduce', bytes, bytes),

@@ -21,6 +21,7 @@ import { cannotListen } from '../connection-problem.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { callerLeft } from '../../../streams/run-work.ts';
 import type { Sink } from '../../../streams/sink.ts';
 import type { AdminService } from '../../api/admin-service.ts';
 import type { Headers } from '../../access/token-header.ts';
@@ -29,10 +30,13 @@ import { type OtlpRequest, storeOtlp } from '../../protocols/protocol-routes.ts'
 import type { SampleForwarder } from '../../protocols/sample-forwarder.ts';
 import type { Caller } from '../../api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
+import { runTransportWork } from '../transport-work.ts';
+import { encodeAggregate } from './aggregate-codec.ts';
 import { adminAnswers } from './admin-codec.ts';
 import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certificates.ts';
 import {
   adminDefinition,
+  aggregateAsBytes,
   computeDefinition,
   historyDefinition,
   healthDefinition,
@@ -100,10 +104,10 @@ export async function startGrpcServer({
     'grpc.keepalive_timeout_ms': 5_000,
     interceptors: [accessChecks(gate)],
   });
-  server.addService(monitorDefinition, monitorHandlers(service));
+  server.addService({ ...monitorDefinition, Aggregate: aggregateAsBytes }, monitorHandlers(service));
   server.addService(computeDefinition, {
-    Reduce: unary((request: Uint8Array) => service.reduce(request)),
-    Select: unary((request: Uint8Array) => service.select(request)),
+    Reduce: unary((request: Uint8Array, { signal }) => service.reduce(request, signal)),
+    Select: unary((request: Uint8Array, { signal }) => service.select(request, signal)),
   });
   server.addService(historyDefinition, { ReadHistory: unary((request: Uint8Array) => service.readHistory(request)) });
   if (samples !== undefined)
@@ -214,8 +218,13 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
 
 function unary<Request, Response>(answer: (request: Request, context: CallContext) => Promise<Response>) {
   return (call: ServerUnaryCall<Request, Response>, reply: sendUnaryData<Response>) => {
+    // grpc-js cancels a call when its client leaves or its deadline has passed.
+    const left = new AbortController();
+    const abort = () => left.abort(callerLeft());
+    call.once('cancelled', abort);
     Promise.resolve()
-      .then(() => answer(call.request, contextOf(call)))
+      .then(() => answer(call.request, { ...contextOf(call), signal: left.signal }))
+      .finally(() => call.off('cancelled', abort))
       .then(
         (response) => reply(null, response),
         (error: unknown) => reply(toStatus(error)),
@@ -265,8 +274,10 @@ function monitorHandlers(service: MonitorService): UntypedServiceImplementation 
     BatchGetMetrics: unary((request: vedette.v1.BatchMetricsRequest, context) =>
       service.batchGetMetrics(request, context),
     ),
-    Aggregate: unary((request: vedette.v1.AggregateRequest) => service.aggregate(request)),
-    TopK: unary((request: vedette.v1.TopKRequest) => service.topK(request)),
+    Aggregate: unary(async (request: vedette.v1.AggregateRequest, { signal }) =>
+      runTransportWork(encodeAggregate(await service.aggregate(request, signal)), signal),
+    ),
+    TopK: unary((request: vedette.v1.TopKRequest, { signal }) => service.topK(request, signal)),
     Prometheus: unary((request: vedette.v1.PrometheusRequest, context) => service.prometheus(request, context)),
     StreamMetrics: (stream: ServerWritableStream<vedette.v1.MetricsRequest, vedette.v1.IMetricsResponse>) => {
       service.streamMetrics(stream.request, sinkOf(stream), contextOf(stream));

@@ -1,0 +1,92 @@
+// Regular expressions, in RE2's syntax. Neither compiling nor one match can pause, so both have a limit that is checked before they begin.
+import { RE2JS } from 're2js';
+import { describeError, invalidArgument } from '../errors.ts';
+import { limits } from '../limits.ts';
+
+const { regexSizeMax, regexStepsMax } = limits.promql;
+
+/** The units of work (core/work.ts) for compiling one instruction: 5 µs. */
+export const COMPILE_UNITS = 500;
+/** The cost of compiling, in instructions: a class such as `\pL` takes up to 0.3 ms, and a wide range without regard to case 8 ms. */
+const UNICODE_CLASS = 60;
+const FOLDED_RANGE = 1_600;
+
+/** Quoted text, an escape, the start of a named class, a count such as `{2,5}`, or one character. */
+const TOKEN = /\\Q[^]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[^]|\[:\^?[a-z]+:\]|\[\^?\]?|\{(\d+)(?:,(\d*))?\}|[^]/g;
+
+/** Estimates the number of instructions without compiling: `(ab){100}` has a hundred times as many as `(ab)`. */
+export function regexSize(pattern: string): number {
+  const ignoresCase = /\(\?[a-zA-Z]*i/.test(pattern);
+  const outer: number[] = [];
+  let [size, last] = [0, 0];
+  let isInClass = false;
+  let before = '';
+  for (const [token, least, most] of pattern.matchAll(TOKEN)) {
+    const isWide = token.startsWith('\\x{') || token > '\xff';
+    const own = /^\\[pP]/.test(token) ? UNICODE_CLASS : token.startsWith('\\Q') ? token.length : 1;
+    if (isInClass) {
+      isInClass = !token.endsWith(']') || token.startsWith('\\') || token.startsWith('[:');
+      size += ignoresCase && before === '-' && isWide ? FOLDED_RANGE : own;
+    } else if (token === '(') {
+      outer.push(size);
+      size = 0;
+    } else if (token === ')') {
+      last = size + 1;
+      size = last + (outer.pop() ?? 0);
+    } else if (least !== undefined) size += (last + 1) * Math.min(1_000, Number(most || least));
+    else {
+      isInClass = token.startsWith('[');
+      last = own;
+      size += own;
+    }
+    before = token;
+  }
+  return outer.reduce((sum, part) => sum + part, size);
+}
+
+const shown = (pattern: string): string => JSON.stringify(pattern.length > 100 ? `${pattern.slice(0, 100)}…` : pattern);
+
+export const tooLarge = (whatNeeds: string, size: number): string =>
+  `${whatNeeds} about ${size} instructions; at most ${regexSizeMax} are allowed: use fewer counts such as {100}, and fewer Unicode classes`;
+
+export interface Regex {
+  /** The most units of work that `match` takes for this text. */
+  unitsFor(text: string): number;
+  /**
+   * Null unless the whole text matches; otherwise a function that returns the text of a group, by its number or name.
+   * @throws VedetteError INVALID_ARGUMENT if the text is too long for this pattern.
+   */
+  match(text: string): ((group: string) => string) | null;
+}
+
+/** @throws VedetteError INVALID_ARGUMENT if the pattern is invalid or too large. */
+export function compileRegex(pattern: string): Regex {
+  const estimate = regexSize(pattern);
+  if (estimate > regexSizeMax)
+    throw invalidArgument('query', tooLarge(`the regular expression ${shown(pattern)} needs`, estimate));
+  let regex: RE2JS;
+  try {
+    regex = RE2JS.compile(`^(?s:${pattern})$`);
+  } catch (error) {
+    throw invalidArgument('query', `invalid regular expression ${JSON.stringify(pattern)}: ${describeError(error)}`);
+  }
+  const size = regex.programSize();
+  const names = regex.namedGroups();
+  return {
+    unitsFor: (text) => 100 + 2 * size * text.length,
+    match(text) {
+      if (size * text.length > regexStepsMax)
+        throw invalidArgument(
+          'query',
+          `the regular expression ${shown(pattern)} is too large for a label value of ${text.length} characters: use a shorter one, or a plain list such as "a|b|c"`,
+        );
+      // `regex.matches` would build an automaton, which takes up to 8 MB, and ten times as long for a text that it has not seen.
+      const matcher = regex.matcher(text);
+      if (!matcher.matches()) return null;
+      return (group) => {
+        if (!/^\d+$/.test(group)) return Object.hasOwn(names, group) ? (matcher.group(group) ?? '') : '';
+        return Number(group) <= matcher.groupCount() ? (matcher.group(Number(group)) ?? '') : '';
+      };
+    },
+  };
+}

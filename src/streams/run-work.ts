@@ -1,0 +1,116 @@
+// Runs work (core/work.ts) beside everything else that a process does, and stops it when nobody waits for it any more.
+//
+//   turn of the event loop:  | I/O, timers | work A, 5 ms | I/O, timers | work B, 5 ms | I/O, timers | work A …
+//
+// Invariant: all work on one clock shares the time of a turn. So a hundred queries delay an acknowledgement no more than one does.
+import { cached } from '../core/cached.ts';
+import { VedetteError } from '../core/errors.ts';
+import type { Millis } from '../core/ids.ts';
+import { limits } from '../core/limits.ts';
+import { SLICE, type Work } from '../core/work.ts';
+import type { Clock } from './clock.ts';
+
+type TurnClock = Pick<Clock, 'monotonic' | 'defer'>;
+
+/** Returns null while this turn has time left, and otherwise a promise of a later turn. */
+type Turns = () => Promise<void> | null;
+
+const turnsByClock = new WeakMap<TurnClock, Turns>();
+/** The units for a yield itself, which passes through every generator above it. */
+const YIELD = 50;
+
+function createTurns(clock: TurnClock): Turns {
+  const waiting: (() => void)[] = [];
+  let until: Millis | null = null;
+
+  function begin(): Millis {
+    clock.defer(() => {
+      const resume = waiting.shift();
+      until = resume === undefined ? null : begin();
+      resume?.();
+    });
+    return clock.monotonic() + limits.queries.turnMs;
+  }
+
+  return () => {
+    until ??= begin();
+    return clock.monotonic() < until ? null : new Promise((resolve) => waiting.push(resolve));
+  };
+}
+
+/**
+ * Takes the units of work since its last call. Returns null to go on, or a promise to wait for. The promise is rejected if the work is no
+ * longer wanted.
+ */
+export type Pace = (units: number) => Promise<void> | null;
+
+/** @param signal its reason is the error with which the work ends. */
+export function createPace(clock: TurnClock, signal?: AbortSignal): Pace {
+  const turns = cached(turnsByClock, clock, createTurns);
+  let units = 0;
+  return (more) => {
+    units += more + YIELD;
+    if (units < SLICE) return null;
+    units = 0;
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    return turns()?.then(() => signal?.throwIfAborted()) ?? null;
+  };
+}
+
+export async function runPaced<T>(work: Work<T>, pace: Pace): Promise<T> {
+  for (let next = work.next(); ; next = work.next()) {
+    if (next.done === true) return next.value;
+    const wait = pace(next.value);
+    if (wait !== null) await wait;
+  }
+}
+
+/** @throws the errors of the work, and the reason of `signal` once that is aborted. */
+export const runWork = <T>(work: Work<T>, clock: TurnClock, signal?: AbortSignal): Promise<T> =>
+  signal?.aborted === true ? Promise.reject(signal.reason) : runPaced(work, createPace(clock, signal));
+
+/** The reason with which servers abort the signal of a call. */
+export const callerLeft = (): VedetteError => new VedetteError('ABORTED', 'query was canceled: the caller has left');
+
+/** Calls `listener` when `signal` is aborted; at once, if it already is. @returns a function that stops listening. */
+export function whenAborted(signal: AbortSignal | undefined, listener: (reason: unknown) => void): () => void {
+  const call = () => listener(signal?.reason);
+  if (signal?.aborted === true) call();
+  else signal?.addEventListener('abort', call, { once: true });
+  return () => signal?.removeEventListener('abort', call);
+}
+
+export interface Deadline {
+  readonly timeoutMs: Millis;
+  /** Creates the error for a timeout. */
+  readonly timedOut: () => VedetteError;
+  /** The signal of the caller. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Gives `run` a signal that is aborted at the deadline, when the caller leaves, or when `run` fails, so that its other branches stop, too.
+ * Rejects at that moment, even if `run` is waiting for something that does not know the signal.
+ */
+export function withDeadline<T>(
+  clock: Clock,
+  { timeoutMs, timedOut, signal }: Deadline,
+  run: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const own = new AbortController();
+  let release = () => {};
+  return new Promise<T>((resolve, reject) => {
+    const stop = (reason: unknown) => {
+      own.abort(reason);
+      reject(reason);
+    };
+    const timer = clock.after(Math.max(0, timeoutMs), () => stop(timedOut()));
+    const stopListening = whenAborted(signal, stop);
+    release = () => {
+      timer.cancel();
+      stopListening();
+    };
+    if (timeoutMs <= 0) stop(timedOut());
+    if (!own.signal.aborted) run(own.signal).then(resolve, stop);
+  }).finally(() => release());
+}

@@ -1,0 +1,86 @@
+// Work that pauses: how it shares the event loop, and that doing things in parts gives the same results.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createSharedResults } from '../../src/actors/queries/shared-results.ts';
+import { decodeAggregate, encodeAggregate } from '../../src/actors/transports/grpc/aggregate-codec.ts';
+import { limits } from '../../src/core/limits.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { jsonBytes } from '../../src/core/text-output.ts';
+import { finish, SLICE, sorted, type Work } from '../../src/core/work.ts';
+import { callerLeft, runWork } from '../../src/streams/run-work.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+
+const test = suite('work');
+
+test('fifty queries together take no more of a turn than one, and all of them get on', async () => {
+  let now = 0;
+  const deferred: (() => void)[] = [];
+  const clock = { monotonic: () => now, defer: (run: () => void) => void deferred.push(run) };
+  const left = new AbortController();
+  const done = Array.from({ length: 50 }, () => 0);
+  function* endless(query: number): Work<void> {
+    for (;;) {
+      now++;
+      done[query] = (done[query] ?? 0) + 1;
+      yield SLICE;
+    }
+  }
+  const outcomes = Promise.allSettled(done.map((_, query) => runWork(endless(query), clock, left.signal)));
+  async function turn(): Promise<number> {
+    const began = now;
+    for (const run of deferred.splice(0)) run();
+    await new Promise(setImmediate);
+    return now - began;
+  }
+  for (let count = 0; count < 100; count++) assert.is(await turn(), limits.queries.turnMs);
+  assert.ok(Math.min(...done) > 2 * limits.queries.turnMs);
+  left.abort(callerLeft());
+  while (deferred.length > 0) assert.is(await turn(), 0);
+  assert.ok((await outcomes).every(({ status }) => status === 'rejected'));
+});
+
+test('a shared aggregate goes on until its last caller has left, and a later caller gets a new run', async () => {
+  const shared = createSharedResults<string>(createVirtualClock(), () => 1);
+  const runs: AbortSignal[] = [];
+  const untilCancelled = (signal: AbortSignal) =>
+    new Promise<string>((_, reject) => {
+      runs.push(signal);
+      signal.addEventListener('abort', () => reject(signal.reason));
+    });
+  const callers = [new AbortController(), new AbortController()];
+  const outcomes = Promise.allSettled(callers.map(({ signal }) => shared.get('key', true, untilCancelled, signal)));
+  const afterLeaving = callers.map((caller) => {
+    caller.abort(callerLeft());
+    return runs.map(({ aborted }) => aborted);
+  });
+  assert.equal(afterLeaving, [[false], [true]]);
+  assert.is(await shared.get('key', true, async () => 'new'), 'new');
+  await outcomes;
+});
+
+const numbers = (length: number): number[] => Array.from({ length }, (_, at) => (at * 7919) % 1_009);
+const series = [20_000, 3, 0, ...numbers(100)].map((length, at) => ({
+  group: { host: `hö"st-${at}` },
+  values: numbers(length),
+}));
+
+test('sorting in parts keeps equal items in their order', () => {
+  const items = numbers(20_000).map((key, at) => ({ key, at }));
+  const byKey = (a: { key: number }, b: { key: number }) => a.key - b.key;
+  assert.is(JSON.stringify(finish(sorted(items, 10, byKey))), JSON.stringify(items.toSorted(byKey)));
+});
+
+test('JSON in parts is the text of JSON.stringify', () => {
+  const value = { none: undefined, series, odd: [undefined, Number.NaN, null, new Date(0), ...series], complete: true };
+  assert.is(new TextDecoder().decode(finish(jsonBytes(value))), JSON.stringify(value));
+});
+
+test('an aggregate in parts has the bytes that other programs expect', () => {
+  const response = { series, complete: false, incompleteReason: 'shard 3 is missing' };
+  const { AggregateResponse } = vedette.v1;
+  const bytes = AggregateResponse.encode(response).finish();
+  assert.is(Buffer.compare(finish(encodeAggregate(response)), bytes), 0);
+  assert.is(JSON.stringify(finish(decodeAggregate(bytes))), JSON.stringify(AggregateResponse.decode(bytes)));
+});
+
+test.run();
