@@ -141,7 +141,8 @@ export function createGathering<Request, Result>(
       const broker = brokerFor(shard, attempt, readFrom);
       byBroker.set(broker, [...(byBroker.get(broker) ?? []), shard]);
     }
-    const withinMs = timeoutFactor * (attempt === 0 ? attemptMs : allShardsMs) + directory.slackMs();
+    // The first attempt stays short, so that a leader that hangs costs little. The slack is that of the slowest link, not of this one.
+    const withinMs = attempt === 0 ? timeoutFactor * attemptMs : timeoutFactor * allShardsMs + directory.slackMs();
     return Promise.all(
       [...byBroker].map(async ([broker, shards]): Promise<Part<Result>> => {
         const partRequest = { request, shards, readFrom };
