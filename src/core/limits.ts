@@ -8,6 +8,7 @@ import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
+import { series } from './limits/series.ts';
 import { KIB, MIB } from './limits/units.ts';
 
 export const limits = {
@@ -16,6 +17,7 @@ export const limits = {
   snapshots,
   frames,
   schemas,
+  series,
   shard,
   subscriptions,
   queries,

@@ -1,0 +1,193 @@
+// The recent samples of other programs in one shard: series by series, packed, and with an index of labels. Agents' rows are in the window.
+//
+//   first sample ─▶ active ──a stale marker, or no samples──▶ ended ──old, and in a file──▶ dropped; the floor of its host rises
+//                     ▲──────────────a sample──────────────────┘
+//
+// Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
+import { cached } from '../../../core/cached.ts';
+import type { Schema, SeriesDefinition } from '../../../core/frame.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { type SampleRecord, STALE, timeAt } from '../../../core/series/sample-record.ts';
+import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
+import { seriesBytes } from '../../../core/series-codec.ts';
+import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
+
+const { idleMs, endedKeptMs } = limits.series;
+/** Estimates of the heap for a series, and for a definition without its text. */
+const SERIES_BYTES = 250;
+const DEFINITION_BYTES = 700;
+
+export class StoredSeries extends SampleChain<SeriesHost> {
+  readonly indexed: Indexed<StoredSeries>;
+
+  constructor(host: SeriesHost, indexed: Indexed<StoredSeries>) {
+    super(host);
+    this.indexed = indexed;
+  }
+
+  get isActive(): boolean {
+    return this.page !== null;
+  }
+}
+
+export class SeriesHost {
+  readonly id: HostId;
+  readonly series = new Map<Indexed<StoredSeries>, StoredSeries>();
+  activeSeries = 0;
+  newest: Millis = Number.NEGATIVE_INFINITY;
+  /** Samples up to this time may have left memory. Null if none have. */
+  floor: Millis | null = null;
+  /** The series of each column, for the schemas that the host uses. */
+  bindings = new WeakMap<Schema, (StoredSeries | undefined)[]>();
+  /** The monotonic time of the first sweep after its last sample; null until then. */
+  silentSince: Millis | null = null;
+
+  constructor(id: HostId) {
+    this.id = id;
+  }
+}
+
+export class SeriesStore {
+  readonly index = new SeriesIndex<StoredSeries>();
+  readonly #hosts = new Map<HostId, SeriesHost>();
+  readonly #memory: SeriesMemory;
+
+  /** @param memory shared by all shards of the broker. */
+  constructor(memory: SeriesMemory) {
+    this.#memory = memory;
+  }
+
+  get hosts(): ReadonlyMap<HostId, SeriesHost> {
+    return this.#hosts;
+  }
+
+  /** Adding a record again changes no answer. */
+  add(record: SampleRecord): void {
+    const { schema, columns, values } = record;
+    const host = this.hostOf(record.host);
+    const bound = bindingOf(host, schema);
+    for (let at = 0; at < values.length; at++) {
+      const column = columns[at] ?? 0;
+      const series = (bound[column] ??= this.seriesOf(host, definitionAt(schema, column)));
+      this.addSample(series, timeAt(record, at), values[at] ?? Number.NaN);
+    }
+  }
+
+  addSample(series: StoredSeries, time: Millis, value: number): void {
+    const { host } = series;
+    if (!series.isActive) host.activeSeries++;
+    this.#memory.add(series, time, value);
+    if (time > host.newest) host.newest = time;
+    host.silentSince = null;
+    if (value === STALE && time === series.newest) this.#end(series);
+  }
+
+  /** Adds the host if it is new. */
+  hostOf(id: HostId): SeriesHost {
+    return cached(this.#hosts, id, () => new SeriesHost(id));
+  }
+
+  /** Adds the series if it is new. */
+  seriesOf(host: SeriesHost, definition: SeriesDefinition): StoredSeries {
+    let indexed = this.index.find(definition);
+    if (indexed === undefined) {
+      indexed = this.index.add(definition);
+      this.#memory.otherBytes += bytesOf(definition);
+    }
+    let series = host.series.get(indexed);
+    if (series === undefined) {
+      series = new StoredSeries(host, indexed);
+      host.series.set(indexed, series);
+      if (indexed.series.length === 0) indexed.series = [series];
+      else indexed.series.push(series);
+      this.#memory.otherBytes += SERIES_BYTES;
+    }
+    return series;
+  }
+
+  /** Returns a function that finds the series of a column, without adding it. */
+  lookUp(id: HostId, schema: Schema): (column: number) => StoredSeries | undefined {
+    const host = this.#hosts.get(id);
+    if (host === undefined) return () => undefined;
+    const bound = bindingOf(host, schema);
+    return (column) => {
+      if (bound[column] !== undefined) return bound[column];
+      const indexed = this.index.find(definitionAt(schema, column));
+      return indexed === undefined ? undefined : host.series.get(indexed);
+    };
+  }
+
+  /** Includes NaN and `STALE`. Both ends are inclusive. The arrays are valid only until the next call at any store. */
+  samples(series: StoredSeries, startMs: Millis, endMs: Millis): TimesAndValues {
+    return this.#memory.read(series, startMs, endMs);
+  }
+
+  /**
+   * Ends idle series, and drops those that ended long ago. Age is measured against the host's own samples and the monotonic clock, so neither
+   * a backfill nor a wrong clock ends series.
+   * @param now a monotonic time. @param inFilesBeforeMs all samples before this time are in files.
+   */
+  sweep(now: Millis, inFilesBeforeMs: Millis): void {
+    const isShort = !this.#memory.makeRoom();
+    const dropped: StoredSeries[] = [];
+    for (const host of this.#hosts.values()) {
+      const hostNow = host.newest + now - (host.silentSince ??= now);
+      for (const series of host.series.values()) {
+        const age = hostNow - series.newest;
+        if (series.isActive && age > idleMs) this.#end(series);
+        if (series.isActive) continue;
+        const isEvicted = host.floor !== null && series.newest <= host.floor;
+        if (isShort || isEvicted || (age > endedKeptMs && series.newest < inFilesBeforeMs)) dropped.push(series);
+      }
+    }
+    this.#drop(dropped);
+  }
+
+  /** Removes a host with all its samples. */
+  forget(id: HostId): void {
+    this.#drop([...(this.#hosts.get(id)?.series.values() ?? [])]);
+    this.#hosts.delete(id);
+  }
+
+  /** Gives all memory back. */
+  clear(): void {
+    this.#drop([...this.#hosts.values()].flatMap(({ series }) => [...series.values()]));
+    this.#hosts.clear();
+  }
+
+  #end(series: StoredSeries): void {
+    this.#memory.rest(series);
+    series.host.activeSeries--;
+  }
+
+  #drop(dropped: readonly StoredSeries[]): void {
+    const definitions = new Set<Indexed<StoredSeries>>();
+    for (const series of dropped) {
+      const { host, indexed } = series;
+      if (series.isActive) host.activeSeries--;
+      this.#memory.drop(series);
+      raiseFloor(host, series.newest);
+      host.series.delete(indexed);
+      definitions.add(indexed);
+    }
+    for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
+    this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
+    this.#memory.otherBytes -= dropped.length * SERIES_BYTES;
+    for (const { definition, series } of definitions)
+      if (series.length === 0) this.#memory.otherBytes -= bytesOf(definition);
+  }
+}
+
+const bindingOf = (host: SeriesHost, schema: Schema): (StoredSeries | undefined)[] =>
+  cached(host.bindings, schema, () => new Array<StoredSeries | undefined>(schema.series.length).fill(undefined));
+
+function definitionAt({ series }: Schema, column: number): SeriesDefinition {
+  const definition = series[column];
+  if (definition === undefined)
+    throw new RangeError(`a record has column ${column}, but its schema has ${series.length} series`);
+  return definition;
+}
+
+/** The text of a definition is kept in its labels and in its key. */
+const bytesOf = (definition: SeriesDefinition): number => DEFINITION_BYTES + 2 * seriesBytes([definition]);

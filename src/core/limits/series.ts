@@ -1,0 +1,8 @@
+// Limits of the series of other programs in a broker's memory (actors/shard/series).
+
+export const series = {
+  /** A series without samples for this time is no longer active. Prometheus looks back five minutes, and a sample may be five ahead. */
+  idleMs: 10 * 60_000,
+  /** A series that has ended stays in memory for this time, so that queries of the last hour need no files. */
+  endedKeptMs: 70 * 60_000,
+} as const;

@@ -1,0 +1,153 @@
+// Packs a column of times or values without loss. Most measurements have few decimals and change by similar amounts, so they are scaled to
+// integers, and each keeps only the bits by which its step exceeds the smallest step. A constant, a steady counter and regular times need none.
+//
+//   | decimals | bits | first, varint | smallest step, varint | step − smallest, `bits` each |     if every number × 10^decimals is an integer
+//   | PLAIN | float64 … |                                                                         otherwise, as for NaN, −0 and 1/3
+//   | SAME | float64 |                                                                            otherwise, if all numbers are equal
+//
+// The reader must know how many numbers there are. Varints have the sign in their lowest bit; everything is little-endian. Snapshots hold
+// this format.
+
+const PLAIN = 255;
+const SAME = 254;
+/** Exporters give durations in nanoseconds at most. */
+const POWERS = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
+/** Below this, differences of steps have at most 50 bits, which a double holds exactly. */
+const INTEGER_MAX = 2 ** 48;
+/** Bits are moved in pieces that fit into 31 bits together with the rest of a byte. */
+const PIECE_BITS = 24;
+const PIECE = 2 ** PIECE_BITS;
+
+/** The most bytes that a column of this many numbers takes. */
+export const columnBytesMax = (count: number): number => 18 + 8 * count;
+
+const integerOf = (value: number, power: number): number => Math.floor(value * power + 0.5);
+
+/** The fewest decimals that hold all numbers exactly; null if there are none. */
+function decimalsOf(numbers: Float64Array, from: number, to: number): number | null {
+  let decimals = 0;
+  for (let at = from; at < to; at++) {
+    const value = numbers[at] ?? 0;
+    const power = POWERS[decimals] ?? Number.NaN;
+    const integer = integerOf(value, power);
+    if (!(Math.abs(integer) < INTEGER_MAX) || Object.is(value, -0)) return null;
+    if (integer / power === value) continue;
+    // With more decimals, earlier numbers may become too large.
+    decimals++;
+    at = from - 1;
+  }
+  return decimals;
+}
+
+/** Reads or writes columns, one after the other. */
+export class ColumnCursor {
+  readonly #bytes: Uint8Array;
+  readonly #view: DataView;
+  /** The position of the next byte. */
+  at = 0;
+  /** Bits that belong to a byte that is not complete, and their number. */
+  #rest = 0;
+  #restBits = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+
+  /** Writes at least one number. `to` is exclusive. There must be room for `columnBytesMax`. */
+  write(numbers: Float64Array, from: number, to: number): void {
+    const decimals = decimalsOf(numbers, from, to);
+    if (decimals === null) return this.#writePlain(numbers, from, to);
+    const power = POWERS[decimals] ?? 1;
+    const stepAt = (at: number) => integerOf(numbers[at] ?? 0, power) - integerOf(numbers[at - 1] ?? 0, power);
+    let smallest = to - from > 1 ? stepAt(from + 1) : 0;
+    let largest = smallest;
+    for (let at = from + 2; at < to; at++) {
+      const step = stepAt(at);
+      if (step < smallest) smallest = step;
+      if (step > largest) largest = step;
+    }
+    let bits = 0;
+    for (let limit = 1; limit <= largest - smallest; limit *= 2) bits++;
+    this.#bytes[this.at++] = decimals;
+    this.#bytes[this.at++] = bits;
+    this.writeInteger(integerOf(numbers[from] ?? 0, power));
+    this.writeInteger(smallest);
+    if (bits === 0) return;
+    for (let at = from + 1; at < to; at++) this.#writeBits(stepAt(at) - smallest, bits);
+    if (this.#restBits > 0) this.#bytes[this.at++] = this.#rest;
+    this.#rest = this.#restBits = 0;
+  }
+
+  /** Reads a column into the positions `from` to `to`, which is exclusive. Damaged bytes give wrong numbers, or a RangeError. */
+  read(numbers: Float64Array, from: number, to: number): void {
+    const decimals = this.#view.getUint8(this.at++);
+    if (decimals === SAME) return void numbers.fill(this.#readDouble(), from, to);
+    if (decimals === PLAIN) {
+      for (let at = from; at < to; at++) numbers[at] = this.#readDouble();
+      return;
+    }
+    const power = POWERS[decimals] ?? Number.NaN;
+    const bits = this.#view.getUint8(this.at++);
+    let integer = this.readInteger();
+    const smallest = this.readInteger();
+    numbers[from] = integer / power;
+    for (let at = from + 1; at < to; at++) {
+      integer += smallest + this.#readBits(bits);
+      numbers[at] = integer / power;
+    }
+    this.#rest = this.#restBits = 0;
+  }
+
+  /** Writes an integer below 2^52 in at most 8 bytes. */
+  writeInteger(integer: number): void {
+    let rest = integer < 0 ? -2 * integer - 1 : 2 * integer;
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#bytes[this.at++] = (rest & 127) | 128;
+    this.#bytes[this.at++] = rest;
+  }
+
+  readInteger(): number {
+    let byte = this.#view.getUint8(this.at++);
+    const isNegative = (byte & 1) === 1;
+    let magnitude = (byte & 127) >> 1;
+    for (let factor = 64; byte >= 128; factor *= 128) {
+      byte = this.#view.getUint8(this.at++);
+      magnitude += (byte & 127) * factor;
+    }
+    return isNegative ? -magnitude - 1 : magnitude;
+  }
+
+  #writePlain(numbers: Float64Array, from: number, to: number): void {
+    const isSame = numbers.subarray(from, to).every((value) => Object.is(value, numbers[from]));
+    this.#bytes[this.at++] = isSame ? SAME : PLAIN;
+    for (let at = from; at < (isSame ? from + 1 : to); at++, this.at += 8)
+      this.#view.setFloat64(this.at, numbers[at] ?? 0, true);
+  }
+
+  #readDouble(): number {
+    this.at += 8;
+    return this.#view.getFloat64(this.at - 8, true);
+  }
+
+  #writeBits(value: number, bits: number): void {
+    for (let left = bits, high = value; left > 0; left -= PIECE_BITS, high = Math.floor(high / PIECE)) {
+      this.#rest |= (high & (PIECE - 1)) << this.#restBits;
+      for (this.#restBits += Math.min(left, PIECE_BITS); this.#restBits >= 8; this.#restBits -= 8) {
+        this.#bytes[this.at++] = this.#rest;
+        this.#rest >>= 8;
+      }
+    }
+  }
+
+  #readBits(bits: number): number {
+    let value = 0;
+    for (let left = bits, factor = 1; left > 0; left -= PIECE_BITS, factor *= PIECE) {
+      const size = Math.min(left, PIECE_BITS);
+      for (; this.#restBits < size; this.#restBits += 8) this.#rest |= (this.#bytes[this.at++] ?? 0) << this.#restBits;
+      value += (this.#rest & ((1 << size) - 1)) * factor;
+      this.#rest >>= size;
+      this.#restBits -= size;
+    }
+    return value;
+  }
+}

@@ -1,0 +1,85 @@
+// Finds definitions by their labels in PromQL. A definition is a series without its host. Hosts with the same exporter share theirs, so a
+// matcher is tested once for all of them.
+//
+//   label ─▶ value ─▶ definitions ─▶ a series for each host
+//
+// Invariant: a list is only appended to, or replaced. So a query may pause while it goes through one.
+import { cached } from '../cached.ts';
+import type { SeriesDefinition } from '../frame.ts';
+import { identityOf, labelsOf } from '../prometheus/selector.ts';
+import type { Labels } from '../promql/samples.ts';
+import type { Matcher } from '../promql/syntax.ts';
+
+export interface Indexed<Series> {
+  readonly definition: SeriesDefinition;
+  /** As PromQL names them, without `instance`. */
+  readonly labels: Labels;
+  series: Series[];
+}
+
+export class SeriesIndex<Series> {
+  readonly #byIdentity = new Map<string, Indexed<Series>>();
+  readonly #postings = new Map<string, Map<string, Indexed<Series>[]>>();
+
+  /** The number of definitions. */
+  get size(): number {
+    return this.#byIdentity.size;
+  }
+
+  find(definition: SeriesDefinition): Indexed<Series> | undefined {
+    return this.#byIdentity.get(identityOf(definition));
+  }
+
+  /** Adds a definition that `find` does not know. */
+  add(definition: SeriesDefinition): Indexed<Series> {
+    const indexed: Indexed<Series> = { definition, labels: labelsOf(definition), series: [] };
+    this.#byIdentity.set(identityOf(definition), indexed);
+    for (const [label, value] of Object.entries(indexed.labels)) {
+      const values = cached(this.#postings, label, () => new Map());
+      const list = values.get(value);
+      // An empty array would reserve room for 17 items at the first push, and many values have one definition.
+      if (list === undefined) values.set(value, [indexed]);
+      else list.push(indexed);
+    }
+    return indexed;
+  }
+
+  /** Removes series from these definitions, and then the definitions that have none left. */
+  remove(from: ReadonlySet<Indexed<Series>>, isRemoved: (series: Series) => boolean): void {
+    const stale = new Map<string, Set<string>>();
+    for (const indexed of from) {
+      indexed.series = indexed.series.filter((series) => !isRemoved(series));
+      if (indexed.series.length > 0) continue;
+      this.#byIdentity.delete(identityOf(indexed.definition));
+      for (const [label, value] of Object.entries(indexed.labels)) cached(stale, label, () => new Set()).add(value);
+    }
+    for (const [label, staleValues] of stale) {
+      const values = this.#postings.get(label);
+      for (const value of staleValues) {
+        const left = values?.get(value)?.filter(({ series }) => series.length > 0) ?? [];
+        if (left.length > 0) values?.set(value, left);
+        else values?.delete(value);
+      }
+      if (values?.size === 0) this.#postings.delete(label);
+    }
+  }
+
+  /**
+   * The definitions that may match: the shortest list that a matcher with `=` gives, or all. The caller tests each, because a regular
+   * expression may take long enough to need pauses.
+   */
+  candidates(matchers: readonly Matcher[]): Iterable<Indexed<Series>> {
+    let shortest: readonly Indexed<Series>[] | null = null;
+    for (const { label, op, value } of matchers) {
+      if (op !== '=' || value === '' || label === 'instance') continue;
+      const list = this.#postings.get(label)?.get(value) ?? [];
+      if (shortest === null || list.length < shortest.length) shortest = list;
+    }
+    return shortest ?? this.#byIdentity.values();
+  }
+
+  /** For each label and each of its values, the definitions that have it. */
+  get postings(): ReadonlyMap<string, ReadonlyMap<string, readonly Indexed<Series>[]>> {
+    return this.#postings;
+  }
+}

@@ -1,0 +1,137 @@
+// The series store against a plain model of everything that was added.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
+import type { Schema } from '../../src/core/frame.ts';
+import type { HostId } from '../../src/core/ids.ts';
+import { ColumnCursor, columnBytesMax } from '../../src/core/series/column-codec.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { fc } from '../support/fast-check.ts';
+
+const test = suite('series store');
+const START = Date.UTC(2026, 11, 10);
+const MINUTE = 60_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+const ALWAYS = Number.POSITIVE_INFINITY;
+
+const schemaWith = (...pods: string[]): Schema =>
+  schemaOf(pods.map((pod) => ({ metric: 'm', labels: { pod }, unit: '', kind: 'gauge' })));
+
+function open(limit = 1e9) {
+  const memory = new SeriesMemory(() => limit);
+  const store = new SeriesStore(memory);
+  const add = (host: string, schema: Schema, time: number, values: readonly number[], columns = [...values.keys()]) =>
+    store.add({
+      ...{ host: host as HostId, schema, times: Float64Array.of(time) },
+      ...{ columns: Uint16Array.from(columns), values: Float64Array.from(values) },
+    });
+  function read(host: string, pod: string, startMs = NEVER, endMs = ALWAYS): number[][] {
+    const series = store.lookUp(host as HostId, schemaWith(pod))(0);
+    const { times = [], values = [] } = series === undefined ? {} : store.samples(series, startMs, endMs);
+    return Array.from(times, (time, at) => [time, values[at] ?? 0]);
+  }
+  const pods = () => [...(store.index.postings.get('pod')?.keys() ?? [])];
+  return { memory, store, add, read, pods, host: (id: string) => store.hostOf(id as HostId) };
+}
+
+test('every column comes back unchanged', () => {
+  const decimal = fc
+    .tuple(fc.maxSafeInteger(), fc.nat(52), fc.nat(10))
+    .map(([n, bits, e]) => (n % 2 ** bits) / 10 ** e);
+  const integer = fc.integer({ min: 1 - 2 ** 48, max: 2 ** 48 - 1 });
+  const column = fc.oneof(
+    ...[decimal, integer, fc.integer(), fc.double()].map((number) => fc.array(number, { minLength: 1, maxLength: 40 })),
+  );
+  fc.assert(
+    fc.property(column, (numbers) => {
+      const cursor = new ColumnCursor(new Uint8Array(columnBytesMax(numbers.length)));
+      cursor.write(Float64Array.from(numbers), 0, numbers.length);
+      const [end, back] = [cursor.at, new Float64Array(numbers.length)];
+      cursor.at = 0;
+      cursor.read(back, 0, numbers.length);
+      return cursor.at === end && numbers.every((number, at) => Object.is(number, back[at]));
+    }),
+    { numRuns: 3_000 },
+  );
+});
+
+test('late, repeated and changed samples give what a plain model gives, above the floor', () => {
+  const { store, add, read, host } = open(600_000);
+  const random = createRandom(1);
+  const schemas = [schemaWith('a', 'b', 'c'), schemaWith('c', 'a')];
+  const model = new Map(['a', 'b', 'c'].map((pod) => [pod, new Map<number, number>()]));
+  for (let step = 0; step < 150_000; step++) {
+    const schema = schemas[random.integer(0, 1)] as Schema;
+    const column = random.integer(0, schema.series.length - 1);
+    const pod = schema.series[column]?.labels['pod'] ?? '';
+    const time = START + 1_000 * (step - (random.next() < 0.05 ? random.integer(0, 300) : 0));
+    const value = random.next() < 0.01 ? STALE : random.next() * 100;
+    add('h', schema, time, [value], [column]);
+    model.get(pod)?.set(time, value);
+    if (step % 5_000 !== 0) continue;
+    store.sweep(step, NEVER);
+    const startMs = Math.max((host('h').floor ?? 0) + 1, time - 1_000 * random.integer(0, 60_000));
+    const endMs = time - 1_000 * random.integer(0, 500);
+    const expected = [...(model.get(pod) ?? [])]
+      .filter(([at]) => at >= startMs && at <= endMs)
+      .sort(([a], [b]) => a - b);
+    assert.is(JSON.stringify(read('h', pod, startMs, endMs)), JSON.stringify(expected));
+  }
+  assert.ok((host('h').floor ?? 0) > START, 'chunks were evicted');
+});
+
+test('a counter that is scraped regularly takes less than three bytes a sample', () => {
+  const { memory, add } = open();
+  const schema = schemaWith(...Array.from({ length: 200 }, (_, pod) => `${pod}`));
+  const random = createRandom(2);
+  const hundredths = schema.series.map(() => 0);
+  for (let step = 0; step < 2_000; step++)
+    add(
+      'h',
+      schema,
+      START + step * 15_000,
+      hundredths.map((_, at) => (hundredths[at] = (hundredths[at] ?? 0) + random.integer(0, 1_500)) / 100),
+    );
+  assert.ok((memory.bytes - memory.otherBytes) / (200 * 2_000) < 3, `${memory.bytes}`);
+});
+
+test('a series ends at a marker or in silence, and leaves memory and the index once it is old and in a file', () => {
+  const { memory, store, add, read, pods, host } = open();
+  const schema = schemaWith('stays', 'marked', 'silent');
+  add('h', schema, START, [1, 2, 3]);
+  add('h', schema, START + MINUTE, [1, STALE]);
+  assert.is(host('h').activeSeries, 2);
+
+  add('h', schema, START + 80 * MINUTE, [1]);
+  store.sweep(0, START);
+  assert.equal([host('h').activeSeries, memory.heads, host('h').floor], [1, 1, null]);
+  assert.equal(read('h', 'silent'), [[START, 3]]);
+
+  store.sweep(0, START + 60 * MINUTE);
+  assert.equal([pods(), host('h').floor], [['stays'], START + MINUTE]);
+
+  add('h', schema, START + 81 * MINUTE, [4], [2]);
+  assert.equal(read('h', 'silent'), [[START + 81 * MINUTE, 4]]);
+
+  store.sweep(MINUTE, ALWAYS);
+  store.sweep(80 * MINUTE, ALWAYS);
+  assert.equal([pods(), memory.heads, memory.otherBytes], [[], 0, 0]);
+});
+
+test('hosts share definitions, and a deleted host takes only its own series along', () => {
+  const { memory, store, add, read, pods } = open();
+  add('one', schemaWith('a', 'b'), START, [1, 2]);
+  add('two', schemaWith('b'), START, [3]);
+  const [shared, ...others] = store.index.candidates([{ label: 'pod', op: '=', value: 'b' }]);
+  assert.equal([shared?.series.map(({ host }) => host.id), others], [['one', 'two'], []]);
+
+  store.forget('one' as HostId);
+  assert.equal([pods(), read('one', 'b'), read('two', 'b')], [['b'], [], [[START, 3]]]);
+  store.clear();
+  assert.equal([memory.heads, memory.otherBytes], [0, 0]);
+});
+
+test.run();
