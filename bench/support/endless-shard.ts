@@ -3,6 +3,8 @@
 import { BehaviorSubject, Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/raft/raft-group.ts';
 import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import type { AppliedEntry, HostRecord, HostRows, Schema } from '../../src/core/frame.ts';
@@ -78,7 +80,7 @@ export function createEndlessShard(
     const rows = hosts.map(
       (host): HostRows => ({ host: nameOf(host), schema, timestamps, packed: pack(values(host, index)) }),
     );
-    return { index, stampMs: startMs + index * 1000, rows, hosts: [] };
+    return { index, stampMs: startMs + index * 1000, rows, samples: [], hosts: [] };
   }
 
   const unsupported = (): never => {
@@ -87,6 +89,7 @@ export function createEndlessShard(
   return {
     id,
     raft: { id: shardGroup(id), status, statusChanges: new BehaviorSubject(status) } as unknown as RaftGroup,
+    series: new SeriesStore(new SeriesMemory(() => 0)),
     window: {
       bytes: 0,
       hosts: new Map(),

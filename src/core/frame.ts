@@ -30,6 +30,22 @@ export interface HostRows {
   readonly packed: Uint8Array;
 }
 
+/**
+ * Samples of another program (series/sample-record.ts). Such programs send the series of a host in parts that differ from request to request,
+ * and often at different times. Rows would mostly hold gaps, so a record names the column of each value.
+ */
+export interface SampleRecord {
+  readonly host: HostId;
+  /** The record has samples of some of these series. A series of a host may be in several schemas. */
+  readonly schema: Schema;
+  /** Whole milliseconds since 1970: one for all samples, or one for each, in ascending order. A series has a time only once. */
+  readonly times: Float64Array;
+  /** For each sample, the position of its series in the schema. */
+  readonly columns: Uint16Array;
+  /** NaN is a value here, and `STALE` ends a series. */
+  readonly values: Float64Array;
+}
+
 /** See src/machines/host-session.ts. */
 export type HostState = 'unseen' | 'online' | 'suspect' | 'offline' | 'stale' | 'retired';
 
@@ -72,5 +88,6 @@ export interface AppliedEntry {
   /** The leader's time at the proposal, in ms since 1970. */
   readonly stampMs: Millis;
   readonly rows: readonly HostRows[];
+  readonly samples: readonly SampleRecord[];
   readonly hosts: readonly HostChange[];
 }

@@ -1,6 +1,8 @@
 // A fake replica of a shard, for tests of code that reads its log. The test writes the log, and decides how far the replica has applied it.
 import { Subject } from 'rxjs';
 import type { RaftGroup, RaftStatus } from '../../src/actors/raft/raft-group.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
@@ -64,7 +66,7 @@ export class FakeLog {
   /** Appends an entry. Without rows and hosts it is a no-op, which has no timestamp, and which readers do not see. */
   append(stampMs: Millis, rows: readonly HostRows[], hosts: readonly HostRecord[] = []): AppliedEntry {
     const noop = rows.length + hosts.length === 0;
-    const entry = { index: this.entries.length + 1, stampMs: noop ? 0 : stampMs, rows, hosts };
+    const entry = { index: this.entries.length + 1, stampMs: noop ? 0 : stampMs, rows, samples: [], hosts };
     this.entries.push(entry);
     return entry;
   }
@@ -106,6 +108,7 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     id: log.id,
     log,
     raft,
+    series: new SeriesStore(new SeriesMemory(() => 0)),
     window,
     hosts,
     applied,

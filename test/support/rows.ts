@@ -1,6 +1,6 @@
 // Builds encoded rows from plain numbers.
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { HostRows, Schema, SeriesDefinition } from '../../src/core/frame.ts';
+import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { pack, unpack } from '../../src/core/series-codec.ts';
 
@@ -21,3 +21,19 @@ export function hostRows(
 
 export const valuesOf = (rows: Pick<HostRows, 'packed'> | null): number[] =>
   rows === null ? [] : Array.from(unpack(rows.packed));
+
+/** @param samples in order of time. */
+export function sampleRecord(
+  host: string,
+  series: Schema | readonly SeriesDefinition[],
+  samples: readonly (readonly [column: number, time: number, value: number])[],
+): SampleRecord {
+  const times = Float64Array.from(samples, ([, time]) => time);
+  return {
+    host: host as HostId,
+    schema: 'hash' in series ? series : schemaOf(series),
+    times: times[0] === times.at(-1) ? times.subarray(0, 1) : times,
+    columns: Uint16Array.from(samples, ([column]) => column),
+    values: Float64Array.from(samples, ([, , value]) => value),
+  };
+}

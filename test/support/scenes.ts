@@ -4,7 +4,7 @@ import { type Agent, createAgent } from '../../src/actors/agent/agent.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
-import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
+import type { HostRows, SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
 import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits, type SnapshotLimits } from '../../src/core/limits.ts';
 import { shardOf } from '../../src/core/placement.ts';
@@ -154,9 +154,9 @@ export async function listHosts(
 }
 
 /** Commits rows at the leaders of their shards. During an election it waits for the next leader. */
-export async function commit(cluster: World, ...rows: readonly HostRows[]): Promise<void> {
+export async function commit(cluster: World, ...rows: readonly (HostRows | SampleRecord)[]): Promise<void> {
   const waiting = new Set(rows);
-  function propose(hostRows: HostRows): void {
+  function propose(hostRows: HostRows | SampleRecord): void {
     if (!waiting.has(hostRows)) return;
     // The broker may die before it answers.
     const retry = cluster.clock.after(1_000, () => propose(hostRows));
@@ -165,7 +165,8 @@ export async function commit(cluster: World, ...rows: readonly HostRows[]): Prom
       const { shards, view } = cluster.broker(id);
       const shard = shards.get(shardOf(hostRows.host, view.status().shards.length));
       if (shard?.raft.status.serving !== true) continue;
-      const proposal = { rows: [hostRows], hosts: [{ host: hostRows.host, labels: {} }] };
+      const records = 'packed' in hostRows ? { rows: [hostRows] } : { rows: [], samples: [hostRows] };
+      const proposal = { ...records, hosts: [{ host: hostRows.host, labels: {} }] };
       cluster.clockOf(id).enter(() =>
         shard.propose(proposal, ({ outcome }) => {
           retry.cancel();

@@ -2,6 +2,7 @@
 // and a second replica applies the same log.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import { createShard } from '../../src/actors/shard/create-shard.ts';
@@ -43,6 +44,7 @@ function replica() {
     log: openLogOn(createMemoryDisk(clock), clock).log,
     clock,
     inspector: createInspector({ clock }),
+    seriesMemory: new SeriesMemory(() => 0),
     budget: createWindowBudget(() => 1e9),
     keepsLog: false,
     heartbeats,

@@ -40,7 +40,7 @@ import { createSessionSpread } from '../ingest/session-spread.ts';
 import { createRowQueue } from '../ingest/row-queue.ts';
 import { createShard } from '../shard/create-shard.ts';
 import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
-import { createWindowBudget } from '../shard/window/window-budget.ts';
+import { shareMemory } from '../shard/share-memory.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
 import { createLifecycle } from './lifecycle.ts';
@@ -130,11 +130,13 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   });
   stops.add(control);
   const schemas = createSchemaCache();
-  const budget = createWindowBudget(() => guard.rowBytes(control.config['memory.windowBytes'] || ports.memoryBytes));
+  const { budget, seriesMemory } = shareMemory(() =>
+    guard.rowBytes(control.config['memory.windowBytes'] || ports.memoryBytes),
+  );
   const guard = createMemoryGuard({
     self: id,
     freeBytes: ports.freeMemory,
-    usedBytes: () => budget.used,
+    usedBytes: () => budget.used + seriesMemory.bytes,
     clock,
     inspector,
     warn,
@@ -159,6 +161,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         clock,
         inspector,
         budget,
+        seriesMemory,
         schemas,
         keepsLog: ports.history !== undefined,
         heartbeats: heartbeatsByShard.open(shard),

@@ -1,6 +1,7 @@
 // Reads rows from a shard's log.
 import type { HostRows } from '../../core/frame.ts';
 import type { Part } from '../../core/history/files.ts';
+import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { RowSource } from './history-store.ts';
@@ -18,7 +19,7 @@ export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
         if (error !== null) return reject(error);
         const read = entries.filter(({ index }) => index <= last);
         next = (entries.at(-1)?.index ?? last) + 1;
-        resolve(read.flatMap((entry): readonly HostRows[] => shard.hideDeleted(entry).rows));
+        resolve(read.flatMap((entry): readonly HostRows[] => [...rowsOfEntry(shard.hideDeleted(entry))]));
       });
     });
 }

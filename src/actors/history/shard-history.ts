@@ -118,8 +118,10 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         if (shard.firstReadable > unread) firstLost ??= unread;
         continue;
       }
-      const { index, rows, ...entry } = next.entry;
-      const values = rows.reduce((sum, { packed }) => sum + packed.length / 8, 0);
+      const { index, rows, samples, ...entry } = next.entry;
+      const values =
+        rows.reduce((sum, { packed }) => sum + packed.length / 8, 0) +
+        samples.reduce((sum, record) => sum + record.values.length, 0);
       const ended = cutter.take({ index, stampMs: entry.stampMs, values, isMove: entry.isMove === true });
       if (ended !== null) {
         parts.push({ ...ended, rowsFrom, oldestMs, stampMs });
@@ -129,7 +131,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       if (oldestMs === Number.POSITIVE_INFINITY) [rowsFrom, stampMs] = [index, entry.stampMs];
       const entryMs = rows.reduce(
         (least, { timestamps }) => Math.min(least, timestamps[0] ?? least),
-        Number.POSITIVE_INFINITY,
+        samples.reduce((least, { times }) => Math.min(least, times[0] ?? least), Number.POSITIVE_INFINITY),
       );
       oldestMs = Math.min(oldestMs, entryMs);
       if (values > 0) sections.add({ first: index, last: index, oldestMs: entryMs, values }, cutter.first);

@@ -1,15 +1,17 @@
 // Splits a batch into proposals for the leaders of the shards: one or more for each shard, within the size limit of a proposal. A frame (rows
 // of one host) that is too large is split between rows. Its pieces may be applied separately, because a batch is acknowledged only when all
 // of it was applied.
-import type { HostRows, Schema } from '../../core/frame.ts';
+import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import type { HostId, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { labelBytes, selectRows, seriesBytes } from '../../core/series-codec.ts';
+import { selectSamples } from '../../core/series/sample-record.ts';
 import type { HostHint, RowProposal } from '../shard/row-proposal.ts';
-import { recordBytes } from '../shard/rows-codec.ts';
+import { recordBytes, sampleRecordBytes } from '../shard/rows-codec.ts';
 
 export interface BatchSplit {
   add(rows: HostRows): void;
+  addSamples(record: SampleRecord): void;
   /** Adds the labels of a host. */
   hint(hint: HostHint): void;
   finish(): { readonly shard: ShardId; readonly proposal: RowProposal }[];
@@ -17,7 +19,7 @@ export interface BatchSplit {
 
 interface Part {
   readonly shard: ShardId;
-  readonly proposal: { readonly rows: HostRows[]; readonly hosts: HostHint[] };
+  readonly proposal: { readonly rows: HostRows[]; readonly samples: SampleRecord[]; readonly hosts: HostHint[] };
   /** The schemas of the rows. The size of each counts once, because the proposal may have to include its series. */
   readonly schemas: Set<Schema>;
   bytes: number;
@@ -26,28 +28,30 @@ interface Part {
 const { proposalBytes } = limits.ingest;
 /** The size of a new host's record without its name and labels. */
 const HOST_BYTES = 64;
+/** With a time for each, this many samples fill a quarter of a proposal. */
+const RECORD_SAMPLES = Math.floor(proposalBytes / 4 / 18);
 
 export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit {
   const parts: Part[] = [];
   const openParts = new Map<ShardId, Part>();
 
   function begin(shard: ShardId): Part {
-    const part: Part = { shard, proposal: { rows: [], hosts: [] }, schemas: new Set(), bytes: 0 };
+    const part: Part = { shard, proposal: { rows: [], samples: [], hosts: [] }, schemas: new Set(), bytes: 0 };
     openParts.set(shard, part);
     parts.push(part);
     return part;
   }
 
-  function addPiece(rows: HostRows): void {
-    const { host, schema } = rows;
+  /** Returns the proposal that has room for a record of this size. */
+  function proposalFor({ host, schema }: HostRows | SampleRecord, bytes: number): Part['proposal'] {
     const shard = shardOf(host);
-    const rowBytes = recordBytes(rows) + HOST_BYTES + host.length;
+    const rowBytes = bytes + HOST_BYTES + host.length;
     const bytesIn = ({ schemas }: Part) => rowBytes + (schemas.has(schema) ? 0 : seriesBytes(schema.series));
     let part = openParts.get(shard) ?? begin(shard);
     if (part.bytes > 0 && part.bytes + bytesIn(part) > proposalBytes) part = begin(shard);
     part.bytes += bytesIn(part);
     part.schemas.add(schema);
-    part.proposal.rows.push(rows);
+    return part.proposal;
   }
 
   return {
@@ -55,8 +59,18 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
       const { schema, timestamps } = rows;
       const room = proposalBytes - seriesBytes(schema.series);
       const rowsMax = Math.max(1, Math.floor(room / (8 * (schema.series.length + 1))));
-      for (let from = 0; from < timestamps.length; from += rowsMax)
-        addPiece(sliceRows(rows, from, Math.min(timestamps.length, from + rowsMax)));
+      for (let from = 0; from < timestamps.length; from += rowsMax) {
+        const piece = sliceRows(rows, from, Math.min(timestamps.length, from + rowsMax));
+        proposalFor(piece, recordBytes(piece)).rows.push(piece);
+      }
+    },
+    addSamples(record) {
+      const { length } = record.values;
+      for (let from = 0; from < length; from += RECORD_SAMPLES) {
+        const kept = () => Array.from({ length: Math.min(RECORD_SAMPLES, length - from) }, (_, at) => from + at);
+        const piece = length <= RECORD_SAMPLES ? record : selectSamples(record, kept());
+        if (piece !== null) proposalFor(piece, sampleRecordBytes(piece)).samples.push(piece);
+      }
     },
     hint(hint) {
       const shard = shardOf(hint.host);

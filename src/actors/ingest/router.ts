@@ -11,7 +11,7 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Directory } from '../shard/directory.ts';
-import { encodeProposal, type RowProposal } from '../shard/row-proposal.ts';
+import { encodeProposal, type RowProposal, schemasOf } from '../shard/row-proposal.ts';
 
 export interface Router {
   /**
@@ -53,7 +53,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
       function encodedFor(broker: BrokerId | null): Uint8Array {
         const knows = (schema: Schema) => broker !== null && noteSchemaSent(broker, schema);
         if (attempt === 0) return encodeProposal(proposal, knows);
-        for (const { schema } of proposal.rows) knows(schema);
+        for (const schema of schemasOf(proposal)) knows(schema);
         forRetries ??= encodeProposal(proposal, () => false);
         return forRetries;
       }

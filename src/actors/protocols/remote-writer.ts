@@ -9,6 +9,7 @@
 //   2. Rows are sent in the order of the log. A new leader starts at the saved position, so it may repeat the last seconds.
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { LogIndex, Millis, Term } from '../../core/ids.ts';
+import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
 import { WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -102,8 +103,8 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     for (let next = reader.peek(); next !== null && draft.samples < samplesPerRequest; next = reader.peek()) {
       if (next.kind === 'gap') warnOf(next.gap);
       else {
-        if (next.entry.rows.length > 0) waitingSince ??= next.entry.stampMs;
-        for (const block of next.entry.rows) draft.add(block);
+        if (next.entry.rows.length + next.entry.samples.length > 0) waitingSince ??= next.entry.stampMs;
+        for (const block of rowsOfEntry(next.entry)) draft.add(block);
       }
       reader.take();
       // Move past a gap (entries that have left the log) now, so that it is not reported again if the next request fails.

@@ -8,6 +8,7 @@ import { cached } from '../../core/cached.ts';
 import type { AppliedEntry } from '../../core/frame.ts';
 import type { ClusterId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
+import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -162,14 +163,15 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   }
 
   /** Adds the unwritten rows of an entry to the drafts. @returns the number of values. */
-  function addEntry({ index, rows: blocks, hosts: changes }: AppliedEntry, drafts: Map<HostId, HostDraft>): number {
+  function addEntry(entry: AppliedEntry, drafts: Map<HostId, HostDraft>): number {
+    const { index, hosts: changes } = entry;
     let values = 0;
     const draftOf = (host: HostId): HostDraft | null => {
       const known = hosts.get(host);
       if ((known?.done ?? 0) >= index || !isRecent(host)) return null;
       return cached(drafts, host, () => new HostDraft(host, known ?? writtenUpTo(null, 0)));
     };
-    for (const block of blocks) {
+    for (const block of rowsOfEntry(entry)) {
       const draft = draftOf(block.host);
       if (draft === null) continue;
       draft.add(block, oldest() / 1000);

@@ -15,6 +15,7 @@ import type { LostTime } from '../../machines/host-session.ts';
 import { consume } from '../../streams/channel.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
+import { repeat } from '../../streams/repeat.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
@@ -25,6 +26,9 @@ import type { WindowBudget } from './window/window-budget.ts';
 import { createProposer } from './proposer.ts';
 import { createSchemaTable } from './schema-table.ts';
 import type { SchemaCache } from './schemas.ts';
+import type { SeriesMemory } from './series/series-memory.ts';
+import { createSeriesDecoder, encodeSeries, SERIES_FORMAT } from './series/series-snapshot.ts';
+import { SeriesStore } from './series/series-store.ts';
 import { decodeEntry } from './shard-entry.ts';
 import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import { createStampIndex } from './window/stamp-index.ts';
@@ -38,6 +42,7 @@ export interface ShardPorts {
   readonly clock: Clock;
   readonly inspector: Inspector;
   readonly budget: WindowBudget;
+  readonly seriesMemory: SeriesMemory;
   /** Shared by all shards of this broker. */
   readonly schemas: SchemaCache;
   /** If true, entries stay in the log until `release` is called for them. */
@@ -55,7 +60,11 @@ export function createShard(ports: ShardPorts): Shard {
   const { id, self, log, clock, inspector } = ports;
   const window = createHotWindow(ports.budget);
   const schemas = createSchemaTable();
-  const hosts = createHostTable((host) => window.forget(host));
+  let series = new SeriesStore(ports.seriesMemory);
+  const hosts = createHostTable((host) => {
+    window.forget(host);
+    series.forget(host);
+  });
   const applied = new Subject<AppliedEntry>();
   const restored = new Subject<void>();
   const stamps = createStampIndex(limits.shard.stampEvery, limits.shard.stampsMax);
@@ -75,6 +84,7 @@ export function createShard(ports: ShardPorts): Shard {
   const proposer = createProposer({
     raft,
     window,
+    series: () => series,
     schemas,
     hosts: hosts.records,
     clock,
@@ -91,6 +101,8 @@ export function createShard(ports: ShardPorts): Shard {
     lostTime: ports.lostTime,
     announce: (update) => proposer.announce(update),
   });
+
+  const sweeps = repeat(clock, limits.series.sweepEveryMs, () => series.sweep(clock.monotonic(), storedBefore));
 
   let serving = false;
   let stopped = false;
@@ -119,8 +131,14 @@ export function createShard(ports: ShardPorts): Shard {
       rowsApplied += rows.timestamps.length;
       samplesApplied += rows.packed.length / 8;
     }
+    for (const record of decoded.samples) {
+      series.add(record);
+      rowsApplied++;
+      samplesApplied += record.values.length;
+    }
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
+    hostStates.stored(decoded.samples);
     if (entry.index % FORGET_EVERY === 0) {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
@@ -141,8 +159,8 @@ export function createShard(ports: ShardPorts): Shard {
 
   function decode({ index, kind, payload }: LogEntry): AppliedEntry {
     // These entries are empty, but they advance cursors.
-    if (kind === 'noop') return { index, stampMs: 0, rows: [], hosts: [] };
-    if (kind === 'configuration') return { index, stampMs: 0, rows: [], hosts: [], isMove: true };
+    if (kind === 'noop') return { index, stampMs: 0, rows: [], samples: [], hosts: [] };
+    if (kind === 'configuration') return { index, stampMs: 0, rows: [], samples: [], hosts: [], isMove: true };
     return decodeEntry(index, payload, schemas, ports.schemas.intern);
   }
 
@@ -151,17 +169,25 @@ export function createShard(ports: ShardPorts): Shard {
     const parts = { totals, stamps: [...stamps.marks], schemas: schemas.all(), hosts: [...hosts.records.values()] };
     // After a restart, most queries are for the newest rows. They come from memory even if they are stored elsewhere.
     const fromMs = Math.min(storedBefore, lastStamp - limits.snapshots.horizonMs);
-    return encodeShard(parts, window.capture(fromMs), limits.snapshots.chunkBytes);
+    const { chunkBytes } = limits.snapshots;
+    const all = [encodeShard(parts, window.capture(fromMs), chunkBytes), encodeSeries(series, fromMs, chunkBytes)];
+    return (function* () {
+      for (const chunks of all) yield* chunks;
+    })();
   }
 
   function restore(): Restoring {
     const newWindow = createHotWindow(ports.budget);
     const decoder = createShardDecoder(newWindow, ports.schemas.intern);
+    const newSeries = new SeriesStore(ports.seriesMemory);
+    const takeSeries = createSeriesDecoder(newSeries);
     return {
-      take: decoder.take,
+      take: (chunk) => (chunk[0] === SERIES_FORMAT ? takeSeries(chunk) : decoder.take(chunk)),
       finish(position) {
         const parts = decoder.parts();
         window.takeOver(newWindow);
+        series.clear();
+        series = newSeries;
         schemas.replace(parts.schemas);
         hosts.replace(parts.hosts);
         stamps.replace(parts.stamps);
@@ -169,7 +195,10 @@ export function createShard(ports: ShardPorts): Shard {
         appliedIndex = position;
         restored.next();
       },
-      abandon: () => newWindow.takeOver(createHotWindow(ports.budget)),
+      abandon() {
+        newWindow.takeOver(createHotWindow(ports.budget));
+        newSeries.clear();
+      },
     };
   }
 
@@ -177,6 +206,9 @@ export function createShard(ports: ShardPorts): Shard {
     id,
     raft,
     window,
+    get series() {
+      return series;
+    },
     hosts: hosts.records,
     applied,
     get appliedIndex() {
@@ -246,6 +278,8 @@ export function createShard(ports: ShardPorts): Shard {
       applied.complete();
       restored.complete();
       window.takeOver(createHotWindow(ports.budget));
+      sweeps.cancel();
+      series.clear();
     },
   };
 }

@@ -20,12 +20,14 @@ import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';
 import type { WritableWindow } from './window/hot-window.ts';
 import { createInflightRows, filterRows } from './row-filter.ts';
 import type { RowProposal } from './row-proposal.ts';
-import { recordBytes } from './rows-codec.ts';
+import { recordsBytes } from './rows-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
+import { SampleFilter } from './series/sample-filter.ts';
+import type { SeriesStore } from './series/series-store.ts';
 import { EntryDraft } from './shard-entry.ts';
 
 /** Like a RowProposal, but the leader may add other changes of a host. */
-export interface LeaderProposal extends Pick<RowProposal, 'rows'> {
+export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples'> {
   readonly hosts: readonly HostUpdate[];
 }
 
@@ -44,6 +46,7 @@ export interface Proposer {
 export interface ProposerPorts {
   readonly raft: RaftGroup;
   readonly window: WritableWindow;
+  readonly series: () => SeriesStore;
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
@@ -72,6 +75,7 @@ const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out befo
 export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, window, schemas, clock } = ports;
   const inflight = createInflightRows<PendingEntry>();
+  const sampleFilter = new SampleFilter<PendingEntry>(ports.series);
   const records = createHostRecords<PendingEntry>(ports.hosts, () => timeRange(clock).latestMs);
   const pendingEntries = new Set<PendingEntry>();
   const announcements = new Map<HostId, HostUpdate>();
@@ -154,6 +158,18 @@ export function createProposer(ports: ProposerPorts): Proposer {
       inflight.add(entry, rows);
       waitsFor.add(entry);
     }
+    for (const proposed of proposal.samples ?? []) {
+      const { record, ...filtered } = sampleFilter.take(proposed, entry);
+      conflicts += filtered.conflicts;
+      for (const other of filtered.waitsFor) waitsFor.add(other);
+      if (record === null) {
+        duplicates++;
+        continue;
+      }
+      dependOnHost({ host: record.host });
+      draft.addSamples(record, schemas.isKnown(record.schema, ports.appliedIndex()));
+      waitsFor.add(entry);
+    }
     return waitsFor;
   }
 
@@ -182,6 +198,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     entry.outcome = outcome;
     pendingEntries.delete(entry);
     inflight.remove(entry);
+    sampleFilter.remove(entry);
     records.remove(entry);
     tellWaiters(entry, outcome);
   }
@@ -226,7 +243,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
         clock.defer(() => done(notLeading(leader)));
         return;
       }
-      const bytes = proposal.rows.reduce((total, rows) => total + recordBytes(rows), 0);
+      const bytes = recordsBytes({ rows: proposal.rows, samples: proposal.samples ?? [] });
       if (waitingBytes + bytes > waitingBytesMax) {
         const message = `more than ${sizeText(waitingBytesMax)} of rows are waiting for ${raft.id}`;
         clock.defer(() => done(notDone('RESOURCE_EXHAUSTED', message, leader)));
@@ -242,6 +259,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     },
     leadershipChanged() {
       inflight.clear();
+      sampleFilter.clear();
       records.clear();
       pendingEntries.clear();
       if (!raft.status.serving) refuseAll();

@@ -1,9 +1,9 @@
 // Rows for the leader of a shard to propose. Between brokers, they are encoded as in rows-codec.ts, with a ShardProposal as the head.
-import type { HostRows, Schema } from '../../core/frame.ts';
+import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
-import { decodeHead, decodeRows, encodeRows } from './rows-codec.ts';
+import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
 import type { SchemaCache } from './schemas.ts';
 
 /** The data that an agent reported about its host. */
@@ -14,17 +14,23 @@ export interface HostHint {
 
 export interface RowProposal {
   readonly rows: readonly HostRows[];
+  /** Only once all brokers can read them. */
+  readonly samples?: readonly SampleRecord[];
   readonly hosts: readonly HostHint[];
 }
 
+export const schemasOf = ({ rows, samples = [] }: RowProposal): ReadonlySet<Schema> =>
+  new Set([...rows, ...samples].map(({ schema }) => schema));
+
 /** @param isKnown whether the receiver knows the series of a schema. If not, they are included. */
-export function encodeProposal({ rows, hosts }: RowProposal, isKnown: (schema: Schema) => boolean): Uint8Array {
-  const unknownSchemas = new Set(rows.map(({ schema }) => schema).filter((schema) => !isKnown(schema)));
+export function encodeProposal(proposal: RowProposal, isKnown: (schema: Schema) => boolean): Uint8Array {
+  const { rows, samples = [], hosts } = proposal;
+  const unknownSchemas = [...schemasOf(proposal)].filter((schema) => !isKnown(schema));
   const head = vedette.v1.ShardProposal.encode({
-    schemas: Array.from(unknownSchemas, ({ series }) => ({ series: series.map(seriesToProto) })),
+    schemas: unknownSchemas.map(({ series }) => ({ series: series.map(seriesToProto) })),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
   }).finish();
-  return encodeRows(head, rows);
+  return encodeRecords(head, { rows, samples });
 }
 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
@@ -38,7 +44,7 @@ export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProp
     }),
   );
   return {
-    rows: decodeRows(bytes, rowsOffset, (hash) => included.get(hash) ?? schemas.find(hash)),
+    ...decodeRecords(bytes, rowsOffset, (hash) => included.get(hash) ?? schemas.find(hash)),
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
   };
 }

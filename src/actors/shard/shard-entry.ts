@@ -1,18 +1,21 @@
 // The entries in the log of a shard: | format (1 byte) | rows as in rows-codec.ts, with a ShardEntry as the head |
 import { assert } from '../../core/assert.ts';
-import type { AppliedEntry, HostChange, HostRows, Schema, SeriesDefinition } from '../../core/frame.ts';
+import type { AppliedEntry, HostChange, HostRows, SampleRecord, Schema, SeriesDefinition } from '../../core/frame.ts';
 import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
 import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
-import { decodeHead, decodeRows, encodeRows, recordBytes } from './rows-codec.ts';
+import { decodeHead, decodeRecords, encodeRecords, recordBytes, sampleRecordBytes } from './rows-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 
 const FORMAT = 2;
+/** Only entries that have records of samples get this format, so release 0.1.0 can read all others. */
+const FORMAT_WITH_SAMPLES = 3;
 
 /** An entry that the leader is building. */
 export class EntryDraft {
   readonly #rows: HostRows[] = [];
+  readonly #samples: SampleRecord[] = [];
   readonly #schemas = new Map<string, Schema>();
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
   #bytes = 0;
@@ -23,18 +26,27 @@ export class EntryDraft {
   }
 
   get empty(): boolean {
-    return this.#rows.length + this.#hosts.size === 0;
+    return this.#rows.length + this.#samples.length + this.#hosts.size === 0;
   }
 
   /** @param isKnown true if the series of its schema can be left out. */
   addRows(rows: HostRows, isKnown: boolean): void {
-    const { schema } = rows;
-    if (!isKnown && !this.#schemas.has(schema.hash)) {
-      this.#schemas.set(schema.hash, schema);
-      this.#bytes += seriesBytes(schema.series);
-    }
+    if (!isKnown) this.#addSchema(rows.schema);
     this.#rows.push(rows);
     this.#bytes += recordBytes(rows);
+  }
+
+  /** Like `addRows`. */
+  addSamples(record: SampleRecord, isKnown: boolean): void {
+    if (!isKnown) this.#addSchema(record.schema);
+    this.#samples.push(record);
+    this.#bytes += sampleRecordBytes(record);
+  }
+
+  #addSchema(schema: Schema): void {
+    if (this.#schemas.has(schema.hash)) return;
+    this.#schemas.set(schema.hash, schema);
+    this.#bytes += seriesBytes(schema.series);
   }
 
   /** Replaces an earlier record of the same host in this entry. */
@@ -50,8 +62,8 @@ export class EntryDraft {
       schemas: Array.from(this.#schemas.values(), ({ series }) => ({ series: series.map(seriesToProto) })),
       hosts: [...this.#hosts.values()],
     }).finish();
-    const entry = encodeRows(head, this.#rows, 1);
-    entry[0] = FORMAT;
+    const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
+    entry[0] = this.#samples.length === 0 ? FORMAT : FORMAT_WITH_SAMPLES;
     return entry;
   }
 }
@@ -66,15 +78,19 @@ export function decodeEntry(
   schemas: SchemaTable,
   intern: (series: readonly SeriesDefinition[]) => Schema,
 ): AppliedEntry {
-  assert(payload[0] === FORMAT, () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT}`);
+  assert(
+    payload[0] === FORMAT || payload[0] === FORMAT_WITH_SAMPLES,
+    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} and ${FORMAT_WITH_SAMPLES}`,
+  );
   const { head, rowsOffset } = decodeHead(payload, 1);
   const { stampMs, schemas: included, hosts } = vedette.v1.ShardEntry.decode(head);
   for (const { series } of included) schemas.noteUse(intern((series ?? []).map(seriesFromProto)), index);
-  const rows = decodeRows(payload, rowsOffset, (hash) => schemas.find(hash));
+  const { rows, samples } = decodeRecords(payload, rowsOffset, (hash) => schemas.find(hash));
   let last: Schema | null = null;
   for (const { schema } of rows) {
     if (schema !== last) schemas.noteUse(schema, index);
     last = schema;
   }
-  return { index, stampMs, rows, hosts: hosts.map(hostFromProto) };
+  for (const { schema } of samples) schemas.noteUse(schema, index);
+  return { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto) };
 }

@@ -180,10 +180,10 @@ export class ShardReader {
     return this.isBehind ? null : this.#ports.tail.after(position);
   }
 
-  #isShown({ stampMs, rows, hosts, isMove }: AppliedEntry): boolean {
+  #isShown({ stampMs, rows, samples, hosts, isMove }: AppliedEntry): boolean {
     if (stampMs < this.#skipBefore) return false;
     if (stampMs > 0) this.#skipBefore = 0;
-    return rows.length + hosts.length > 0 || (isMove === true && this.#ports.showsMoves === true);
+    return rows.length + samples.length + hosts.length > 0 || (isMove === true && this.#ports.showsMoves === true);
   }
 
   /** Called when nothing is left to take. Reports a pending gap, or moves past the remaining entries, which have no rows or hosts. */

@@ -1,6 +1,6 @@
 // Snapshots of a shard. Each chunk is | format (1 byte) | rows as in rows-codec.ts, with a ShardState as the head |
 //
-//   totals, marks of window/stamp-index.ts ─▶ schemas, hosts ─▶ the rows of each host
+//   totals, marks of window/stamp-index.ts ─▶ schemas, hosts ─▶ the rows of each host ─▶ chunks of series/series-snapshot.ts
 //
 // Invariant: a snapshot has the state at the moment when it was started, even if entries are applied while it is written. Records and
 // schemas are never changed, only replaced, and rows that were added later are left out.
@@ -11,7 +11,8 @@ import type { HostId, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 import type { CapturedHost, WritableWindow } from './window/hot-window.ts';
-import { decodeHead, decodeRows, encodeRows, recordBytes } from './rows-codec.ts';
+import { decodeHead, decodeRecords, encodeRecords, recordBytes } from './rows-codec.ts';
+import { SERIES_FORMAT } from './series/series-snapshot.ts';
 import type { UsedSchema } from './schema-table.ts';
 import type { Stamp } from './window/stamp-index.ts';
 
@@ -104,7 +105,7 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
 }
 
 function encode({ state, rows }: Draft): Uint8Array {
-  const chunk = encodeRows(vedette.v1.ShardState.encode(state).finish(), rows, 1);
+  const chunk = encodeRecords(vedette.v1.ShardState.encode(state).finish(), { rows, samples: [] }, 1);
   chunk[0] = FORMAT;
   return chunk;
 }
@@ -120,7 +121,10 @@ export function createShardDecoder(
   let totals: ShardTotals = { lastStamp: 0, rowsApplied: 0, samplesApplied: 0 };
   return {
     take(chunk) {
-      assert(chunk[0] === FORMAT, () => `the snapshot has format ${chunk[0]}; this version supports ${FORMAT}`);
+      assert(
+        chunk[0] === FORMAT,
+        () => `the snapshot has format ${chunk[0]}; this version supports ${FORMAT} and ${SERIES_FORMAT}`,
+      );
       const { head, rowsOffset } = decodeHead(chunk, 1);
       const part = vedette.v1.ShardState.decode(head);
       if (part.totals) {
@@ -139,7 +143,7 @@ export function createShardDecoder(
       for (const record of part.hosts) hosts.push(hostFromProto(record));
       for (const { hostId, newestMs, hasLeft, floorMs } of part.windows)
         window.begin((hostId ?? '') as HostId, newestMs ?? 0, hasLeft === true ? (floorMs ?? 0) : null);
-      for (const rows of decodeRows(chunk, rowsOffset, (hash) => schemas.get(hash)?.schema)) window.add(rows);
+      for (const rows of decodeRecords(chunk, rowsOffset, (hash) => schemas.get(hash)?.schema).rows) window.add(rows);
     },
     parts: () => ({ totals, stamps, schemas: [...schemas.values()], hosts }),
   };

@@ -6,6 +6,7 @@ import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { RowProposal } from './row-proposal.ts';
+import type { SeriesStore } from './series/series-store.ts';
 import type { SampledSeries } from './window/read-series.ts';
 
 export interface WindowColumn {
@@ -69,6 +70,8 @@ export interface Shard {
   readonly id: ShardId;
   readonly raft: RaftGroup;
   readonly window: HotWindow;
+  /** The recent samples of other programs. A snapshot that is installed replaces the store. */
+  readonly series: SeriesStore;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   /** Emits each entry when it is applied, except for the empty one that begins a term. */
   readonly applied: Observable<AppliedEntry>;
@@ -104,5 +107,12 @@ export interface Shard {
 }
 
 /** The time of the host's last replicated heartbeat, or row. The time of a row is capped at `now`, because the agent's clock may be ahead. */
-export const lastSeenOf = ({ hosts, window }: Pick<Shard, 'hosts' | 'window'>, host: HostId, now: Millis): Millis =>
-  Math.max(hosts.get(host)?.lastSeenMs ?? 0, Math.min(window.newest(host) ?? 0, now));
+export const lastSeenOf = (
+  { hosts, window, series }: Pick<Shard, 'hosts' | 'window' | 'series'>,
+  host: HostId,
+  now: Millis,
+): Millis =>
+  Math.max(
+    hosts.get(host)?.lastSeenMs ?? 0,
+    Math.min(Math.max(window.newest(host) ?? 0, series.hosts.get(host)?.newest ?? 0), now),
+  );

@@ -1,5 +1,6 @@
 // Selects the hosts and series that a subscriber wants. Those who want the same ones share one selection, so that the rows of an entry are
 // filtered only once for all of them.
+import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { cached } from '../../core/cached.ts';
 import type { AppliedEntry, HostRows, Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
@@ -61,8 +62,10 @@ function createSelection(hosts: readonly string[], metrics: readonly string[], i
     return cached(hostMatches, host, matchesHost);
   }
 
-  function pick({ rows }: AppliedEntry): SelectedRows {
-    const pieces = rows.flatMap((hostRows) => (wantsHost(hostRows.host) ? (selectSeries(hostRows) ?? []) : []));
+  function pick(entry: AppliedEntry): SelectedRows {
+    const pieces = [...rowsOfEntry(entry)].flatMap((hostRows) =>
+      wantsHost(hostRows.host) ? (selectSeries(hostRows) ?? []) : [],
+    );
     if (pieces.length === 0) return NOTHING;
     return { pieces, bytes: pieces.reduce((sum, piece) => sum + bytesOf(piece), 0) };
   }

@@ -1,7 +1,6 @@
-// The samples of other programs in the log. These send the series of a host in parts that differ from request to request, and often at
-// different times. Rows (frame.ts) would mostly hold gaps, so a record names the column of each value.
-import type { HostRows, Schema } from '../frame.ts';
-import type { HostId, Millis } from '../ids.ts';
+// Reads records of samples (`SampleRecord` in frame.ts).
+import type { AppliedEntry, HostRows, SampleRecord } from '../frame.ts';
+import type { Millis } from '../ids.ts';
 import { pack } from '../series-codec.ts';
 
 /**
@@ -12,18 +11,6 @@ export const STALE = -1.7976931348e308;
 
 /** False for NaN and `STALE`, which only PromQL sees. */
 export const isMeasured = (value: number): boolean => !Number.isNaN(value) && value !== STALE;
-
-export interface SampleRecord {
-  readonly host: HostId;
-  /** The record has samples of some of these series. A series of a host may be in several schemas. */
-  readonly schema: Schema;
-  /** Whole milliseconds since 1970: one for all samples, or one for each, in ascending order. A series has a time only once. */
-  readonly times: Float64Array;
-  /** For each sample, the position of its series in the schema. */
-  readonly columns: Uint16Array;
-  /** NaN is a value here. */
-  readonly values: Float64Array;
-}
 
 export const timeAt = ({ times }: SampleRecord, sample: number): Millis =>
   times[times.length === 1 ? 0 : sample] ?? Number.NaN;
@@ -55,4 +42,10 @@ export function* rowsOfRecord(record: SampleRecord): Iterable<HostRows> {
     }
     if (row !== null) yield { host, schema, timestamps: [time], packed: pack(row) };
   }
+}
+
+/** Everything in an entry as rows, for the readers of the log that know nothing else. */
+export function* rowsOfEntry({ rows, samples }: Pick<AppliedEntry, 'rows' | 'samples'>): Iterable<HostRows> {
+  yield* rows;
+  for (const record of samples) yield* rowsOfRecord(record);
 }

@@ -39,7 +39,7 @@ export interface HostStates {
   /** Called when the record of a host was applied. Starts a statechart for a new host. */
   applied(record: HostRecord): void;
   /** Called when rows were applied. */
-  stored(rows: readonly HostRows[]): void;
+  stored(rows: readonly Pick<HostRows, 'host'>[]): void;
   /** Deletes a host if it is offline or has never sent a heartbeat. @returns its state afterwards: `retired` if it is deleted. */
   forget(host: HostId): HostState;
   /** Stops the statechart of a host whose record was removed. */

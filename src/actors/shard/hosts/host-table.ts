@@ -47,7 +47,9 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
     hideDeleted(entry) {
       if (entry.index >= lastForgotten) return entry;
       const isShown = ({ host }: { readonly host: HostId }) => entry.index >= (records.get(host)?.forgottenIndex ?? 0);
-      return entry.rows.every(isShown) ? entry : { ...entry, rows: entry.rows.filter(isShown) };
+      const { rows, samples } = entry;
+      if (rows.every(isShown) && samples.every(isShown)) return entry;
+      return { ...entry, rows: rows.filter(isShown), samples: samples.filter(isShown) };
     },
     drop(stampMs) {
       const old = [...records.values()].filter(

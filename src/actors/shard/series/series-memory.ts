@@ -95,7 +95,7 @@ export class SeriesMemory {
   }
 
   add(chain: SampleChain, time: Millis, value: number): void {
-    const page = chain.page ?? this.#giveHead(chain);
+    const page = chain.page ?? this.giveHead(chain);
     if (chain.headSamples > 0) {
       const distance = time - chain.headMs;
       const last = page.times[chain.headAt + chain.headSamples - 1] ?? 0;
@@ -112,7 +112,7 @@ export class SeriesMemory {
 
   /** Seals the head and takes it back. A later sample gets a new one. */
   rest(chain: SampleChain): void {
-    if (chain.page !== null) this.#seal(chain, chain.page);
+    if (chain.page !== null && chain.headSamples > 0) this.#seal(chain, chain.page);
     this.#takeHead(chain);
   }
 
@@ -161,7 +161,8 @@ export class SeriesMemory {
     return clip(isAscending ? found : sorted(found), startMs, endMs);
   }
 
-  #giveHead(chain: SampleChain): HeadPage {
+  /** For a series that has none. */
+  giveHead(chain: SampleChain): HeadPage {
     const [page = new HeadPage()] = this.#pagesWithRoom;
     chain.page = page;
     chain.headAt = page.free.pop() ?? 0;

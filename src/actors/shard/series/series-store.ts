@@ -5,10 +5,10 @@
 //
 // Each replica decides by itself when series end and leave memory. That changes where a query finds samples, but not which it finds.
 import { cached } from '../../../core/cached.ts';
-import type { Schema, SeriesDefinition } from '../../../core/frame.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { type SampleRecord, STALE, timeAt } from '../../../core/series/sample-record.ts';
+import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
 import { seriesBytes } from '../../../core/series-codec.ts';
 import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
@@ -20,6 +20,8 @@ const DEFINITION_BYTES = 700;
 
 export class StoredSeries extends SampleChain<SeriesHost> {
   readonly indexed: Indexed<StoredSeries>;
+  /** The newest time that this replica has proposed as the leader. */
+  proposedMs: Millis = Number.NEGATIVE_INFINITY;
 
   constructor(host: SeriesHost, indexed: Indexed<StoredSeries>) {
     super(host);
@@ -36,6 +38,8 @@ export class SeriesHost {
   readonly series = new Map<Indexed<StoredSeries>, StoredSeries>();
   activeSeries = 0;
   newest: Millis = Number.NEGATIVE_INFINITY;
+  /** As in `StoredSeries`. */
+  proposedMs: Millis = Number.NEGATIVE_INFINITY;
   /** Samples up to this time may have left memory. Null if none have. */
   floor: Millis | null = null;
   /** The series of each column, for the schemas that the host uses. */
@@ -64,22 +68,32 @@ export class SeriesStore {
 
   /** Adding a record again changes no answer. */
   add(record: SampleRecord): void {
-    const { schema, columns, values } = record;
-    const host = this.hostOf(record.host);
+    const { host, schema, columns, values } = record;
+    const seriesAt = this.bind(host, schema);
+    for (let at = 0; at < values.length; at++)
+      this.addSample(seriesAt(columns[at] ?? 0), timeAt(record, at), values[at] ?? Number.NaN);
+  }
+
+  /** Returns a function that gives the series of a column, and adds it if it is new. */
+  bind(id: HostId, schema: Schema): (column: number) => StoredSeries {
+    const host = this.hostOf(id);
     const bound = bindingOf(host, schema);
-    for (let at = 0; at < values.length; at++) {
-      const column = columns[at] ?? 0;
-      const series = (bound[column] ??= this.seriesOf(host, definitionAt(schema, column)));
-      this.addSample(series, timeAt(record, at), values[at] ?? Number.NaN);
-    }
+    return (column) => (bound[column] ??= this.seriesOf(host, definitionAt(schema, column)));
+  }
+
+  /** A series is active from its first proposal, so that limits count the series that are on their way. */
+  noteProposed(series: StoredSeries, time: Millis): void {
+    const { host } = series;
+    this.#activate(series);
+    if (time > series.proposedMs) series.proposedMs = time;
+    if (time > host.proposedMs) host.proposedMs = time;
   }
 
   addSample(series: StoredSeries, time: Millis, value: number): void {
     const { host } = series;
-    if (!series.isActive) host.activeSeries++;
+    this.#activate(series);
     this.#memory.add(series, time, value);
     if (time > host.newest) host.newest = time;
-    host.silentSince = null;
     if (value === STALE && time === series.newest) this.#end(series);
   }
 
@@ -132,9 +146,9 @@ export class SeriesStore {
     const isShort = !this.#memory.makeRoom();
     const dropped: StoredSeries[] = [];
     for (const host of this.#hosts.values()) {
-      const hostNow = host.newest + now - (host.silentSince ??= now);
+      const hostNow = Math.max(host.newest, host.proposedMs) + now - (host.silentSince ??= now);
       for (const series of host.series.values()) {
-        const age = hostNow - series.newest;
+        const age = hostNow - Math.max(series.newest, series.proposedMs);
         if (series.isActive && age > idleMs) this.#end(series);
         if (series.isActive) continue;
         const isEvicted = host.floor !== null && series.newest <= host.floor;
@@ -156,6 +170,13 @@ export class SeriesStore {
     this.#hosts.clear();
   }
 
+  #activate(series: StoredSeries): void {
+    series.host.silentSince = null;
+    if (series.isActive) return;
+    this.#memory.giveHead(series);
+    series.host.activeSeries++;
+  }
+
   #end(series: StoredSeries): void {
     this.#memory.rest(series);
     series.host.activeSeries--;
@@ -167,7 +188,7 @@ export class SeriesStore {
       const { host, indexed } = series;
       if (series.isActive) host.activeSeries--;
       this.#memory.drop(series);
-      raiseFloor(host, series.newest);
+      if (series.oldest <= series.newest) raiseFloor(host, series.newest);
       host.series.delete(indexed);
       definitions.add(indexed);
     }

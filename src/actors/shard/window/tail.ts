@@ -11,6 +11,7 @@ import type { AppliedEntry } from '../../../core/frame.ts';
 import type { LogIndex } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { consume } from '../../../streams/channel.ts';
+import { recordsBytes } from '../rows-codec.ts';
 import type { Shard } from '../shard.ts';
 
 const { tailBytes, readBytes } = limits.subscriptions;
@@ -110,6 +111,6 @@ export class Tail {
   }
 }
 
-function sizeOf({ rows, hosts }: AppliedEntry): number {
-  return rows.reduce((sum, { packed }) => sum + packed.length + ENTRY_BYTES, ENTRY_BYTES * (1 + hosts.length));
+function sizeOf(entry: AppliedEntry): number {
+  return recordsBytes(entry) + ENTRY_BYTES * (1 + entry.hosts.length + entry.rows.length + entry.samples.length);
 }
