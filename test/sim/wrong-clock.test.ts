@@ -184,6 +184,15 @@ test('a host that first reported while the clock was ahead has its true rows and
     assert.ok(Math.abs(time - START) < 60_000, new Date(time).toISOString());
 });
 
+test('a true row replaces the one that a clock gave its time before it was set back', async () => {
+  const cluster = await start();
+  await commit(cluster, hostRows('a', [LOAD], [START + 60_000, START + 120_000], [1, 1]));
+  await commit(cluster, hostRows('a', [LOAD], [START + 30_000, START + 60_000], [2, 2]));
+  const window = cluster.broker(FIRST).shards.get(0)?.window;
+  const read = window?.read('a' as HostId, START, START + 60_000, () => true, 10);
+  assert.equal([...(read?.columns[0]?.values ?? [])], [2, 2]);
+});
+
 test('a deleted host is remembered although the clock jumps ahead', async () => {
   const cluster = await start();
   const shard = cluster.broker(FIRST).shards.get(0);

@@ -49,7 +49,7 @@ function startHistory(times: readonly Millis[], ports: Partial<ShardHistoryPorts
   const history = createShardHistory({
     ...{ id: 'b1/history/shard-0', shard, clock, random: createRandom(1), inspector: createInspector({ clock }) },
     readers: createShardReaders({ shards: new Map([[0, shard]]) } as unknown as Directory, clock),
-    store: { storedThrough: () => 0, files: () => [] } as unknown as HistoryStore,
+    store: { storedThrough: () => 0 } as unknown as HistoryStore,
     partValuesMax: Number.POSITIVE_INFINITY,
     queueWrite: (write) => write(),
     warn() {},
@@ -101,7 +101,7 @@ test('the log says when files can be written again', async () => {
     if (++writes <= 2) throw new Error('EIO');
   };
   const history = startHistory(TIMES.slice(0, 10), {
-    store: { storedThrough: () => 0, files: () => [], store } as unknown as HistoryStore,
+    store: { storedThrough: () => 0, store } as unknown as HistoryStore,
     partValuesMax: 2 * VALUES.length,
     warn: (line) => log.push(line),
   });

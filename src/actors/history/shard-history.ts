@@ -13,7 +13,6 @@ import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { createSeriesFilter } from '../../core/series-filter.ts';
-import { isAheadOf } from '../../core/trusted-time.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -154,13 +153,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       if (firstLost === null && shard.firstReadable <= part.rowsFrom) return read();
       throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
     };
-    // If the leader's clock was far behind, rows that do not seem late may be in earlier files, too.
-    const lateBeforeMs = () => {
-      const storedMs = store.files(shard.id, 'raw').at(-1)?.toMs ?? 0;
-      return isAheadOf(storedMs, part.stampMs) ? storedMs + 1 : part.stampMs - lateMs;
-    };
     ports
-      .queueWrite(() => store.store(shard.id, part, async () => rows(), lateBeforeMs()))
+      .queueWrite(() => store.store(shard.id, part, async () => rows(), part.stampMs - lateMs))
       .then(
         () => {
           if (!stopped && machine.snapshot.context.reason !== '')
