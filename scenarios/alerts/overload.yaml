@@ -4,10 +4,10 @@
 name: the brokers are overloaded
 cluster: { shards: 2 }
 workload: { hosts: 3, metrics: 1, every: 5s }
-for: 100s
+for: 110s
 steps:
-  - { at: 2s, fault: starve, target: [broker-1, broker-2, broker-3], stall: 1s, for: 50s, as: the-overload }
-  - { at: 20s, fault: crash, target: "agent:host-3" }
+  - { at: 12s, fault: starve, target: [broker-1, broker-2, broker-3], stall: 1s, for: 50s, as: the-overload }
+  - { at: 30s, fault: crash, target: "agent:host-3" }
 expect:
   - { alert-once: brokers-overloaded, within: 50s, after: the-overload }
   - { alert-once: host-offline }

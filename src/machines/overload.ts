@@ -5,12 +5,18 @@
 //       ▲                         │                          ▲                      │
 //       └─────────no debt─────────┘                          └─────debt of 1 s──────┘
 //
-// Invariant: one or two pauses, however long, are no overload.
+// Invariants
+//   1. One or two pauses, however long, are no overload.
+//   2. The work of starting is no overload, unless the waits go on afterwards.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 
-export interface OverloadContext {
+export interface OverloadInput {
+  readonly startedAt: Millis;
+}
+
+export interface OverloadContext extends OverloadInput {
   readonly debtMs: Millis;
 }
 
@@ -22,19 +28,21 @@ export interface OverloadEvent {
 
 export type OverloadEffect = { readonly type: 'announceOverload' } | { readonly type: 'announceRecovery' };
 
-const { usualWaitMs, repaidMs, countedWaitMaxMs, laggingDebtMs, overloadedDebtMs, recoveryMs } = limits.overload;
+const { usualWaitMs, repaidMs, countedWaitMaxMs, laggingDebtMs, overloadedDebtMs, recoveryMs, startMs } =
+  limits.overload;
 
 type Scope = { readonly context: OverloadContext; readonly event: OverloadEvent };
 
-function debtAfter({ context: { debtMs }, event: { waitedMs } }: Scope): Millis {
+function debtAfter({ context: { debtMs, startedAt }, event: { waitedMs, at } }: Scope): Millis {
   if (waitedMs <= usualWaitMs) return Math.max(0, debtMs - repaidMs);
-  return Math.min(overloadedDebtMs, debtMs + Math.min(waitedMs, countedWaitMaxMs) - usualWaitMs);
+  const mostMs = at - startedAt < startMs ? laggingDebtMs : overloadedDebtMs;
+  return Math.min(mostMs, debtMs + Math.min(waitedMs, countedWaitMaxMs) - usualWaitMs);
 }
 
 const noEffect = () => {};
 
 export const overloadMachine = setup({
-  types: { context: {} as OverloadContext, events: {} as OverloadEvent },
+  types: { context: {} as OverloadContext, events: {} as OverloadEvent, input: {} as OverloadInput },
   guards: {
     noDebt: (scope: Scope) => debtAfter(scope) === 0,
     someDebt: (scope: Scope) => debtAfter(scope) >= laggingDebtMs,
@@ -45,7 +53,7 @@ export const overloadMachine = setup({
 }).createMachine({
   id: 'overload',
   description: 'Whether a broker keeps up with its work.',
-  context: { debtMs: 0 },
+  context: ({ input }) => ({ ...input, debtMs: 0 }),
   initial: 'keepingUp',
   on: { probed: { actions: 'noteWait' } },
   states: {

@@ -6,13 +6,13 @@ import { createInspector } from '../../src/streams/inspector.ts';
 import { runMachine } from '../../src/streams/run-machine.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
-function start() {
+function start(runningForMs = 60_000) {
   const clock = createVirtualClock();
   const effects: string[] = [];
   const machine = runMachine<typeof overloadMachine, OverloadEffect>(overloadMachine, {
     id: 'b1/overload',
     kind: 'overload',
-    input: undefined,
+    input: { startedAt: clock.monotonic() - runningForMs },
     clock,
     inspector: createInspector({ clock }),
     onEffect: ({ type }) => effects.push(type),
@@ -46,6 +46,13 @@ test('many short waits are an overload, which is over when the broker has kept u
   clock.advance(15_000);
   assert.is(probe(0), 'keepingUp 0');
   assert.equal(effects, ['announceOverload', 'announceRecovery']);
+});
+
+test('a slow start is no overload, unless the waits go on', () => {
+  const { clock, probe } = start(0);
+  assert.is(probe(1_100, 10), 'lagging 1000');
+  clock.advance(15_000);
+  assert.is(probe(1_100, 4), 'overloaded 5000');
 });
 
 test.run();

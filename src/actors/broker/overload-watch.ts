@@ -69,7 +69,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   const machine = runMachine<typeof overloadMachine, OverloadEffect>(overloadMachine, {
     id: `${self}/overload`,
     kind: 'overload',
-    input: undefined,
+    input: { startedAt: clock.monotonic() },
     clock,
     inspector: ports.inspector,
     onEffect: ({ type }) =>

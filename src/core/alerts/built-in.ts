@@ -108,7 +108,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 0,
     recover: 0,
     message: 'The brokers are overloaded',
-    why: 'Their work waits for the processor, so rows are late, and so are alerts about silent hosts. `vedette cluster` names the brokers. Give them more processor time, or add brokers.',
+    why: 'Their work waits for the processor, so rows are late, and so are alerts about silent hosts. `vedette cluster status` names the brokers. Give them more processor time, or add brokers.',
   },
   'receiver-failing': {
     metric: 'vedette.receiver.failing',

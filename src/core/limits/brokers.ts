@@ -62,6 +62,8 @@ export const overload = {
   countedWaitMaxMs: 2_000,
   laggingDebtMs: 1_000,
   overloadedDebtMs: 5_000,
+  /** For this time after its start, a broker is at most lagging: it compiles its code, applies its log, and all agents connect. */
+  startMs: 15_000,
   /** An overload is over when there has been little debt for this time. */
   recoveryMs: 15_000,
   /** A wait of this length is lost time. Shorter ones fit into the half interval by which a heartbeat may be late. */
