@@ -8,7 +8,7 @@ import type {
   RefusedWrite,
   RowPosition,
   RowStore,
-  StoredRow,
+  RowOfSecond,
 } from '../../src/actors/redis/row-store.ts';
 import type { ClusterId, HostId } from '../../src/core/ids.ts';
 
@@ -34,7 +34,7 @@ export const promisified = (store: RowStore, cluster = 'c1' as ClusterId) => ({
     promised<readonly (string | null)[]>((done) => store.readExisting(keys, done)),
   readSecond: (host: HostId, second: number) => promised<string | null>((done) => store.readSecond(host, second, done)),
   range: (host: HostId, from: number, to: number, limit = 1_000) =>
-    promised<readonly StoredRow[]>((done) => store.range(host, from, to, limit, done)),
+    promised<readonly RowOfSecond[]>((done) => store.range(host, from, to, limit, done)),
   seconds: (host: HostId, from: number, to: number, limit: number) =>
     promised<readonly number[]>((done) => store.seconds(host, from, to, limit, done)),
   hosts: () => promised<readonly HostId[]>((done) => store.hosts(done)),

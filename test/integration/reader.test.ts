@@ -198,6 +198,19 @@ test('a list has the series of files and of memory, each once', async () => {
     linesOf(await reader.series([shard], EVERYTHING, GO_ON), (one) => JSON.stringify(one)),
   );
   assert.equal(lines.length, 14);
+  const labels = (name: string | null) =>
+    assertSame('labels', async (reader, shard) =>
+      linesOf(await reader.labels([shard], EVERYTHING, name, GO_ON), String),
+    );
+  assert.deepEqual(await labels(null), ['__name__', 'instance', 'queue']);
+  assert.deepEqual(await labels('instance'), HOSTS);
+  assert.deepEqual(await labels('__name__'), [
+    'early',
+    'job_time_milliseconds',
+    'job_time_seconds',
+    'jobs_count',
+    'late',
+  ]);
 });
 
 test('rows are the same, with one column for each series', async () => {
@@ -230,8 +243,10 @@ test('a host with many series is read in batches, and the caller can cancel the 
       assert.deepEqual([...values], [Number(labels['n']), 999 - Number(labels['n'])]);
   }
   assert.deepEqual(sizes, [256, 256, 256, 232]);
-  const cancelled = await reader.samples([shard], query, () => assert.fail('cancelled'));
-  await assert.rejects(linesOf(cancelled, String), /cancelled/);
+  let isCancelled = false;
+  const set = await reader.samples([shard], query, () => (isCancelled ? assert.fail('cancelled') : null));
+  isCancelled = true;
+  await assert.rejects(linesOf(set, String), /cancelled/);
 });
 
 test('rows that leave memory while a read pauses are reported as missing', async () => {

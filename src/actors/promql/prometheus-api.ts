@@ -2,13 +2,15 @@
 import { type ErrorCode, invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { labelOf, sortedLabels } from '../../core/names.ts';
+import { sortedLabels } from '../../core/names.ts';
+import { labelTexts } from '../../core/prometheus/selector.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { Evaluation } from '../../core/promql/evaluate.ts';
 import { formatPromql } from '../../core/promql/format.ts';
 import { promqlDuration } from '../../core/promql/literals.ts';
 import { parseQuery } from '../../core/promql/parse.ts';
 import { type Labels, labelKey, labelUnits } from '../../core/promql/samples.ts';
+import type { Selection } from '../../core/promql/select.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -18,6 +20,7 @@ import { each, mapped, sortedTexts, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { checkAnswerBytes, encodeResult } from './encode-result.ts';
+import { asLabelList } from './label-lists.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
 import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
 
@@ -84,12 +87,12 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
       return yield* listAnswer(list, parameters, warnings);
     },
     *labels(parameters, warnings) {
-      return yield* listAnswer(yield* distinct(parameters, Object.keys), parameters, warnings);
+      return yield* listAnswer(yield* distinct(parameters, null), parameters, warnings);
     },
     *metadata(parameters, warnings) {
       const metric = parameters.get('metric');
       if (metric !== null) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
-      const names = yield* distinct(parameters, ({ __name__: name = '' }) => [name]);
+      const names = yield* distinct(parameters, '__name__');
       const entries = yield* mapped(names.slice(0, limitFrom(parameters)), 500, (name) => {
         const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
         return [name, [{ type: kind, help: '', unit }]] as const;
@@ -113,7 +116,11 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   };
 
   /** Visits the labels of the series that match each `match[]`. */
-  function* visitSeries(parameters: URLSearchParams, visit: (labels: Labels) => void): Evaluation<void> {
+  function* visitSeries(
+    parameters: URLSearchParams,
+    visit: (labels: Labels) => void,
+    narrow = (selection: Selection) => selection,
+  ): Evaluation<void> {
     const selectors: (readonly Matcher[])[] = [];
     for (const text of new Set(parameters.getAll('match[]'))) selectors.push(yield* matchersFrom(text));
     const endMs = timeFrom(parameters, 'end') ?? clock.now();
@@ -122,22 +129,26 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     const steps = { startMs: endMs, stepMs: 1, count: 1 };
     const rangeMs = endMs - startMs + 1;
     for (const matchers of selectors.length === 0 ? [EVERYTHING] : selectors) {
-      const series = yield { matchers, fn: 'series', parameters: [], rangeMs, offsetMs: 0, atMs: null, steps };
+      const series = yield narrow({ matchers, fn: 'series', parameters: [], rangeMs, offsetMs: 0, atMs: null, steps });
       yield* each(series, labelUnits, ({ labels }) => visit(labels));
     }
   }
 
-  /** The texts that `pick` finds in the labels of the matching series, sorted. */
-  function* distinct(parameters: URLSearchParams, pick: (labels: Labels) => readonly string[]): Evaluation<string[]> {
+  /** The values of a label in the matching series, sorted. @param name null gives the names of the labels. */
+  function* distinct(parameters: URLSearchParams, name: string | null): Evaluation<string[]> {
     const texts = new Set<string>();
-    yield* visitSeries(parameters, (labels) => {
-      for (const text of pick(labels)) texts.add(text);
-    });
+    yield* visitSeries(
+      parameters,
+      (labels) => {
+        for (const text of labelTexts(labels, name)) texts.add(text);
+      },
+      (selection) => asLabelList(selection, name),
+    );
     return yield* sortedTexts(texts);
   }
 
   function* labelValues(name: string, parameters: URLSearchParams, warnings: Warning[]): Evaluation<Uint8Array> {
-    const values = yield* distinct(parameters, (labels) => [labelOf(labels, name) ?? []].flat());
+    const values = yield* distinct(parameters, name);
     return yield* listAnswer(values, parameters, warnings);
   }
 

@@ -14,6 +14,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { createPace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
 import { addHostSeries } from './host-series.ts';
+import { isLabelList, readLabelList } from './label-lists.ts';
 import { type Computation, computationFor, rangeOf, thinningsFor } from './thinning.ts';
 
 export interface ReadShardsPorts {
@@ -32,6 +33,7 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
+    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace });
     const query = { selector, ...rangeOf(selection) };
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
     function* addAll(batch: readonly (HostSeries | HostSamples)[], computation?: Computation): Work<void> {

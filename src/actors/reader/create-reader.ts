@@ -10,7 +10,7 @@ import type { RedisReads } from '../redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
 import { readRows } from './read-rows.ts';
-import { listSeries, readSamples } from './read-series.ts';
+import { labelsIn, listSeries, readSamples } from './read-series.ts';
 import type { ReadableShard, Reader } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
@@ -42,6 +42,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     rows: (shard, query) => readRows(sources, query.ownRows || isOwnHost(query.host) ? null : redis, shard, query),
     newest: ({ window }, host) => window.newest(host),
     series: (shards, query, pace) => listSeries(sources, shards, query, pace),
+    labels: async (shards, query, name, pace) => labelsIn(await listSeries(sources, shards, query, pace), name, pace),
     samples: (shards, query, pace) => readSamples(sources, shards, query, pace),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);

@@ -9,7 +9,15 @@ import { cached } from '../../core/cached.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
-import { hostsOf, identityOf, labelsOf, metricsOf, type SeriesSelector } from '../../core/prometheus/selector.ts';
+import { instanceOf } from '../../core/prometheus/series.ts';
+import {
+  hostsOf,
+  identityOf,
+  labelsOf,
+  labelTexts,
+  metricsOf,
+  type SeriesSelector,
+} from '../../core/prometheus/selector.ts';
 import { finish, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { HotWindow } from '../shard/shard.ts';
@@ -108,6 +116,26 @@ export async function listSeries(
     },
     () => inMemory(query),
   );
+}
+
+/** @param name null for the names of the labels. */
+export function labelsIn(set: SeriesSet<HostSeries>, name: string | null, pace: Pace): SeriesSet<string> {
+  const seen = new Set<string>();
+  function* unseen(batch: readonly HostSeries[]): Work<string[]> {
+    const texts: string[] = [];
+    for (const { host, labels } of batch) {
+      for (const text of [...labelTexts(labels, name), ...labelTexts(instanceOf(host), name)]) {
+        if (!seen.has(text)) texts.push(text);
+        seen.add(text);
+      }
+      yield 50;
+    }
+    return texts;
+  }
+  async function* batches(): AsyncIterable<readonly string[]> {
+    for await (const batch of set.batches) yield await runPaced(unseen(batch), pace);
+  }
+  return { ...set, batches: batches() };
 }
 
 /** Matches the hosts and series that are in memory, because a read of memory cannot pause. */

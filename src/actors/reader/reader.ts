@@ -80,6 +80,13 @@ export interface Reader {
   newest(shard: ReadableShard, host: HostId): Millis | undefined;
   /** The series that have samples in the range, or shortly before or after it. */
   series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;
+  /** The values that these series have for a label, `instance` included, each once. @param name null gives the names of their labels. */
+  labels(
+    shards: readonly ReadableShard[],
+    query: SeriesQuery,
+    name: string | null,
+    pace: Pace,
+  ): Promise<SeriesSet<string>>;
   /** @throws VedetteError INVALID_ARGUMENT if there are too many samples for every thinning; RESOURCE_EXHAUSTED like `reduce`. */
   samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
   /**

@@ -3,7 +3,7 @@ import { describeError, unavailable } from '../../core/errors.ts';
 import type { ClusterId, HostId, Millis } from '../../core/ids.ts';
 import type { vedette } from '../../core/proto.ts';
 import { createRowEncoder, type Samples } from './row-json.ts';
-import type { Done, HostWrite, RowPosition, RowStore, StoredRow } from './row-store.ts';
+import type { Done, HostWrite, RowPosition, RowStore, RowOfSecond } from './row-store.ts';
 
 /** The seconds (since 1970) in which Redis and the brokers have different rows. */
 export interface Difference {
@@ -78,7 +78,7 @@ export function createComparison({ cluster, store, ask }: ComparePorts) {
   async function storedRows(host: HostId, { fromSecond, toSecond }: Range): Promise<Map<number, string>> {
     const rows = new Map<number, string>();
     for (let from = fromSecond; ; ) {
-      const page = await toPromise<readonly StoredRow[]>((done) =>
+      const page = await toPromise<readonly RowOfSecond[]>((done) =>
         store.range(host, from, toSecond, PAGE_SECONDS, done),
       );
       for (const { second, data } of page) rows.set(second, data);

@@ -9,7 +9,7 @@ import type { Clock } from '../../streams/clock.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
 import type { Redis } from './open-redis.ts';
 import { parseRow } from './row-json.ts';
-import type { Done, StoredRow } from './row-store.ts';
+import type { Done, RowOfSecond } from './row-store.ts';
 import type { RowWriters } from './row-writers.ts';
 import { type Descriptions, parseDescriptions, parseSeriesName } from './series-names.ts';
 
@@ -83,7 +83,7 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
     return record.state === 'retired' || record.firstSeenMs > clock.now() - storage.ttlMs;
   }
 
-  function rowsOf(host: HostId, from: number, to: number): Promise<readonly StoredRow[] | null> {
+  function rowsOf(host: HostId, from: number, to: number): Promise<readonly RowOfSecond[] | null> {
     if (from !== to) return withTimeout((done) => store.range(host, from, to, readSecondsMax, done));
     return withTimeout((done) =>
       store.readSecond(host, from, (error, data) => done(error, data === null ? [] : [{ second: from, data }])),
@@ -174,7 +174,7 @@ function selectSeries(
 }
 
 function columnsOf(
-  rows: readonly StoredRow[],
+  rows: readonly RowOfSecond[],
   { startMs, endMs }: { readonly startMs: Millis; readonly endMs: Millis },
   select: (name: string) => SeriesDefinition | null,
   maxRows: number,

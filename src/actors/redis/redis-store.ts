@@ -6,7 +6,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { redisLayout, secondInKey } from './layout.ts';
 import { type ReplyCallback, type RedisCommand, redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';
-import type { Done, HostWrite, RefusedWrite, RowPosition, RowStore, StoredRow, Writer } from './row-store.ts';
+import type { Done, HostWrite, RefusedWrite, RowPosition, RowStore, RowOfSecond, Writer } from './row-store.ts';
 import { withScript, writeCommand } from './write-script.ts';
 
 export interface RedisStorePorts {
@@ -121,9 +121,9 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
   }
 
   /** Reads the rows for these keys, without expired ones. */
-  function readRows(keys: readonly string[], done: Done<readonly StoredRow[]>): void {
+  function readRows(keys: readonly string[], done: Done<readonly RowOfSecond[]>): void {
     if (keys.length === 0) return done(null, []);
-    const rows: StoredRow[] = [];
+    const rows: RowOfSecond[] = [];
     let failure: Error | null = null;
     let pending = keys.length;
     keys.forEach((key, at) => {
@@ -186,7 +186,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
       read(redisCommand('hget', key, key, 'data'), isNothing, (error, data) => done(error, data as string | null));
     },
     range(host, fromSecond, toSecond, limit, done) {
-      const rows: StoredRow[] = [];
+      const rows: RowOfSecond[] = [];
       const readFrom = (from: number): void =>
         rowKeys(host, from, toSecond, limit, (failed, keys) => {
           if (failed !== null) return done(failed, []);

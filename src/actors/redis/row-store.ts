@@ -24,7 +24,7 @@ export interface RowPosition {
   readonly newest: number | null;
 }
 
-export interface StoredRow {
+export interface RowOfSecond {
   /** Seconds since 1970. */
   readonly second: number;
   /** The samples of that second as JSON. */
@@ -72,7 +72,7 @@ export interface RowStore {
   /** The samples of one second; null if there are none. */
   readSecond(host: HostId, second: number, done: Done<string | null>): void;
   /** The rows in a range, including both ends, oldest first. If there are fewer than `limit`, there are no more. */
-  range(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly StoredRow[]>): void;
+  range(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly RowOfSecond[]>): void;
   /** The seconds for which rows were written, like `range`. The store may have evicted some of these rows. */
   seconds(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly number[]>): void;
   /** The hosts that were seen recently enough to have rows, sorted by name. */

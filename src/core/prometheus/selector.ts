@@ -1,7 +1,7 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
 import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
-import { seriesKey } from '../names.ts';
+import { labelOf, seriesKey } from '../names.ts';
 import { instanceOf, toPromqlLabels } from './series.ts';
 import { compileMatchers, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
@@ -81,6 +81,13 @@ export function labelsOf(series: SeriesDefinition): Labels {
     const { instance: _, ...own } = toPromqlLabels('', series);
     return own;
   });
+}
+
+/** The value of a label, if it is there. @param name null gives the names of all labels. */
+export function labelTexts(labels: Labels, name: string | null): readonly string[] {
+  if (name === null) return Object.keys(labels);
+  const value = labelOf(labels, name);
+  return value === undefined ? [] : [value];
 }
 
 const identities = new WeakMap<SeriesDefinition, string>();

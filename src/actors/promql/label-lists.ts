@@ -1,0 +1,47 @@
+// Lists of label names or values. They travel as selections of series, and each name or value of the answer is a series with that one label.
+// A broker of release 0.1.0 ignores the parameter that asks for this, and answers with whole series, which give the same list.
+import { invalidArgument } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { labelTexts } from '../../core/prometheus/selector.ts';
+import { instanceOf } from '../../core/prometheus/series.ts';
+import type { FoundSeries } from '../../core/promql/codec.ts';
+import type { Selection } from '../../core/promql/select.ts';
+import { addHostSeries, type HostSeriesRequest } from './host-series.ts';
+import { rangeOf } from './thinning.ts';
+
+const [NAMES, VALUES] = [1, 2];
+
+/** Changes a selection of series into one of the values of a label, which its last matcher then names. @param name null for the names. */
+export const asLabelList = (selection: Selection, name: string | null): Selection =>
+  name === null
+    ? { ...selection, parameters: [NAMES] }
+    : { ...selection, parameters: [VALUES], matchers: [...selection.matchers, { label: name, op: '!=', value: '' }] };
+
+export const isLabelList = ({ fn, parameters }: Selection): boolean => fn === 'series' && parameters.length > 0;
+
+/** @throws VedetteError INVALID_ARGUMENT if the list is too long. */
+export async function readLabelList(request: HostSeriesRequest): Promise<FoundSeries> {
+  const { shards, selection, selector, reader, pace } = request;
+  const name = selection.parameters[0] === VALUES ? (selection.matchers.at(-1)?.label ?? null) : null;
+  const { seriesMax } = limits.promql;
+  const texts = new Set<string>();
+  function add(some: readonly string[]): void {
+    for (const text of some) texts.add(text);
+    if (texts.size <= seriesMax) return;
+    const what = name === null ? 'label names' : `values of ${name}`;
+    throw invalidArgument('match[]', `there are more than ${seriesMax} ${what}: add match[], or query a shorter time`);
+  }
+  await addHostSeries(request, {
+    listsOnly: true,
+    found: [],
+    *add(host, labels) {
+      add(labelTexts({ ...labels, ...instanceOf(host) }, name));
+      yield 100;
+    },
+  });
+  const listed = await reader.labels(shards, { selector, ...rangeOf(selection) }, name, pace);
+  for await (const batch of listed.batches) add(batch);
+  const none = { values: new Float64Array(0), has: new Uint8Array(0) };
+  const series = Array.from(texts, (text) => ({ labels: name === null ? { [text]: '' } : { [name]: text }, ...none }));
+  return { series, missingThroughMs: listed.missingThroughMs(), isThinned: false };
+}
