@@ -10,7 +10,7 @@ export const HERE = fileURLToPath(new URL('.', import.meta.url));
 export const THIS_CHECKOUT = join(HERE, '../..');
 /** Each release has a folder that is named after its version. */
 export const RELEASES = readdirSync(HERE).filter((name) => /^\d+\.\d+\.\d+$/.test(name));
-export const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 60_000;
 
 /** Finds the version of a checkout that is to be recorded, and the folder for its files. */
 export function releaseIn(path: string | undefined): { checkout: string; version: string; folder: string } {

@@ -19,7 +19,7 @@ export async function surveyWebSocket(url: string, names: Names): Promise<() => 
   socket.on('message', (text: Buffer) => {
     const message = JSON.parse(text.toString()) as { op: string; id?: string; cursor?: string };
     names.add(`websocket ${message.op}`, fieldsOf(message));
-    // An operation or a parameter that is no longer known would only add an error, so the absence of errors has a name, too.
+    // An unknown operation or parameter only adds an error, so the absence of errors has a name, too.
     if (message.op === 'error' && message.id !== 'wrong') names.fail('websocket', text.toString());
     if (message.op === 'data' && message.id === 'every') send({ op: 'ack', id: 'every', cursor: message.cursor });
   });
