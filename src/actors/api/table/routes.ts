@@ -19,7 +19,7 @@ import { protocols } from './protocols.ts';
 /** The names become the tags of the OpenAPI document. */
 export const features = { hosts, cluster, alerts, access, protocols, machines, faults, processes };
 
-export const table = { ...hosts, ...cluster, ...alerts, ...access, ...protocols, ...machines, ...faults, ...processes };
+const table = { ...hosts, ...cluster, ...alerts, ...access, ...protocols, ...machines, ...faults, ...processes };
 
 export type Table = typeof table;
 export type RouteKey = keyof Table;
