@@ -134,7 +134,8 @@ test('without a token, only health checks answer', async () => {
     for (const path of ['/api/v1/hosts', '/api/v1/cluster/status', '/metrics', '/api/v1/tokens/known'])
       assert.is(
         (await ask(null, address, path)).status,
-        path === '/api/v1/tokens/known' && address === dashboard ? 404 : 401,
+        // At a dashboard, this path matches only DELETE /api/v1/tokens/{id}.
+        path === '/api/v1/tokens/known' && address === dashboard ? 405 : 401,
         `${address}${path}`,
       );
   }
