@@ -42,6 +42,7 @@ const service: MonitorService = {
   reduce: nobody,
   select: nobody,
   readHistory: nobody,
+  write: nobody,
   listHosts: nobody,
   listBrokers: nobody,
   subscribe: (_request, sink) => sink.close(),

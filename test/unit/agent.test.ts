@@ -65,6 +65,7 @@ function start({
     reduce: unexpectedCall,
     select: unexpectedCall,
     readHistory: unexpectedCall,
+    write: unexpectedCall,
     listHosts: unexpectedCall,
     listBrokers: () => Promise.resolve(vedette.v1.ListBrokersResponse.create({})),
     subscribe() {

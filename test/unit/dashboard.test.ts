@@ -45,6 +45,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     reduce: never,
     select: never,
     readHistory: never,
+    write: never,
     listHosts: never,
     listBrokers: async () =>
       vedette.v1.ListBrokersResponse.create({

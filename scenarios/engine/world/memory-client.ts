@@ -119,6 +119,13 @@ export function createMemoryClient(
       process.broker.service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context());
       return pair.a;
     },
+    write: (request, options) =>
+      call(async (service) =>
+        copy(
+          v1.WriteResponse,
+          await service.write(copy(v1.WriteRequest, request), { ...context(), signal: options?.signal }),
+        ),
+      ),
     getMetrics: (request, options) =>
       call(async (service) =>
         copy(

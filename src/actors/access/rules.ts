@@ -11,6 +11,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'any-token',
 
   '/vedette.v1.MonitorService/ReportMetrics': 'agent',
+  '/vedette.v1.MonitorService/Write': 'agent',
   '/vedette.v1.MonitorService/ListBrokers': 'any-token',
   '/vedette.v1.MonitorService/GetMetrics': 'viewer',
   '/vedette.v1.MonitorService/StreamMetrics': 'viewer',

@@ -17,6 +17,8 @@ export interface MonitorClient {
   readonly address: string;
   /** Opens the session of an agent. The wire's inbox fails if the call ends with an error. */
   reportMetrics(): Wire<vedette.v1.ReportResponse, vedette.v1.IReportRequest>;
+  /** Stores the body of a remote write or an OTLP export. A broker of release 0.1.0 fails with UNIMPLEMENTED. */
+  write(request: vedette.v1.IWriteRequest, options?: CallOptions): Promise<vedette.v1.WriteResponse>;
   getMetrics(request: vedette.v1.IMetricsRequest, options?: CallOptions): Promise<vedette.v1.MetricsResponse>;
   aggregate(request: vedette.v1.IAggregateRequest, options?: CallOptions): Promise<vedette.v1.AggregateResponse>;
   topK(request: vedette.v1.ITopKRequest, options?: CallOptions): Promise<vedette.v1.TopKResponse>;

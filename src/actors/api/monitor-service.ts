@@ -27,6 +27,7 @@ export interface ReportCall {
 /** All promises reject with a VedetteError. */
 export interface MonitorService {
   reportMetrics(call: ReportCall, context: CallContext): void;
+  write(request: vedette.v1.IWriteRequest, context: CallContext): Promise<vedette.v1.IWriteResponse>;
   getMetrics(request: vedette.v1.MetricsRequest, context: CallContext): Promise<vedette.v1.IMetricsResponse>;
   /** Sends all rows, in several messages if necessary. */
   streamMetrics(

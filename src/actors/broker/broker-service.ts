@@ -15,6 +15,7 @@ import type { RowQueue } from '../ingest/row-queue.ts';
 import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
 import { createPromql } from '../promql/promql.ts';
+import { storeBody } from '../protocols/protocol-routes.ts';
 import { createSampleForwarder } from '../protocols/sample-forwarder.ts';
 import { createQueries } from '../queries/queries.ts';
 import { createReachShard } from '../queries/reach-shard.ts';
@@ -131,6 +132,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       if (error === null) ingest.open(call, context);
       else call.responses.close(error);
     },
+    write: (request, context) => unlessRefused(() => storeBody(samples, request, context.hosts)),
     getMetrics: (request, context) => unlessRefused(() => queries.getMetrics(request, context)),
     streamMetrics(request, sink, context) {
       const error = refusal();

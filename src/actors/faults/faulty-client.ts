@@ -36,6 +36,7 @@ export function faultyClient(links: LinkFaults, clock: ClockView, from: string, 
   return {
     address: client.address,
     reportMetrics: () => faultyWire(links, ends, client.reportMetrics(), enter),
+    write: (request, options) => call(() => client.write(request, options), options),
     getMetrics: (request, options) => call(() => client.getMetrics(request, options), options),
     aggregate: (request, options) => call(() => client.aggregate(request, options), options),
     topK: (request, options) => call(() => client.topK(request, options), options),

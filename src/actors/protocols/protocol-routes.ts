@@ -1,9 +1,9 @@
 // The HTTP routes for samples from other programs: Prometheus's remote write, and OTLP.
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
-import { opentelemetry } from '../../core/proto.ts';
+import { opentelemetry, vedette } from '../../core/proto.ts';
 import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite } from '../../core/protocols/remote-write.ts';
+import { reportFromRemoteWrite, reportFromRemoteWrite2 } from '../../core/protocols/remote-write.ts';
 import { uncompressSnappy } from '../../core/protocols/snappy.ts';
 import type { Report } from '../../core/protocols/reported-series.ts';
 import { hostCheck } from '../access/tokens.ts';
@@ -66,6 +66,23 @@ export async function storeOtlp(
   });
 }
 
+export async function storeBody(
+  forwarder: SampleForwarder,
+  { format, body, hosts, noHeartbeats }: vedette.v1.IWriteRequest,
+  tokenHosts?: readonly string[],
+): Promise<vedette.v1.IWriteResponse> {
+  const { OTLP_JSON, OTLP_PROTOBUF, REMOTE_WRITE_2 } = vedette.v1.WriteFormat;
+  const report =
+    format === OTLP_JSON || format === OTLP_PROTOBUF
+      ? reportFromOtlp(readOtlp(bytesOf(body), format === OTLP_JSON))
+      : readRemoteWrite(bytesOf(body), format === REMOTE_WRITE_2 ? reportFromRemoteWrite2 : reportFromRemoteWrite);
+  checkHosts(report, tokenHosts);
+  checkHosts(report, hosts ?? []);
+  const refused = await forwarder.store(report.series, noHeartbeats ? 'computed' : 'reported');
+  const stored = report.series.reduce((sum, { times }) => sum + times.length, -refused.samples);
+  return { stored, rejected: report.rejected + refused.samples, reason: report.reason || refused.reason };
+}
+
 function checkHosts({ series }: Report, hosts: readonly string[] = []): void {
   const check = hostCheck(hosts);
   for (const { host } of series) check(host);
@@ -82,9 +99,9 @@ async function storeReport(forwarder: SampleForwarder, report: Report): Promise<
 
 const bytesOf = (body: unknown): Uint8Array => (body instanceof Uint8Array ? body : new Uint8Array(0));
 
-function readRemoteWrite(body: Uint8Array): Report {
+function readRemoteWrite(body: Uint8Array, read = reportFromRemoteWrite): Report {
   try {
-    return reportFromRemoteWrite(uncompressSnappy(body, limits.protocols.requestBytesMax));
+    return read(uncompressSnappy(body, limits.protocols.requestBytesMax));
   } catch (error) {
     throw invalidArgument('body', `the body is not a WriteRequest compressed with Snappy: ${describeError(error)}`);
   }

@@ -23,3 +23,20 @@ export function reportFromRemoteWrite(message: Uint8Array): Report {
   }
   return draft.finish();
 }
+
+const TYPES = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary', 'unknown', 'unknown'] as const;
+
+/** The same for version 2.0. */
+export function reportFromRemoteWrite2(message: Uint8Array): Report {
+  const draft = new ReportDraft();
+  const { symbols, timeseries } = prometheus.v2.Request.decode(message);
+  for (const { labelsRefs, samples, metadata } of timeseries) {
+    const texts = (labelsRefs ?? []).map((ref) => symbols[ref] ?? '');
+    const labels = texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? ''] as const] : []));
+    const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[metadata?.type ?? 0]);
+    const kept = (samples ?? []).filter(({ value }) => !Number.isNaN(value ?? 0));
+    const times = kept.map(({ timestamp }) => timestamp ?? 0);
+    draft.add({ host: hostIdFrom(host), definition: series, times, values: kept.map(({ value }) => value ?? 0) });
+  }
+  return draft.finish();
+}

@@ -118,6 +118,7 @@ function createMonitorClient(address: string, credentials: Credentials): Monitor
         },
       };
     },
+    write: (request, options) => unary(monitorDefinition.Write, request, options),
     getMetrics: (request, options) => unary(monitorDefinition.GetMetrics, request, options),
     aggregate: async (request, options) =>
       runTransportWork(decodeAggregate(await unary(aggregateAsBytes, request, options)), options?.signal),

@@ -268,6 +268,7 @@ function monitorHandlers(service: MonitorService): UntypedServiceImplementation 
   return {
     ReportMetrics: (stream: ServerDuplexStream<vedette.v1.ReportRequest, vedette.v1.IReportResponse>) =>
       reportMetrics(service, stream),
+    Write: unary((request: vedette.v1.WriteRequest, context) => service.write(request, context)),
     GetMetrics: unary((request: vedette.v1.MetricsRequest, context) => service.getMetrics(request, context)),
     ListHosts: unary((request: vedette.v1.ListHostsRequest, context) => service.listHosts(request, context)),
     ListBrokers: unary((_request: vedette.v1.ListBrokersRequest, context) => service.listBrokers(context)),
