@@ -92,6 +92,9 @@ export const brokerCommand: Command = {
       help: 'time for which rollups, the summaries of each minute, are kept',
     },
     'retention-bytes': { value: 'SIZE', help: 'disk space for both; the oldest samples go first' },
+    'hold-formats': {
+      help: 'keep the cluster from turning on new formats, so that you can return to the older version',
+    },
     storage: storageFlag,
     'remote-write': remoteWriteFlag,
     'log-format': logFormatFlag,
@@ -226,6 +229,7 @@ async function runBroker(values: Values): Promise<number> {
     certificateExpiresMs,
     newClusterId: () => randomName(8) as ClusterId,
     memoryBytes,
+    holdsFormats: values.switch('hold-formats'),
     freeMemory: faults?.freeMemory ?? freeMemory,
     compute: threads,
     raft,

@@ -46,6 +46,16 @@ export function unavailable(message: string, retryAfterMs = 200): VedetteError {
   return new VedetteError('UNAVAILABLE', message, { retryAfterMs });
 }
 
+/** Data of a newer version is not damaged. It must stay as it is, and the broker must stop. */
+export class NewerFormatError extends VedetteError {}
+
+/** @param what the subject of the message. @param newest the highest format that this version can read. @throws NewerFormatError */
+export function refuseNewerFormat(what: string, format: number | undefined, newest: number): void {
+  if (format === undefined || format <= newest) return;
+  const message = `${what} has format ${format}; this version supports ${newest} at most. A newer version of vedette wrote it: start that version`;
+  throw new NewerFormatError('FAILED_PRECONDITION', message, { field: 'data' });
+}
+
 /** The error as other programs get it. Errors other than VedetteError are bugs, and their text is not sent. */
 export function errorJson(error: unknown): {
   readonly code: ErrorCode;

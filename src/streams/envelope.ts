@@ -3,6 +3,7 @@
 import type { ErrorCode } from '../core/errors.ts';
 import type { BrokerId, ClusterId, GroupId, HostId, LogIndex, Millis, ShardId, Term } from '../core/ids.ts';
 import type { ControlResult } from '../core/control/control-sessions.ts';
+import type { BrokerFeatures } from '../core/control/features.ts';
 import type { AgentAddress } from '../core/frame.ts';
 import type { Outcome } from '../core/outcome.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
@@ -39,6 +40,8 @@ export interface PeerHello {
   readonly membersIndex: LogIndex;
   /** A random id of the process. */
   readonly runId: string;
+  /** Missing in the hello of release 0.1.0. */
+  readonly features?: BrokerFeatures;
 }
 
 /** The last message on a connection: why the sender rejects the peer. */

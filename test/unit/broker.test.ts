@@ -49,6 +49,7 @@ function start({ cluster = '', after, ...overrides }: Setup = {}) {
     recovering: '',
     founding,
     memberList,
+    features: [],
     removed: false,
   };
   const broker = createBroker({
@@ -72,6 +73,7 @@ function start({ cluster = '', after, ...overrides }: Setup = {}) {
       setMemberList(newer) {
         identity = { ...identity, memberList: newer };
       },
+      setFeatures() {},
       setRemoved() {},
       ...(overrides.setCluster === undefined ? {} : { setCluster: overrides.setCluster }),
     },

@@ -129,7 +129,7 @@ test('missing and invalid fields are named; unknown fields are ignored', () => {
     put({ ...valid, [field]: wrong });
     assert.throws(() => open(disk), new RegExp(`is damaged: missing or invalid ${field}`));
   }
-  for (const [format, version] of Object.entries({ 4: 'a newer', 1: 'an earlier' })) {
+  for (const [format, version] of Object.entries({ 5: 'a newer', 1: 'an earlier' })) {
     put({ ...valid, format: Number(format) });
     assert.throws(() => open(disk), new RegExp(`by ${version} version`));
   }

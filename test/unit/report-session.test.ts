@@ -14,7 +14,8 @@ import { createSchemaCache, type SchemaCache, schemaOf } from '../../src/actors/
 import { unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId, ShardId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
-import { notDone, type Outcome } from '../../src/core/outcome.ts';
+import type { ProposalOutcome } from '../../src/actors/shard/row-proposal.ts';
+import { notDone } from '../../src/core/outcome.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { unpack } from '../../src/core/series-codec.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
@@ -269,7 +270,7 @@ test('schemas, hosts per heartbeat and labels of a session are limited', () => {
 /** A directory with one other broker, which records what is forwarded to it. */
 function elsewhere() {
   const changes = new Subject<void>();
-  const forwarded: ((outcome: Outcome<unknown>) => void)[] = [];
+  const forwarded: ((outcome: ProposalOutcome) => void)[] = [];
   const asked: (BrokerId | null)[] = [];
   const sent: Uint8Array[] = [];
   const leader: { now: BrokerId | null } = { now: 'other' as BrokerId };

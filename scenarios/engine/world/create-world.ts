@@ -96,6 +96,7 @@ export function createWorld(options: WorldOptions): World {
       hasHistory: options.history === true,
       retentionMs: options.retentionMs ?? Number.POSITIVE_INFINITY,
       skewMs: change.skewMs ?? 0,
+      holdsFormats: change.holdsFormats === true,
       ownRows: options.ownRows === true,
       ...(rows === null ? {} : { redis: memoryRedis(rows, options.redis === 'read') }),
       ...(options.remoteWrite === undefined ? {} : { remoteWrite: options.remoteWrite }),

@@ -61,6 +61,7 @@ export interface MachinePorts
   readonly hasHistory: boolean;
   readonly retentionMs: Millis;
   readonly skewMs: Millis;
+  readonly holdsFormats: boolean;
   readonly ownRows: boolean;
   readonly snapshotOptions?: Partial<SnapshotLimits>;
   readonly crash: () => void;
@@ -138,6 +139,7 @@ export function runBroker(
     newSecret: () => `${machine.id}-secret-that-is-long-${clock.monotonic()}`,
     newClusterId: () => `cluster-${machine.id}-${machine.starts}` as ClusterId,
     memoryBytes: ports.memoryBytes,
+    holdsFormats: ports.holdsFormats,
     freeMemory: machine.memoryFaults.wrap(() => Number.POSITIVE_INFINITY),
     compute: createInlinePool(reduce),
     raft: { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, closedConnectionHint: true },

@@ -64,6 +64,8 @@ export interface StartChange {
   readonly disk?: MemoryDisk;
   /** Starts the broker with a clock that is ahead by this much. */
   readonly skewMs?: Millis;
+  /** Starts the broker with --hold-formats. */
+  readonly holdsFormats?: boolean;
   /** How the broker starts; default: `found` for a founder, `restart` for the others. */
   readonly startMode?: StartMode;
   /** Called instead of `crash` when a disk fault kills the process. */

@@ -65,6 +65,8 @@ export interface BrokerPorts {
   readonly history?: HistoryStore;
   /** The time at which the broker's certificate expires; null if it has none. */
   readonly certificateExpiresMs?: () => Millis | null;
+  /** If true, the cluster turns on no new formats while this broker is a member. */
+  readonly holdsFormats?: boolean;
   /** Sends alert notifications. */
   readonly sendMessage: SendMessage;
   /** Logs at the info level. */

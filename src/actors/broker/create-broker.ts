@@ -18,6 +18,7 @@ import { createBrokerSnapshots } from '../raft/snapshots/broker-snapshots.ts';
 import { createClusterDirectory } from './create-directory.ts';
 import { createClusterView } from '../control/cluster-view.ts';
 import { createControlGroup } from '../control/control-group.ts';
+import { createFeatureSwitch } from '../control/feature-switch.ts';
 import { checkFounding, foundingDigest } from '../control/founding-settings.ts';
 import { handOver } from './handover.ts';
 import { measureQueries } from './measured-service.ts';
@@ -26,6 +27,7 @@ import { createLayouts } from '../shard/placement/layout.ts';
 import { openPeerInbox } from './peer-inbox.ts';
 import { createBrokerLinks } from '../peers/broker-links.ts';
 import { createPeers } from '../peers/create-peers.ts';
+import type { Peers } from '../peers/peers.ts';
 import { splitPeerMessages } from '../peers/peer-messages.ts';
 import { createRaftGroups } from '../peers/raft-groups.ts';
 import { isVoterIn } from '../../machines/raft/membership.ts';
@@ -71,7 +73,9 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const lifecycle = createLifecycle({ id, clusterId: () => cluster.value, clock, inspector });
   const { fail, state } = lifecycle;
 
-  const peers = createPeers({
+  const isHeld = ports.holdsFormats === true;
+  const features = createFeatureSwitch({ self: id, identity, isHeld, peers: () => peers, say, fail });
+  const peers: Peers = createPeers({
     self: id,
     members: new Map(Object.entries(memberList.members) as [BrokerId, string][]),
     hello: () => ({
@@ -84,7 +88,9 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
       zone,
       membersIndex: identity.identity.memberList.index,
       runId,
+      features: features.forHello(),
     }),
+    heardOfFeatures: (enabled) => features.adopt(enabled),
     transport: ports.peers,
     clock,
     random: random.fork('peers'),
@@ -125,6 +131,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     // A joining broker waits for the leader to add it to the group.
     raft: (machine) => raft.create('control', founders.includes(id) ? founders : [], machine),
     founding,
+    features,
     clock,
     newClusterId: ports.newClusterId,
   });
@@ -265,6 +272,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const view = createClusterView({
     self: id,
     control,
+    features,
     directory,
     layouts,
     claimOf: (shard) => leads.claimOf(shard),

@@ -106,7 +106,9 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
         const leader = outcome.outcome === 'done' ? to : outcome.outcome === 'notDone' ? outcome.leader : null;
         if (leader !== null) lastLeaders.set(shard, leader);
         else if (lastLeaders.get(shard) === to) lastLeaders.delete(shard);
-        done(outcome);
+        if (outcome.outcome !== 'done') return done(outcome);
+        const { value: samples, message } = outcome.value;
+        done({ outcome: 'done', value: samples === 0 ? null : { samples, message } });
       });
     },
     stop() {

@@ -37,7 +37,11 @@ export function createRequestHandler({ self, control, groups, shards, schemas, q
     } catch (error) {
       return done(failed(error, 'INVALID_ARGUMENT', shard.raft.status.leader));
     }
-    shard.propose(rows, (outcome) => done(outcome.outcome === 'done' ? DONE : outcome));
+    shard.propose(rows, (outcome) => {
+      if (outcome.outcome !== 'done') return done(outcome);
+      const { samples, message } = outcome.value ?? { samples: 0, message: '' };
+      done({ outcome: 'done', value: { ...doneResult(samples), message } });
+    });
   }
 
   function snapshot(member: RaftGroup, done: Done): void {

@@ -1,11 +1,13 @@
 // The state of the cluster as this broker sees it, in the JSON format of /api/v1/cluster/….
 import type { AgreedEvent } from '../../core/control/agreed-events.ts';
+import { FEATURES } from '../../core/control/features.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { isMemberOf, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { ClusterStatus, LinkStatus, NodeStatus, ShardMove } from '../api/admin-service.ts';
 import type { ControlGroup } from './control-group.ts';
+import type { FeatureSwitch } from './feature-switch.ts';
 import type { LostDisks } from './lost-disks.ts';
 import type { Layouts } from '../shard/placement/layout.ts';
 import type { ShardLeaders } from '../shard/placement/shard-leaders.ts';
@@ -24,6 +26,7 @@ export interface ClusterView {
 export interface ClusterViewPorts {
   readonly self: BrokerId;
   readonly control: ControlGroup;
+  readonly features: Pick<FeatureSwitch, 'obstacles'>;
   readonly directory: Directory;
   readonly layouts: Pick<Layouts, 'current'>;
   readonly storage: () => ClusterStatus['storage'];
@@ -42,6 +45,7 @@ const EVENTS_SHOWN = 20;
 export function createClusterView({
   self,
   control,
+  features,
   directory,
   layouts,
   storage,
@@ -100,6 +104,12 @@ export function createClusterView({
     return to.length + from.length === 0 ? null : { to, from, fetching };
   }
 
+  function formats(): NonNullable<ClusterStatus['formats']> {
+    const pending = FEATURES.filter((feature) => !control.features.has(feature));
+    const obstacles = pending.length === 0 ? [] : features.obstacles(control.state.brokers.keys());
+    return { enabled: [...control.features], pending, obstacles };
+  }
+
   return {
     status() {
       const { term, leader } = control.raft.status;
@@ -130,6 +140,7 @@ export function createClusterView({
           .slice(-EVENTS_SHOWN)
           .map(({ atMs, subject, state, message }) => ({ atMs, subject, state, message })),
         ringVersion: layouts.current.version,
+        formats: formats(),
         ...(retention === null
           ? {}
           : {

@@ -1,10 +1,11 @@
 // The control group on this broker, with its replicated state (core/control/control-state.ts). Its first leader creates the id of the cluster.
 // After that, the leader proposes the addresses and zones that brokers announce, so that they are known even for brokers that are down.
+// It also turns on new formats (feature-switch.ts).
 //
 // Invariants
 //   1. Without a request, only the leader proposes: one entry at a time, and only if it changes something.
 //   2. The outcome of a proposal includes its result, because the state may refuse a change whose entry was committed.
-import { BehaviorSubject, type Observable, Subject } from 'rxjs';
+import { BehaviorSubject, merge, type Observable, Subject } from 'rxjs';
 import { type ControlResult, doneResult } from '../../core/control/control-sessions.ts';
 import { type AgreedBroker, type BrokerFacts, factsToProto } from '../../core/control/agreed-members.ts';
 import {
@@ -14,6 +15,7 @@ import {
   encodeControlEntry,
   isControlEntry,
 } from '../../core/control/control-state.ts';
+import { type Feature, FEATURES } from '../../core/control/features.ts';
 import type { BrokerId, ClusterId, LogIndex, Millis } from '../../core/ids.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -21,6 +23,7 @@ import { notDone } from '../../core/outcome.ts';
 import type { RpcOutcome } from '../../streams/envelope.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import { type ClusterConfig, configFrom, defaultConfig } from './cluster-config.ts';
+import type { FeatureSwitch } from './feature-switch.ts';
 import type { Founding } from '../stores/identity.ts';
 import type { LogEntry } from '../stores/log-store.ts';
 
@@ -32,6 +35,8 @@ export interface ControlGroup {
   readonly state: ControlState;
   /** The configuration as of the last applied entry. */
   readonly config: ClusterConfig;
+  /** The formats that this broker may write, because all members can read them. The set only grows. */
+  readonly features: ReadonlySet<Feature>;
   /** The index of the last applied entry. */
   readonly applied: Observable<LogIndex>;
   /** Emits when the state has changed. */
@@ -50,13 +55,14 @@ export interface ControlGroup {
 export interface ControlGroupPorts {
   readonly raft: (machine: StateMachine) => RaftGroup;
   readonly founding: Founding;
+  readonly features: FeatureSwitch;
   readonly clock: Clock;
   /** Creates a random id for a new cluster. */
   readonly newClusterId: () => ClusterId;
 }
 
 export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
-  const { founding, clock } = ports;
+  const { founding, features, clock } = ports;
   const state = createControlState();
   const cluster = new BehaviorSubject<ClusterId | null>(null);
   const changes = new Subject<void>();
@@ -90,6 +96,8 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   function emitChanges(): void {
     const { version, values } = state.config;
     if (version !== config.version) config = { version, values: configFrom(values) };
+    // First, so that a new cluster has its features when it becomes ready.
+    features.adopt(state.features);
     if (cluster.value !== state.cluster) cluster.next(state.cluster);
     changes.next();
   }
@@ -98,7 +106,11 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   function restore(): Restoring {
     const chunks: Uint8Array[] = [];
     return {
-      take: (chunk) => void chunks.push(chunk),
+      take(chunk) {
+        // Throws if the chunk cannot be read, while the caller can still choose another snapshot.
+        createControlState(chunk);
+        chunks.push(chunk);
+      },
       finish(position) {
         for (const chunk of chunks) state.restore(chunk);
         forgetFormerMembers();
@@ -124,13 +136,27 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
     if (state.cluster === null) {
       const brokerIds = Object.keys(members).sort();
       const grpcAddresses = brokerIds.map((id) => members[id] ?? '');
-      return { founded: { clusterId: ports.newClusterId(), shards, replicas, brokerIds, grpcAddresses } };
+      const founded = { clusterId: ports.newClusterId(), shards, replicas, brokerIds, grpcAddresses };
+      return { founded, features: [...features.atFounding()] };
     }
     for (const facts of latestFacts.values()) {
       const agreed = state.brokers.get(facts.id);
       if (agreed !== undefined && !hasSameFacts(agreed, facts)) return { announced: factsToProto(facts) };
     }
-    return null;
+    return nextFeatures();
+  }
+
+  function nextFeatures(): ControlChange | null {
+    const missing = FEATURES.filter((feature) => !state.features.has(feature));
+    const [member] = state.brokers.values();
+    if (missing.length === 0 || member === undefined) return null;
+    // After a recovery, identity.json may have a feature whose entry was lost.
+    const due =
+      features.obstacles(state.brokers.keys()).length === 0
+        ? missing
+        : missing.filter((feature) => features.enabled.has(feature));
+    // The announcement changes nothing. With it, an older broker that has just been added can apply the entry, too.
+    return due.length === 0 ? null : { announced: factsToProto(member), features: due };
   }
 
   function proposeNext(): void {
@@ -147,13 +173,14 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
     });
   }
 
-  const subscription = consume(raft.statusChanges, proposeNext);
+  const subscription = consume(merge(raft.statusChanges, changes), proposeNext);
   return {
     raft,
     state,
     get config() {
       return config.values;
     },
+    features: features.enabled,
     applied,
     changes,
     cluster,

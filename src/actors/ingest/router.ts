@@ -5,20 +5,30 @@ import { VedetteError } from '../../core/errors.ts';
 import type { Schema } from '../../core/frame.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import type { Outcome } from '../../core/outcome.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Directory } from '../shard/directory.ts';
-import { encodeProposal, type RowProposal, schemasOf } from '../shard/row-proposal.ts';
+import {
+  encodeProposal,
+  type ProposalOutcome,
+  type RefusedSamples,
+  type RowProposal,
+  schemasOf,
+} from '../shard/row-proposal.ts';
 
 export interface Router {
   /**
    * Calls `done(null)` when a majority of replicas has stored the rows, or `done(error)` when an attempt fails after the deadline.
+   * Without an error, `refused` tells of samples that went over a limit on series. Sending these again does not help.
    * @returns a function that cancels this, without calling `done`.
    */
-  submit(shard: ShardId, proposal: RowProposal, done: (error: VedetteError | null) => void): () => void;
+  submit(
+    shard: ShardId,
+    proposal: RowProposal,
+    done: (error: VedetteError | null, refused?: RefusedSamples) => void,
+  ): () => void;
 }
 
 const { batchDeadlineMs, retryBaseMs, retryMaxMs, forwardTimeoutMs } = limits.ingest;
@@ -85,10 +95,10 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         });
       }
 
-      function settle(result: Outcome<unknown>): void {
+      function settle(result: ProposalOutcome): void {
         if (ended) return;
         leaderChange?.unsubscribe();
-        if (result.outcome === 'done') return end(null);
+        if (result.outcome === 'done') return end(null, result.value ?? undefined);
         if (result.outcome === 'notDone') lastKnownLeader = result.leader;
         if (clock.monotonic() - startedAt >= batchDeadlineMs) {
           const code = result.outcome === 'notDone' ? result.code : 'UNAVAILABLE';
@@ -113,9 +123,9 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         leaderChange?.unsubscribe();
       }
 
-      function end(error: VedetteError | null): void {
+      function end(error: VedetteError | null, refused?: RefusedSamples): void {
         cancel();
-        done(error);
+        done(error, refused);
       }
 
       tryNow();

@@ -51,7 +51,10 @@ export function createPeers(ports: PeersPorts): Peers {
       grpcAddress,
       hello,
       members: () => members,
-      welcomed: () => refusals.welcomed(id),
+      welcomed({ features }) {
+        refusals.welcomed(id);
+        ports.heardOfFeatures?.(features?.enabled ?? []);
+      },
       refused(refusalReason) {
         const verdict = refusals.refused(id, refusalReason, clock.monotonic());
         if (verdict !== null) ports.refused(verdict.error, verdict.isRemoved);
@@ -155,7 +158,7 @@ export function createPeers(ports: PeersPorts): Peers {
     changes,
     setMembers,
     repeatHello() {
-      for (const id of links.keys()) send(id, hello());
+      if (!stopped) for (const link of links.values()) link.repeatHello();
     },
     get dropped() {
       return raft.dropped + rpc.dropped;

@@ -1,5 +1,6 @@
 // The handshake between two brokers: each checks the other's hello before it sends anything else. In a hello (streams/envelope.ts),
 // `incarnation` identifies the data directory, `runId` the process, and `founding` the flags with which the cluster was founded.
+import { unreadable } from '../../core/control/features.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import type { BrokerId, ClusterId } from '../../core/ids.ts';
 import type { PeerHello } from '../../streams/envelope.ts';
@@ -70,7 +71,18 @@ export function refusalFor(
       `${self} knows ${hello.broker} at ${agreedAddress}, not at ${hello.grpcAddress}: is its data directory a copy?`,
       'ALREADY_EXISTS',
     );
-  return null;
+  return outdatedRefusal(hello, mine);
+}
+
+/** The reason to refuse a broker that cannot read the formats of the cluster, or null. */
+export function outdatedRefusal(hello: Pick<PeerHello, 'broker' | 'features'>, mine: PeerHello): RefusalReason | null {
+  const missing = unreadable(mine.features?.enabled ?? [], hello.features);
+  if (missing.length === 0) return null;
+  const { broker } = hello;
+  return {
+    code: 'FAILED_PRECONDITION',
+    reason: `${broker} runs an older version of vedette, which cannot read the formats of this cluster (${missing.join(', ')}). Upgrade ${broker} and start it again with the same data directory, or run "vedette cluster remove ${broker}"`,
+  };
 }
 
 /** '' means that the cluster is not known yet. */

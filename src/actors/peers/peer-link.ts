@@ -13,12 +13,12 @@ import type { Timer } from '../../streams/clock.ts';
 import type { PeerHello, PeerMessage } from '../../streams/envelope.ts';
 import { statePaths } from '../../streams/transition.ts';
 import { type Running, runMachine, type Untimed } from '../../streams/run-machine.ts';
-import { type RefusalReason, refusalFor } from './handshake.ts';
+import { outdatedRefusal, type RefusalReason, refusalFor } from './handshake.ts';
 import type { PeersPorts, PeerView } from './peers.ts';
 import { openPeerStream, type PeerStream, type PeerStreamPorts } from './peer-stream.ts';
 
 type LinkEvent = Untimed<PeerLinkEvent>;
-type PeerData = Pick<PeerHello, 'incarnation' | 'runId' | 'httpAddress' | 'zone'> & {
+type PeerData = Pick<PeerHello, 'incarnation' | 'runId' | 'httpAddress' | 'zone' | 'features'> & {
   readonly cluster: PeerView['cluster'];
 };
 
@@ -30,7 +30,7 @@ export interface PeerLinkPorts
   /** The hello of this broker, as of now. */
   readonly hello: () => PeerHello;
   /** Called when this broker has accepted a hello of the peer. */
-  readonly welcomed: () => void;
+  readonly welcomed: (hello: PeerHello) => void;
   /** Called when either side refuses the other's hello. Callers that peer-listener.ts refuses never reach the link. */
   readonly refused: (refusalReason: RefusalReason) => void;
   readonly received: (message: PeerMessage) => void;
@@ -45,6 +45,8 @@ export interface PeerLink {
   readonly grpcAddress: string;
   isOpen(): boolean;
   send(message: PeerMessage): void;
+  /** Sends the current hello, or ends the stream if the peer cannot read the formats that it names. */
+  repeatHello(): void;
   /** Takes a stream that the peer has opened. If this broker is the one that must dial, it ends the stream and returns false. */
   welcome(stream: PeerStream, hello: PeerHello): boolean;
   receive(stream: PeerStream, message: PeerMessage): void;
@@ -70,6 +72,8 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
   /** The reason why the last attempt failed. */
   let failure = '';
   let lastState = '';
+  /** True if the log already says that the peer must be upgraded. */
+  let wasOutdated = false;
   /** Null during the first step of the statechart. */
   let machine: Running<{ readonly value: unknown }, PeerLinkEvent> | null = null;
 
@@ -124,11 +128,15 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
     );
     const greet = (message: PeerMessage) => {
       const hello = helloOf(stream, message);
-      if (hello === null) lose(stream);
-      else establish(stream, hello);
+      if (hello === null) return lose(stream);
+      // The peer must hear of a feature before it gets data in its formats, and `repeatHello` skips a stream that is not open yet.
+      const mine = ports.hello();
+      if (mine.features?.enabled.length !== sent.features?.enabled.length) stream.send(mine);
+      establish(stream, hello);
     };
     currentStream = stream;
-    stream.send(ports.hello());
+    const sent = ports.hello();
+    stream.send(sent);
   }
 
   /** Asks the peer to dial, and learns the reason if it refuses. */
@@ -160,13 +168,21 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
     const refusalReason = refusalFor(hello, { mine: ports.hello(), members: ports.members(), dialled: id, connected });
     if (refusalReason === null) return false;
     stream.send({ kind: 'refusal', ...refusalReason });
-    ports.refused(refusalReason);
+    // Refusals can stop this broker, but an outdated peer casts no doubt on it.
+    if (outdatedRefusal(hello, ports.hello()) === null) ports.refused(refusalReason);
+    else warnOfOutdated(refusalReason);
     return true;
   }
 
+  function warnOfOutdated({ reason }: RefusalReason): void {
+    if (!wasOutdated) warn(reason);
+    wasOutdated = true;
+  }
+
   function noteHello(hello: PeerHello): void {
-    ports.welcomed();
+    wasOutdated = false;
     peerData = hello;
+    ports.welcomed(hello);
   }
 
   function establish(stream: PeerStream, hello: PeerHello): void {
@@ -207,6 +223,14 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
     send(message) {
       if (isOpen()) currentStream?.send(message);
     },
+    repeatHello() {
+      if (currentStream === null || !isOpen()) return;
+      const refusalReason = outdatedRefusal({ ...peerData, broker: id }, ports.hello());
+      if (refusalReason === null) return currentStream.send(ports.hello());
+      currentStream.send({ kind: 'refusal', ...refusalReason });
+      warnOfOutdated(refusalReason);
+      lose(currentStream);
+    },
     welcome(stream, hello) {
       if (self < id) {
         noteHello(hello);
@@ -233,6 +257,7 @@ export function createPeerLink(ports: PeerLinkPorts): PeerLink {
       incarnation: peerData.incarnation,
       zone: peerData.zone,
       cluster: peerData.cluster,
+      ...(peerData.features && { features: peerData.features }),
       state: machine === null ? 'connecting' : String(machine.snapshot.value),
     }),
     end() {

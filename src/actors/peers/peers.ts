@@ -1,5 +1,6 @@
 // The connections to all other brokers.
 import type { Observable, Subject } from 'rxjs';
+import type { BrokerFeatures } from '../../core/control/features.ts';
 import type { VedetteError } from '../../core/errors.ts';
 import type { BrokerId, ClusterId } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -20,6 +21,8 @@ export interface PeerView {
   readonly zone: string;
   /** The cluster in the peer's last hello; '' for none, null if no hello has arrived. */
   readonly cluster: ClusterId | '' | null;
+  /** As in the peer's last hello. */
+  readonly features?: BrokerFeatures;
   /** True if the peer answers, but one of the two brokers has recently refused the other's hello. */
   readonly refuses: boolean;
 }
@@ -42,7 +45,7 @@ export interface Peers {
   readonly dropped: number;
   /** Sets the members with their gRPC addresses, including this broker. Opens and ends links accordingly. */
   setMembers(members: ReadonlyMap<BrokerId, string>): void;
-  /** Sends a new hello to all connected brokers, because this broker's own data has changed. */
+  /** Sends a new hello to all connected brokers, because this broker's own data has changed. Ends the links that no longer fit. */
   repeatHello(): void;
   stop(): void;
 }
@@ -57,6 +60,8 @@ export interface PeersPorts {
   readonly random: Random;
   readonly inspector: Inspector;
   readonly warn: (message: string) => void;
+  /** Called with the features that an accepted hello names as on, before any later message of that peer. */
+  readonly heardOfFeatures?: (enabled: readonly string[]) => void;
   /** The others refuse this broker (refusals.ts): it was removed, or it never belonged to this cluster. */
   readonly refused: (error: VedetteError, isRemoved: boolean) => void;
 }

@@ -11,7 +11,7 @@
 //   2. A log is discarded only if its snapshots are damaged or too old, not if all are missing. Missing files can mean that a directory was
 //      not restored or mounted, which may affect all brokers at once. And there must be other voters, by the newest configuration that is
 //      left: the founders may be long gone.
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError, NewerFormatError, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, GroupId, LogIndex } from '../../core/ids.ts';
 import { type LogView, termAt } from '../../machines/raft/log-view.ts';
 import { inForce, type PlacedConfiguration, votersOf } from '../../machines/raft/membership.ts';
@@ -91,7 +91,7 @@ function restoreNewest({ group, saved, store }: StartPorts, log: LogView): Start
   return base === 0 ? EMPTY : null;
 }
 
-/** Returns false if the snapshot is damaged. */
+/** Returns false if the snapshot is damaged. @throws NewerFormatError */
 function tryRestore(snapshot: StoredSnapshot, saved: SavedState, position: LogIndex, store: SnapshotStore): boolean {
   const restoring = saved.restore(snapshot.meta.index);
   const reader = store.read(snapshot);
@@ -99,6 +99,7 @@ function tryRestore(snapshot: StoredSnapshot, saved: SavedState, position: LogIn
     for (let number = 0; number < snapshot.offsets.length; number++) restoring.take(reader.readSync(number).payload);
   } catch (error) {
     restoring.abandon();
+    if (error instanceof NewerFormatError) throw error;
     store.setAside(snapshot, describeError(error));
     return false;
   } finally {

@@ -1,8 +1,8 @@
 // The cluster as this broker knows it: its members, the layout of the shards, their leaders, and a client for each broker.
 import type { Observable } from 'rxjs';
 import type { BrokerId, ClusterId, HostId, Millis, ShardId } from '../../core/ids.ts';
-import type { Outcome } from '../../core/outcome.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
+import type { ProposalOutcome } from './row-proposal.ts';
 import type { Shard } from './shard.ts';
 
 export interface BrokerInfo {
@@ -49,6 +49,6 @@ export interface Directory {
     shard: ShardId,
     proposal: Uint8Array,
     timeoutMs: number,
-    done: (outcome: Outcome<unknown>) => void,
+    done: (outcome: ProposalOutcome) => void,
   ): void;
 }

@@ -11,7 +11,7 @@ import { assert } from '../../core/assert.ts';
 import type { HostRecord } from '../../core/frame.ts';
 import type { BrokerId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { notDone, type Outcome } from '../../core/outcome.ts';
+import { type NotDone, notDone, type Outcome } from '../../core/outcome.ts';
 import { sizeText } from '../../core/units.ts';
 import { nextStamp } from '../../core/trusted-time.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
@@ -19,7 +19,7 @@ import type { RaftGroup } from '../raft/raft-group.ts';
 import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';
 import type { WritableWindow } from './window/hot-window.ts';
 import { createInflightRows, filterRows } from './row-filter.ts';
-import type { RowProposal } from './row-proposal.ts';
+import type { ProposalOutcome, RefusedSamples, RowProposal } from './row-proposal.ts';
 import { recordsBytes } from './rows-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 import { SampleFilter } from './series/sample-filter.ts';
@@ -32,7 +32,7 @@ export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples'> {
 }
 
 export interface Proposer {
-  propose(proposal: LeaderProposal, done: (outcome: Outcome<unknown>) => void): void;
+  propose(proposal: LeaderProposal, done: (outcome: ProposalOutcome) => void): void;
   /** Proposes a change of a host's record. This may fail; the caller checks periodically whether it was replicated. */
   announce(update: HostUpdate): void;
   /** Leadership began or ended. Pending entries belong to the previous leadership. */
@@ -58,7 +58,7 @@ export interface ProposerPorts {
 interface Waiting {
   readonly proposal: LeaderProposal;
   readonly bytes: number;
-  readonly done: (outcome: Outcome<unknown>) => void;
+  readonly done: (outcome: ProposalOutcome) => void;
 }
 
 /** A proposed entry, and the callers that wait for it. */
@@ -67,6 +67,12 @@ interface PendingEntry {
   /** True after a timeout: all callers get `unknown`. */
   overdue: boolean;
   waiters: ((outcome: Outcome<unknown>) => void)[];
+}
+
+interface Added {
+  /** All entries that the proposal depends on. */
+  readonly waitsFor: ReadonlySet<PendingEntry>;
+  readonly refused: RefusedSamples | null;
 }
 
 const { gatherMs, batchMs, batchBytes, waitingBytesMax, proposalTimeoutMs, settleTimeoutMs } = limits.shard;
@@ -128,7 +134,10 @@ export function createProposer(ports: ProposerPorts): Proposer {
       if (taken > 0 && draft.bytes >= batchBytes) break;
       taken++;
       waitingBytes -= bytes;
-      settleWith(addProposal(proposal, entry, draft), done);
+      const { waitsFor, refused } = addProposal(proposal, entry, draft);
+      settleWith(waitsFor, (outcome) =>
+        done(outcome.outcome === 'done' ? { outcome: 'done', value: refused } : outcome),
+      );
     }
     waiting = waiting.slice(taken);
     if (draft.empty) finish(entry, { outcome: 'done', value: null });
@@ -136,8 +145,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
     if (waiting.length + announcements.size > 0) schedule();
   }
 
-  /** Adds the new rows to the entry. @returns all entries that the proposal depends on. */
-  function addProposal(proposal: LeaderProposal, entry: PendingEntry, draft: EntryDraft): Set<PendingEntry> {
+  /** Adds the new rows to the entry. */
+  function addProposal(proposal: LeaderProposal, entry: PendingEntry, draft: EntryDraft): Added {
     const waitsFor = new Set<PendingEntry>();
     const dependOnHost = (update: HostUpdate) => {
       putHost(update, entry, draft);
@@ -170,7 +179,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       draft.addSamples(record, schemas.isKnown(record.schema, ports.appliedIndex()));
       waitsFor.add(entry);
     }
-    return waitsFor;
+    return { waitsFor, refused: null };
   }
 
   function putHost(update: HostUpdate, entry: PendingEntry, draft: EntryDraft): void {
@@ -278,7 +287,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
   };
 }
 
-function notLeading(leader: BrokerId | null): Outcome<unknown> {
+function notLeading(leader: BrokerId | null): NotDone {
   return notDone(
     'UNAVAILABLE',
     leader === null ? 'the shard has no leader at the moment' : `the leader of the shard is ${leader}`,

@@ -1,6 +1,7 @@
 // Rows for the leader of a shard to propose. Between brokers, they are encoded as in rows-codec.ts, with a ShardProposal as the head.
 import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
+import type { Outcome } from '../../core/outcome.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
@@ -14,10 +15,19 @@ export interface HostHint {
 
 export interface RowProposal {
   readonly rows: readonly HostRows[];
-  /** Only once all brokers can read them. */
+  /** Only once the feature `samples` is on (core/control/features.ts). */
   readonly samples?: readonly SampleRecord[];
   readonly hosts: readonly HostHint[];
 }
+
+/** Samples that a shard's leader refused because of a limit. It stored the others of the proposal. */
+export interface RefusedSamples {
+  readonly samples: number;
+  /** Names the limit, its value, and how to raise it. */
+  readonly message: string;
+}
+
+export type ProposalOutcome = Outcome<RefusedSamples | null>;
 
 export const schemasOf = ({ rows, samples = [] }: RowProposal): ReadonlySet<Schema> =>
   new Set([...rows, ...samples].map(({ schema }) => schema));

@@ -5,6 +5,7 @@
 // Invariant: a snapshot has the state at the moment when it was started, even if entries are applied while it is written. Records and
 // schemas are never changed, only replaced, and rows that were added later are left out.
 import { assert } from '../../core/assert.ts';
+import { refuseNewerFormat } from '../../core/errors.ts';
 import type { HostRecord, HostRows, SeriesDefinition, Schema } from '../../core/frame.ts';
 import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
@@ -121,6 +122,7 @@ export function createShardDecoder(
   let totals: ShardTotals = { lastStamp: 0, rowsApplied: 0, samplesApplied: 0 };
   return {
     take(chunk) {
+      refuseNewerFormat('the snapshot of a shard', chunk[0], SERIES_FORMAT);
       assert(
         chunk[0] === FORMAT,
         () => `the snapshot has format ${chunk[0]}; this version supports ${FORMAT} and ${SERIES_FORMAT}`,

@@ -5,7 +5,7 @@ import type { AppliedEntry, HostRecord, Schema, SeriesDefinition } from '../../c
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
-import type { RowProposal } from './row-proposal.ts';
+import type { ProposalOutcome, RowProposal } from './row-proposal.ts';
 import type { SeriesStore } from './series/series-store.ts';
 import type { SampledSeries } from './window/read-series.ts';
 
@@ -93,7 +93,7 @@ export interface Shard {
   /** Allows the log to remove entries up to this one, and snapshots to leave out rows before `beforeMs`: they are stored elsewhere. */
   release(through: LogIndex, beforeMs: Millis): void;
   /** Drops known rows and proposes the others. Works only on the leader; otherwise the outcome is `notDone` and names the leader. */
-  propose(proposal: RowProposal, done: (outcome: Outcome<unknown>) => void): void;
+  propose(proposal: RowProposal, done: (outcome: ProposalOutcome) => void): void;
   /** On the leader, adds an entry that changes nothing, so that the log shows the current time. This may fail. */
   markTime(): void;
   /** Removes the rows of hosts that were deleted later. */

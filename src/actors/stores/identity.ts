@@ -10,6 +10,7 @@
 //   2. The directory of a removed broker is never used again: the cluster has moved on without it.
 //   3. A broker does not start while a recovery is unfinished: some of its groups may still belong to the old cluster and would listen
 //      to its brokers.
+import { type Feature, isFeature } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { BrokerId, ClusterId, LogIndex } from '../../core/ids.ts';
 import { isObject } from '../../core/is-object.ts';
@@ -42,6 +43,8 @@ export interface Identity {
   readonly recovering: ClusterId | '';
   readonly founding: Founding;
   readonly memberList: MemberList;
+  /** The features that the cluster has turned on. The directory may have data in their formats. */
+  readonly features: readonly Feature[];
   readonly removed: boolean;
 }
 
@@ -50,6 +53,7 @@ export interface IdentityStore {
   /** All setters are durable when they return. @throws VedetteError FAILED_PRECONDITION if the directory belongs to another cluster. */
   setCluster(cluster: ClusterId): void;
   setMemberList(memberList: MemberList): void;
+  setFeatures(features: readonly Feature[]): void;
   /** Records that this broker was removed from the cluster. */
   setRemoved(): void;
 }
@@ -75,8 +79,10 @@ export type StartMode =
 const FORMAT = 2;
 /** Used once a recovery has begun, so that older versions refuse the file: they would take the cluster for the old one. */
 const FORMAT_RECOVERED = 3;
+/** Used once a feature is on, so that release 0.1.0 refuses the directory before it takes the new formats for damage. */
+const FORMAT_WITH_FEATURES = 4;
 
-/** The contents of the file. `formerly` and `recovering` may be missing in it. `membersAt` is the index of the member list. */
+/** The contents of the file. `formerly`, `recovering` and `features` may be missing in it. `membersAt` is the index of the member list. */
 interface Stored {
   readonly format: number;
   readonly broker: string;
@@ -89,6 +95,7 @@ interface Stored {
   readonly founders: Readonly<Record<string, string>>;
   readonly members: Readonly<Record<string, string>>;
   readonly membersAt: number;
+  readonly features: readonly string[];
   readonly removed: boolean;
 }
 
@@ -108,6 +115,7 @@ const FIELDS: Readonly<Record<keyof Stored, (value: unknown) => boolean>> = {
   founders: areAddresses,
   members: areAddresses,
   membersAt: isNumber,
+  features: (value) => Array.isArray(value) && value.every(isText),
   removed: (value) => typeof value === 'boolean',
 };
 
@@ -157,6 +165,7 @@ export function openIdentity(
       recovering: '',
       founding,
       memberList,
+      features: [],
       removed: false,
     };
     save(created);
@@ -210,6 +219,9 @@ export function openIdentity(
     setMemberList(memberList) {
       if (memberList.index > identity.memberList.index) update({ memberList });
     },
+    setFeatures(features) {
+      update({ features });
+    },
     setRemoved() {
       if (!identity.removed) update({ removed: true });
     },
@@ -256,8 +268,9 @@ function withAddresses({ founding: before, memberList, ...identity }: Identity, 
 
 function storedFrom({ founding, memberList, formerly, ...rest }: Identity): Stored {
   const { members: founders, shards, replicas } = founding;
+  const format = rest.recovering === '' && formerly.length === 0 ? FORMAT : FORMAT_RECOVERED;
   return {
-    format: rest.recovering === '' && formerly.length === 0 ? FORMAT : FORMAT_RECOVERED,
+    format: rest.features.length === 0 ? format : FORMAT_WITH_FEATURES,
     ...rest,
     formerly: [...formerly],
     shards,
@@ -290,6 +303,7 @@ function identityFrom(found: Stored): Identity {
     recovering: recovering as ClusterId | '',
     founding: { members: founders, shards, replicas },
     memberList: { index: membersAt, members },
+    features: found.features.filter(isFeature),
     removed,
   };
 }
@@ -308,14 +322,17 @@ function parse(text: string, path: string): Stored {
   } catch (error) {
     throw new VedetteError('DATA_LOSS', `${path} is damaged: it is not JSON`, { cause: error });
   }
-  const found = isObject(value) ? { formerly: [], recovering: '', ...value } : {};
+  const found = isObject(value) ? { formerly: [], recovering: '', features: [], ...value } : {};
   const format = 'format' in found ? found.format : undefined;
-  if (typeof format === 'number' && format !== FORMAT && format !== FORMAT_RECOVERED)
+  if (typeof format === 'number' && format < FORMAT)
     throw unfit(
-      format > FORMAT
-        ? `${path} was written by a newer version of vedette: start that version`
-        : `${path} was written by an earlier version of vedette that is no longer supported: start with an empty directory`,
+      `${path} was written by an earlier version of vedette that is no longer supported: start with an empty directory`,
     );
+  if (
+    (typeof format === 'number' && format > FORMAT_WITH_FEATURES) ||
+    (isStored(found) && !found.features.every(isFeature))
+  )
+    throw unfit(`${path} was written by a newer version of vedette: start that version`);
   if (isStored(found)) return found;
   throw new VedetteError('DATA_LOSS', `${path} is damaged: missing or invalid ${invalidFields(found).join(', ')}`);
 }

@@ -21,6 +21,7 @@ export function statusScreen(status: ClusterStatus): string {
     `term ${term}`,
     `storage ${storage.kind} ${storage.state === 'ready' ? storage.state : paint('yellow', `${storage.state} (${storage.reason})`)}`,
     `ring ${ringVersion}`,
+    `formats ${['0.1.0', ...(status.formats?.enabled ?? [])].join('+')}`,
   ].join('   ');
   const rows = brokers.map(({ id, state, role, membership, grpc, http, zone }) => [
     cell(id),
@@ -34,11 +35,16 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${movesLine(shards)}${repairLines(brokers)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${movesLine(shards)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
 }
 
 function overloadLine({ overloaded = [] }: ClusterStatus): string {
   return overloaded.length === 0 ? '' : paint('yellow', `${overloadText(overloaded)}\n`);
+}
+
+function formatsLine({ formats }: ClusterStatus): string {
+  if (formats === undefined || formats.obstacles.length === 0) return '';
+  return paint('yellow', `new formats (${formats.pending.join(', ')}) are off: ${formats.obstacles.join('; ')}\n`);
 }
 
 function expiryLine({ certificateExpiresMs = Number.POSITIVE_INFINITY }: ClusterStatus): string {

@@ -26,6 +26,7 @@ import {
   refusedResult,
 } from './control-sessions.ts';
 import { createDocuments, type Documents } from './documents.ts';
+import { refuseNewerFormat } from '../errors.ts';
 import type { LogIndex, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { vedette } from '../proto.ts';
@@ -43,6 +44,8 @@ export interface AgreedConfig {
 
 export interface ControlState extends Omit<AgreedMembers, 'change' | 'restore' | 'encode'> {
   readonly config: AgreedConfig;
+  /** The features that the cluster has turned on (features.ts). */
+  readonly features: ReadonlySet<string>;
   /** The timestamp of the newest entry. */
   readonly stampMs: Millis;
   /** The number of client sessions (control-sessions.ts). */
@@ -111,6 +114,7 @@ export function createControlState(
   let documents = createDocuments();
   let alerts = createAlertLog();
   let audit = createAuditLog();
+  let features = new Set<string>();
   if (snapshot !== undefined) restore(snapshot);
 
   function restore(bytes: Uint8Array): void {
@@ -127,6 +131,7 @@ export function createControlState(
     documents = createDocuments(saved.documents);
     alerts = createAlertLog(saved.alerts.map(alertFromProto), saved.pastAlerts.map(alertFromProto));
     audit = createAuditLog(saved.audit);
+    features = new Set(saved.features);
   }
 
   function setConfig({ version, values }: vedette.v1.IConfigChanged): ControlResult {
@@ -143,6 +148,7 @@ export function createControlState(
   }
 
   function change(index: LogIndex, entry: Entry): ControlResult {
+    for (const feature of entry.features) features.add(feature);
     const changed = members.change(index, entry);
     if (changed !== null) return changed;
     if (entry.configChanged) return setConfig(entry.configChanged);
@@ -198,6 +204,9 @@ export function createControlState(
     get config() {
       return config;
     },
+    get features() {
+      return features;
+    },
     get stampMs() {
       return stampMs;
     },
@@ -241,6 +250,7 @@ export function createControlState(
         alerts: [...alerts.active.values()].map(alertToProto),
         pastAlerts: alerts.past.map(alertToProto),
         audit: [...audit.all],
+        features: [...features],
       }).finish();
       return formatted(SNAPSHOT_FORMAT, message);
     },
@@ -248,6 +258,7 @@ export function createControlState(
 }
 
 function decodeSnapshot(bytes: Uint8Array): vedette.v1.ControlSnapshot {
+  refuseNewerFormat('the snapshot of the control group', bytes[0], SNAPSHOT_FORMAT);
   assert(
     bytes[0] === SNAPSHOT_FORMAT,
     () => `the snapshot of the control group has format ${bytes[0]}; this version supports ${SNAPSHOT_FORMAT}`,

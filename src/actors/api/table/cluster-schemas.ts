@@ -67,6 +67,14 @@ const ClusterStatus = z.object({
     .array(z.object({ atMs: time, subject: text, state: text, message: text }))
     .describe('Recent events of the brokers, oldest first.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
+  formats: z
+    .object({
+      enabled: z.array(text).describe('The cluster uses these.'),
+      pending: z.array(text).describe('The responding broker can read these, but the cluster does not use them yet.'),
+      obstacles: z.array(text).describe('The reasons why it does not.'),
+    })
+    .exactOptional()
+    .describe('The formats that older versions cannot read. Missing in the answers of release 0.1.0.'),
   retention: Retention.exactOptional().describe(
     'Says how long the responding broker keeps samples and one-minute rollups. Missing if it has no limit, or no history.',
   ),

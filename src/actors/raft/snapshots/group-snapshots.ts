@@ -9,7 +9,7 @@
 //      still be restored. The log also holds all entries after a snapshot that is being sent.
 //   2. While the state is being replaced, nothing is applied to it, and no snapshot of it is taken.
 //   3. Every request for a snapshot gets one answer, also if the member stops. The store does not answer once it is closed.
-import { describeError, unavailable, VedetteError } from '../../../core/errors.ts';
+import { describeError, NewerFormatError, unavailable, VedetteError } from '../../../core/errors.ts';
 import type { BrokerId, ClusterId, GroupId, LogIndex, Term } from '../../../core/ids.ts';
 import { limits, type SnapshotLimits } from '../../../core/limits.ts';
 import type { RaftContext } from '../../../machines/raft/context.ts';
@@ -147,6 +147,7 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
     loading = { source, state };
     const useOlder = (error: unknown) => {
       abandonLoading();
+      if (error instanceof NewerFormatError) return ports.failed(error);
       store.setAside(snapshot, describeError(error));
       restoreFrom(others, base);
     };

@@ -20,11 +20,14 @@ const MEMBERSHIPS = ['joining', 'away', 'leaving'] as const;
 export function adminAnswers(admin: AdminService) {
   return {
     getStatus: async (): Promise<vedette.v1.IClusterStatus> => {
-      const { brokers, shards, events, overloaded = [], ...rest } = admin.status();
+      const { brokers, shards, events, overloaded = [], formats, ...rest } = admin.status();
       return {
         ...rest,
         events: [...events],
         overloaded: [...overloaded],
+        ...(formats && {
+          formats: { enabled: [...formats.enabled], pending: [...formats.pending], obstacles: [...formats.obstacles] },
+        }),
         brokers: brokers.map((broker) => ({ ...broker, storageUncertain: [...broker.storageUncertain] })),
         shards: shards.map(({ moving, ...shard }) => ({
           ...shard,
@@ -108,6 +111,13 @@ export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus
       message: message ?? '',
     })),
     ringVersion: status.ringVersion,
+    ...(status.formats && {
+      formats: {
+        enabled: status.formats.enabled ?? [],
+        pending: status.formats.pending ?? [],
+        obstacles: status.formats.obstacles ?? [],
+      },
+    }),
     ...(status.retention
       ? {
           retention: {

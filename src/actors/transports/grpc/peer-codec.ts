@@ -19,8 +19,9 @@ const KINDS = ['noop', 'data', 'configuration'] as const;
 export function encodePeerMessage(message: PeerMessage): Frame {
   switch (message.kind) {
     case 'hello': {
-      const { kind: _, broker, cluster, membersIndex, ...rest } = message;
-      return { hello: { ...rest, brokerId: broker, clusterId: cluster, membersAt: membersIndex } };
+      const { kind: _, broker, cluster, membersIndex, features: own, ...rest } = message;
+      const features = own === undefined ? null : { ...own, readable: [...own.readable], enabled: [...own.enabled] };
+      return { hello: { ...rest, features, brokerId: broker, clusterId: cluster, membersAt: membersIndex } };
     }
     case 'refusal':
       return { refusal: { code: message.code, reason: message.reason } };
@@ -107,6 +108,13 @@ export function decodePeerMessage(
       zone: hello.zone ?? '',
       membersIndex: hello.membersAt ?? 0,
       runId: hello.runId ?? '',
+      ...(hello.features && {
+        features: {
+          readable: hello.features.readable ?? [],
+          enabled: hello.features.enabled ?? [],
+          isHeld: hello.features.isHeld === true,
+        },
+      }),
     };
   }
   if (refusal)

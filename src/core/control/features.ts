@@ -1,0 +1,20 @@
+// A feature is a set of formats that older brokers cannot read. A cluster turns it on once, for good (actors/control/feature-switch.ts).
+
+/** `samples`: records of samples in proposals, log entries and snapshots (core/series). */
+export const FEATURES = ['samples'] as const;
+export type Feature = (typeof FEATURES)[number];
+
+export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
+
+/** The features in a broker's hello. A newer version may name some that this one does not know. Release 0.1.0 sends none. */
+export interface BrokerFeatures {
+  readonly readable: readonly string[];
+  /** The sender knows that its cluster has turned these on. */
+  readonly enabled: readonly string[];
+  /** True if an operator keeps the cluster from turning on more. */
+  readonly isHeld: boolean;
+}
+
+/** Returns those of the features that a broker cannot read. */
+export const unreadable = (features: readonly string[], broker: BrokerFeatures | undefined): string[] =>
+  features.filter((feature) => broker?.readable.includes(feature) !== true);
