@@ -24,8 +24,8 @@ export class TextOutput {
   }
 }
 
-/** A value with fewer parts than this is left to JSON.stringify, which needs about a millisecond for it. */
-const PARTS_MAX = 10_000;
+/** A value with fewer parts than this is left to JSON.stringify, which needs a few milliseconds for it. */
+const PARTS_MAX = 30_000;
 
 /** Counts the parts of a value, but stops above `most`. A hundred characters count as one. */
 function partsOf(value: unknown, most: number): number {
@@ -44,7 +44,7 @@ function* writeJson(output: TextOutput, value: unknown): Work<void> {
   const parts = partsOf(value, PARTS_MAX);
   if (parts <= PARTS_MAX || typeof value !== 'object' || value === null || 'toJSON' in value) {
     output.write(JSON.stringify(value) ?? 'null');
-    yield 20 * parts;
+    yield 10 * parts;
   } else if (Array.isArray(value)) {
     output.write('[');
     for (let from = 0, to = 0; from < value.length; from = to) {
@@ -58,7 +58,7 @@ function* writeJson(output: TextOutput, value: unknown): Work<void> {
       if (from > 0) output.write(',');
       if (taken > PARTS_MAX) yield* writeJson(output, value[from]);
       else output.write(JSON.stringify(value.slice(from, to)).slice(1, -1));
-      yield 20 * taken;
+      yield 10 * taken;
     }
     output.write(']');
   } else {

@@ -59,7 +59,7 @@ test('a shared aggregate goes on until its last caller has left, and a later cal
 });
 
 const numbers = (length: number): number[] => Array.from({ length }, (_, at) => (at * 7919) % 1_009);
-const series = [20_000, 3, 0, ...numbers(100)].map((length, at) => ({
+const series = [40_000, 3, 0, ...numbers(100)].map((length, at) => ({
   group: { host: `hö"st-${at}` },
   values: numbers(length),
 }));

@@ -15,7 +15,7 @@ import type { Source } from '../../streams/sink.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { PoolCallOptions } from '../api/query-client.ts';
 import { createBrokerBalancer } from './broker-balancer.ts';
-import { firstAnswer } from './first-answer.ts';
+import { firstAnswer, isTimeout } from './first-answer.ts';
 import { sleep } from '../../streams/sleep.ts';
 
 export interface KnownBroker {
@@ -60,7 +60,6 @@ const WORTH_ANOTHER_BROKER: ReadonlySet<ErrorCode> = new Set([
   'INTERNAL',
 ]);
 const isRetryable = (error: unknown): boolean => error instanceof VedetteError && WORTH_ANOTHER_BROKER.has(error.code);
-const isTimeout = (error: unknown): boolean => error instanceof VedetteError && error.code === 'DEADLINE_EXCEEDED';
 
 const { membersIntervalMs, foundingIntervalMs, callDeadlineMs, callTimeoutMs, answerTimeoutMs, callRetry } =
   limits.dashboard;

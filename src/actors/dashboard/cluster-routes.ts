@@ -4,7 +4,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { type HttpReply, reply, type Route } from '../api/http-route.ts';
 import type { BrokerPool } from './broker-pool.ts';
-import { firstAnswer } from './first-answer.ts';
+import { firstAnswer, isTimeout } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
 import { dashboardRoute, relayRoute } from '../api/route.ts';
 import { entryOf, type RouteKey, routeKeys, splitKey } from '../api/table/routes.ts';
@@ -17,6 +17,8 @@ export interface ChangeRequest {
   readonly body: unknown;
   /** The token to send instead of the process's own; null for none. */
   readonly token?: string | null;
+  /** Closes the connection, so that the broker stops a test of a rule. A change that has begun is still made. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -52,7 +54,9 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
     const answer = await firstAnswer(brokers, askOne, {
       clock,
       timeoutMs: change === undefined ? limits.dashboard.callTimeoutMs : null,
-      isRetryable: () => unknown === null,
+      signal: change?.signal,
+      // A test of a rule that has used up its time at one broker would do so at the next.
+      isRetryable: (error) => unknown === null && !(key === 'POST /api/v1/alerts/test' && isTimeout(error)),
       nameOf: ({ id }) => id,
       failureMessage: 'no broker answers over HTTP',
     }).catch((error: unknown) => {
@@ -65,12 +69,12 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
   const forwarded = routeKeys.filter((key) => entryOf(key).at === 'forwarded');
   return forwarded.map((key) => {
     const [method, path] = splitKey(key);
-    return relayRoute(key, ({ params, query, caller, body }) =>
+    return relayRoute(key, ({ params, query, caller, body, signal }) =>
       ask(
         key,
         fillPath(path, params, entryOf(key).query === undefined ? {} : query),
         // For a change, the brokers check the rights of the user, never those of the dashboard.
-        method === 'GET' ? undefined : { method, body, token: caller?.tokenText ?? null },
+        method === 'GET' ? undefined : { method, body, token: caller?.tokenText ?? null, signal },
       ),
     );
   });

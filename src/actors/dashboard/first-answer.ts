@@ -18,6 +18,9 @@ export interface FirstAnswerOptions<Candidate> {
   readonly signal?: AbortSignal | undefined;
 }
 
+export const isTimeout = (error: unknown): boolean =>
+  error instanceof VedetteError && error.code === 'DEADLINE_EXCEEDED';
+
 /** @throws VedetteError UNAVAILABLE with the error of each candidate; or an error for which `isRetryable` is false; or the reason of `signal`. */
 export function firstAnswer<Candidate, Answer>(
   candidates: readonly Candidate[],

@@ -39,6 +39,7 @@ const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds
 
 export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<void> {
   const { selection, selector, pace } = request;
+  if (!(await runPaced(matchesEither(selector), pace))) return;
   const times = timesOf(selection);
   const records = await runPaced(addTargetInfo(request, times, results), pace);
   if (!(await runPaced(selector.series(UP), pace))) return;
@@ -49,6 +50,10 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
     await runPaced(results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? [])), pace);
 }
 
+function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
+  return (yield* metric('target_info')) || (yield* metric('up'));
+}
+
 /** @returns the records of all hosts that match. */
 function* addTargetInfo(
   { shards, selector, reader }: HostSeriesRequest,
@@ -56,9 +61,7 @@ function* addTargetInfo(
   results: Results,
 ): Work<HostRecord[]> {
   const records: HostRecord[] = [];
-  const mayMatch = selector.matchers.every(
-    ({ label, op, value }) => label !== '__name__' || op !== '=' || value === 'target_info',
-  );
+  const mayMatch = yield* selector.metric('target_info');
   for (const shard of shards)
     for (const host of yield* selector.learnHosts([...shard.hosts.keys()])) {
       const record = shard.hosts.get(host);

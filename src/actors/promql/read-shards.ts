@@ -84,15 +84,16 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         const { times, values: numbers } = fn === 'series' ? NOTHING : all;
         found.push({ labels: own, values: numbers, times, has: new Uint8Array(times.length).fill(1) });
         values += times.length;
+        yield 100 + times.length;
       } else {
         const withEnds = isInstant(fn) ? { ends: endsOf(all.times, lastRowTime(host)), ...all } : all;
-        const selected = yield* selectSteps(withEnds, { ...selection, fn, rangeMs });
+        const isAsked = fn === selection.fn && rangeMs === selection.rangeMs;
+        const selected = yield* selectSteps(withEnds, isAsked ? selection : { ...selection, fn, rangeMs });
         if (selected === null) return;
         if (scale !== 1) selected.values.set(selected.values.map((value) => value * scale));
-        found.push({ labels: own, ...selected });
+        found.push({ labels: own, values: selected.values, has: selected.has });
         values += selection.steps.count;
       }
-      yield 100 + all.times.length;
       if (found.length > seriesMax)
         throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
       if (samples > samplesMax)

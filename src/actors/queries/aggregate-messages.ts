@@ -78,7 +78,8 @@ export function* aggregateResponse(
 ): Work<vedette.v1.IAggregateResponse> {
   const series: vedette.v1.IAggregateSeries[] = [];
   yield* each(result.groups, 300 + 10 * result.timestamps.length, (group) => {
-    const steps = Array.from(group.values.keys()).filter((step) => hasValue(group, step));
+    const steps: number[] = [];
+    for (let step = 0; step < group.values.length; step++) if (hasValue(group, step)) steps.push(step);
     if (steps.length === 0) return;
     const pick = (numbers: Float64Array) => steps.map((step) => numbers[step] ?? Number.NaN);
     series.push({

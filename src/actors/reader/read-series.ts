@@ -18,7 +18,7 @@ import {
   metricsOf,
   type SeriesSelector,
 } from '../../core/prometheus/selector.ts';
-import { finish, type Work } from '../../core/work.ts';
+import { each, finish, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { HotWindow } from '../shard/shard.ts';
 import type { HostSamples, HostSeries, ReadableShard, SampleQuery, SampleSet } from './reader.ts';
@@ -140,15 +140,12 @@ export function labelsIn(set: SeriesSet<HostSeries>, name: string | null, pace: 
 
 /** Matches the hosts and series that are in memory, because a read of memory cannot pause. */
 function* learnMemory(shards: readonly ReadableShard[], { selector, startMs, endMs }: SeriesQuery): Work<void> {
-  const learned = new Set<Schema>();
+  const schemas = new Set<Schema>();
   for (const { window } of shards)
-    for (const host of yield* selector.learnHosts([...window.hosts.keys()])) {
-      for (const schema of window.schemas(host, startMs, endMs)) {
-        if (!learned.has(schema)) yield* selector.learnSchema(schema);
-        learned.add(schema);
-      }
-      yield 50;
-    }
+    yield* each(yield* selector.learnHosts([...window.hosts.keys()]), 100, (host) => {
+      for (const schema of window.schemas(host, startMs, endMs)) schemas.add(schema);
+    });
+  for (const schema of schemas) yield* selector.learnSchema(schema);
 }
 
 /** Reads host by host. Rows can leave memory during each pause, so each batch is checked for that. */

@@ -8,6 +8,7 @@ import { http } from '../../actors/transports/node-http.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { whenAborted } from '../../streams/run-work.ts';
 
 const TIMEOUT_MS = 2_000;
 /** A broker gives a change six more round trips if its links are slow (control/create-admin-service.ts). This is for round trips of 2 s. */
@@ -56,6 +57,10 @@ export function createFetchJson({ token, certificates }: Credentials): FetchJson
         text(response).then((body) => resolve([response.statusCode ?? 0, body]), failed);
       });
       sent.on('error', failed);
+      sent.on(
+        'close',
+        whenAborted(change?.signal, () => sent.destroy()),
+      );
       sent.end(change?.body === undefined ? undefined : JSON.stringify(change.body));
     });
     return { status, body: JSON.parse(body) };

@@ -94,7 +94,7 @@ export function* groupsByKey(request: ReduceRequest, parts: readonly PartialGrou
 }
 
 function* valuesOf({ fn }: ReduceRequest, parts: readonly PartialGroup[]): Work<ReducedGroup> {
-  const { key, cells, sketches } = yield* mergeGroups(fn, parts);
+  const { key, cells, sketches } = (parts.length === 1 ? parts[0] : undefined) ?? (yield* mergeGroups(fn, parts));
   const steps = cells.length / CELL;
   const values = new Float64Array(steps);
   const samples = new Float64Array(steps);

@@ -3,7 +3,7 @@ import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import { labelOf, seriesKey } from '../names.ts';
 import { instanceOf, toPromqlLabels } from './series.ts';
-import { compileMatchers, resolved } from '../promql/matchers.ts';
+import { compileMatchers, type LabelsTest, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { finish, SLICE, type Work } from '../work.ts';
@@ -15,6 +15,8 @@ export interface SeriesSelector {
   /** The matching columns of a schema. */
   columnsOf(schema: Schema): readonly number[];
   series(labels: Labels): Work<boolean>;
+  /** False if no series of this metric matches. */
+  metric(name: string): Work<boolean>;
   /** @returns the hosts that match. */
   learnHosts<Host extends string>(hosts: readonly Host[]): Work<readonly Host[]>;
   learnSchema(schema: Schema): Work<readonly number[]>;
@@ -27,7 +29,17 @@ export const hostsOf = (matchers: readonly Matcher[]): readonly string[] =>
 export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector> {
   const ofHosts = matchers.filter(({ label }) => label === 'instance');
   const matchesHost = yield* compileMatchers(ofHosts);
-  const matchesSeries = yield* compileMatchers(matchers.filter(({ label }) => label !== 'instance'));
+  const matchesName = yield* compileMatchers(matchers.filter(({ label }) => label === '__name__'));
+  const matchesOthers = yield* compileMatchers(
+    matchers.filter(({ label }) => label !== 'instance' && label !== '__name__'),
+  );
+  function* slowly(labels: Labels): Work<boolean> {
+    return (yield* resolved(matchesName(labels))) && (yield* resolved(matchesOthers(labels)));
+  }
+  const matchesSeries: LabelsTest = (labels) => {
+    const answer = matchesName(labels);
+    return typeof answer === 'boolean' ? answer && matchesOthers(labels) : slowly(labels);
+  };
   const columnsCache = new WeakMap<Schema, readonly number[]>();
   const units = 20 + 5 * matchers.length;
 
@@ -65,9 +77,11 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
       yield units;
       return yield* resolved(matchesSeries(labels));
     },
+    metric: (name) => resolved(matchesName({ __name__: name })),
     *learnHosts(hosts) {
       if (ofHosts.length === 0) return hosts;
-      return (yield* filter(hosts, (host) => matchesHost(instanceOf(host)))).flatMap((at) => hosts[at] ?? []);
+      const found = new Set(yield* filter(hosts, (host) => matchesHost(instanceOf(host))));
+      return hosts.filter((_, at) => found.has(at));
     },
     learnSchema,
   };

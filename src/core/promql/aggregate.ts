@@ -85,10 +85,19 @@ function* choose(op: string, members: readonly StepSeries[], counts: Float64Arra
   for (const [step, count] of counts.entries()) {
     if (count < 1) continue;
     const valueOf = (at: number): number => members[at]?.values[step] ?? 0;
+    const compare = (a: number, b: number): number => compareValues(valueOf(a), valueOf(b), op === 'topk' ? -1 : 1);
     let present: number[] = [];
-    yield* each(members.keys(), 5, (at) => members[at]?.has[step] === 1 && present.push(at));
-    if (op !== 'limitk')
-      present = yield* sorted(present, 5, (a, b) => compareValues(valueOf(a), valueOf(b), op === 'topk' ? -1 : 1));
+    // Only the best k matter. Once there are that many, a series that does not beat the worst of them need not be sorted.
+    let worst = -1;
+    for (let at = 0; at < members.length; at++) {
+      if (members[at]?.has[step] !== 1) continue;
+      if (present.length < count) {
+        if (worst < 0 || compare(at, worst) > 0) worst = at;
+      } else if (op === 'limitk' || compare(at, worst) >= 0) continue;
+      present.push(at);
+    }
+    yield 5 * members.length;
+    if (op !== 'limitk') present = yield* sorted(present, 5, compare);
     for (const at of present.slice(0, count)) {
       const member = chosen[at];
       if (member === undefined) continue;

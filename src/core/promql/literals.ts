@@ -31,6 +31,8 @@ export function promqlNumber(text: string): number {
 
 /** Formats a number as Prometheus does in JSON and in labels. */
 export function numberText(value: number): string {
+  // In this range, JavaScript writes no exponent.
+  if (Math.abs(value) >= 1e-6 && Math.abs(value) < 1e21) return String(value);
   if (value === Number.POSITIVE_INFINITY) return '+Inf';
   if (value === Number.NEGATIVE_INFINITY) return '-Inf';
   if (Object.is(value, -0)) return '-0';

@@ -28,7 +28,7 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
   const last = to - 1;
   if (last - from < 1) return undefined;
   let growth = at(values, last) - at(values, from);
-  if (isCounter) for (const drop of dropsIn(window)) growth += at(values, drop - 1);
+  if (isCounter) growth = withResets(window, growth);
   const span = seconds(at(times, last) - at(times, from));
   const between = span / (last - from);
   let before = seconds(at(times, from) - startMs);
@@ -41,18 +41,18 @@ function extrapolated(window: Window, isCounter: boolean, isRate: boolean): numb
   return growth * (isRate ? factor / seconds(endMs - startMs) : factor);
 }
 
-/** Resets of a counter between samples of the window. */
-function dropsIn({ drops, from, to }: Window): readonly number[] {
-  if (drops.length === 0) return drops;
-  let [low, high] = [0, drops.length];
+/** Adds what a counter has lost by its resets between samples of the window. */
+function withResets({ values, drops, from, to }: Window, growth: number): number {
+  let low = 0;
+  let high = drops.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((drops[middle] ?? 0) <= from) low = middle + 1;
     else high = middle;
   }
-  let end = low;
-  while (end < drops.length && (drops[end] ?? 0) < to) end++;
-  return drops.slice(low, end);
+  let sum = growth;
+  for (; low < drops.length && (drops[low] ?? 0) < to; low++) sum += at(values, (drops[low] ?? 0) - 1);
+  return sum;
 }
 
 /** The sum with its rounding error, as in accumulators.ts. */

@@ -69,10 +69,9 @@ export function* selectSteps(
   selection: Selection,
   varying: readonly Float64Array[] = [],
 ): Work<Selected | null> {
-  const { fn, rangeMs, offsetMs, atMs, steps, parameters } = selection;
+  const { fn, steps } = selection;
   checkWindows(selection, times.length);
   const result = { values: new Float64Array(steps.count), has: new Uint8Array(steps.count) };
-  const compute = RANGE_FUNCTIONS[fn];
   const window: Window = {
     times,
     values,
@@ -83,15 +82,30 @@ export function* selectSteps(
     evalTimeMs: 0,
     drops: dropsOf(fn, values),
   };
-  let found = false;
+  const progress = { step: 0, units: 0 };
+  do {
+    computeSteps(window, ends, selection, varying, result, progress);
+    yield progress.units + (progress.step === steps.count ? 150 + times.length : 0);
+  } while (progress.step < steps.count);
+  return result.has.includes(1) ? result : null;
+}
+
+/** Continues at `progress.step` for one slice of work. It is no generator, because V8 makes the loops of plain functions faster. */
+function computeSteps(
+  window: Window,
+  ends: Samples['ends'],
+  { fn, rangeMs, offsetMs, atMs, steps, parameters }: Selection,
+  varying: readonly Float64Array[],
+  result: Selected,
+  progress: { step: number; units: number },
+): void {
+  const { times, values } = window;
+  const compute = RANGE_FUNCTIONS[fn];
   // `rate` and `increase` visit only the resets of a window.
   const perSample = unitsPerSample(fn) + window.drops.length / (times.length + 1);
-  let units = 50 + times.length;
-  for (let step = 0; step < steps.count; step++) {
-    if (units >= SLICE) {
-      yield units;
-      units = 0;
-    }
+  let { step } = progress;
+  let units = 0;
+  for (; step < steps.count && units < SLICE; step++) {
     window.evalTimeMs = timeOf(steps, step);
     window.endMs = (atMs ?? window.evalTimeMs) - offsetMs;
     window.startMs = window.endMs - rangeMs;
@@ -112,10 +126,9 @@ export function* selectSteps(
     if (value === undefined) continue;
     result.values[step] = value;
     result.has[step] = 1;
-    found = true;
   }
-  yield units;
-  return found ? result : null;
+  progress.step = step;
+  progress.units = units;
 }
 
 function dropsOf(fn: string, values: Float64Array): number[] {
