@@ -10,10 +10,13 @@ import type {
   RowStore,
   RowOfSecond,
 } from '../../src/actors/redis/row-store.ts';
+import type { ResultCache } from '../../src/actors/redis/result-cache.ts';
+import { until } from '../support/until.ts';
 import type { ClusterId, HostId } from '../../src/core/ids.ts';
 
 export interface RowStoreUnderTest {
   readonly store: RowStore;
+  readonly results: ResultCache;
   /** Loses all data. */
   flush(): Promise<void>;
   /** Removes some rows of a host, as if the server had evicted them. */
@@ -108,6 +111,17 @@ export function rowStoreContract(name: string, setUp: () => Promise<RowStoreUnde
     assert.equal(await store.write(1, { ...hostWrite(A, 2, 2, now - 1), rows: gone }), []);
     assert.equal(await store.range(A, 0, now, 9), []);
     assert.is(await store.readSecond(A, now), null);
+  });
+
+  test('a cached result has the same bytes, until it is removed', async ({ world: { results } }) => {
+    const bytes = Uint8Array.from({ length: 256 }, (_, at) => at);
+    const get = () => promised<Uint8Array | null>((done) => results.get('b1:1', done));
+    assert.is(await get(), null);
+    results.put('b1:1', bytes);
+    await until('the result is there', async () => (await get()) !== null);
+    assert.equal([...((await get()) ?? [])], [...bytes]);
+    results.remove('b1:1');
+    await until('the result is gone', async () => (await get()) === null);
   });
 
   test('a former leader cannot write', async ({ world }) => {

@@ -9,6 +9,7 @@ rowStoreContract('in memory', async () => {
   const store = createMemoryRowStore(createRealClock(), 900_000);
   return {
     store,
+    results: store.results,
     flush: async () => store.content.clear(),
     evict: async (host, seconds) => seconds.forEach((second) => store.content.get(host)?.rows.delete(second)),
     stop: async () => {},

@@ -13,6 +13,7 @@ import { until } from './until.ts';
 
 export interface StoreOverRedis {
   readonly store: RowStore;
+  readonly results: Redis['results'];
   readonly primary: Redis['primary'];
   /** The states that the first connection to the primary has had, in order. */
   readonly states: readonly string[];
@@ -41,19 +42,20 @@ export async function openStore(url: string, isAway?: 'away'): Promise<StoreOver
       if (states.at(-1) !== state) states.push(state);
     },
   });
-  const { store, primary, replicas } = redis;
+  const { store, results, primary, replicas } = redis;
   const isReady = () => primary.state === 'ready' && (replicas === null || replicas.state === 'ready');
   if (isAway === undefined) await until(`a connection to ${url}`, isReady);
-  return { store, primary, states, warnings, stop: redis.stop };
+  return { store, results, primary, states, warnings, stop: redis.stop };
 }
 
 /** For the contract tests of stores. */
 export const storeOver = (start: () => Promise<RedisDeployment>) => async (): Promise<RowStoreUnderTest> => {
   const { servers, url, stop } = await start();
-  const { store, stop: close } = await openStore(url);
+  const { store, results, stop: close } = await openStore(url);
   const layout = redisLayout('monitor:', url.startsWith('redis+cluster:'));
   return {
     store,
+    results,
     async flush() {
       for (const server of servers) await server.cli('flushall').catch(() => 'a replica follows its primary');
       await until('empty replicas', async () =>
