@@ -19,7 +19,7 @@ const PORT = 18_700;
 const ACK_MAX_MS = 1_000;
 const PROBE_EVERY_MS = 100;
 const BURST = 60;
-const { stepsMax, valuesMax, seriesMax, regexSizeMax, depthMax, lengthMax } = limits.promql;
+const { stepsMax, valuesMax, seriesMax, regexSizeMax, depthMax } = limits.promql;
 
 const flags = benchFlags('promql', { seconds: 1 });
 const report = createReport('promql', flags);
@@ -56,8 +56,9 @@ const groups: Readonly<Record<string, readonly Request[]>> = {
         .fill(`(${Array(150).fill('1').join('+')})`)
         .join('+'),
     ),
-    once(`bench_gauge_0{instance=~"${'.*h'.repeat(Math.floor(Math.min(lengthMax, regexSizeMax) / 3) - 20)}"}`),
-    once(`bench_gauge_0{instance=~"${'(.*){1000}'.repeat(9)}"}`),
+    once(`bench_gauge_0{instance=~"${'.*h'.repeat(Math.floor(regexSizeMax / 3) - 20)}"}`),
+    once(`bench_gauge_0{instance=~"${'(.*){950}'.repeat(2)}"}`),
+    once(`bench_gauge_0{instance=~"(${Array.from({ length: 3_000 }, (_, at) => `host-${at}`).join('|')}).*"}`),
     once(ALL),
     once(`${ALL}[20s]`),
     overSteps('bench_gauge_0{instance=~"host-[1-8]?[0-9]"}'),
@@ -111,15 +112,16 @@ const probing = setInterval(() => {
   }
 }, PROBE_EVERY_MS);
 await sleep(5_000);
-const termsBefore = await terms();
 let isGood = true;
 
 async function measure(name: string, run: () => Promise<readonly string[]>): Promise<void> {
   report.progress(name);
+  const termsBefore = await terms();
   acks = [];
   const outcomes = await run();
   await sleep(ACK_MAX_MS);
   const latencies = await Promise.all(acks);
+  const newTerms = (await terms()) - termsBefore;
   const slowest = Math.max(...latencies);
   const counts: Record<string, number> = {};
   for (const outcome of outcomes) counts[outcome] = (counts[outcome] ?? 0) + 1;
@@ -127,16 +129,17 @@ async function measure(name: string, run: () => Promise<readonly string[]>): Pro
   const summary = Object.entries(counts).map(([outcome, count]) => `${count} ${outcome}`);
   report.row(
     name,
-    `${ms(slowest).padStart(9)} ${`${Math.round(resident / 1e6)} MB`.padStart(9)}   ${summary.join(', ')}`,
-    { slowest, resident, counts },
+    `${ms(slowest).padStart(11)} ${String(newTerms).padStart(9)} ${`${Math.round(resident / 1e6)} MB`.padStart(9)}   ${summary.join(', ')}`,
+    { slowest, newTerms, resident, counts },
   );
   isGood &&=
     latencies.length > 0 &&
     slowest < ACK_MAX_MS &&
+    newTerms === 0 &&
     outcomes.every((outcome) => ['success', 'timeout', 'too large'].includes(outcome));
 }
 
-report.heading('queries', 'slowest ack    memory   answers');
+report.heading('queries', 'slowest ack new terms    memory   answers');
 await measure('none', () => sleep(5_000).then(() => []));
 for (const [name, requests] of Object.entries(groups))
   await measure(name, async () => {
@@ -150,10 +153,8 @@ await measure(`${BURST} at once`, () =>
     Array.from({ length: BURST }, (_, at) => ask(heavy[Math.floor((at * heavy.length) / BURST)] ?? once('1'))),
   ),
 );
-const elections = (await terms()) - termsBefore;
-report.row('new terms', String(elections), { elections });
 clearInterval(probing);
 for (const lane of lanes) lane.close();
 await brokers.stop();
 report.end();
-process.exit(isGood && elections === 0 ? 0 : 1);
+process.exit(isGood ? 0 : 1);

@@ -75,7 +75,7 @@ test('a query that could not end in time is refused before it starts, but panels
     ['quantile_over_time(0.5, vector(time()%977)[10h:1s])', /quantile_over_time would read about .* use a longer step/],
     [`x{a=~"${'(.*a){1000}'.repeat(100)}"}`, /instructions; at most 40000 are allowed: use fewer counts/],
     [`x{${'a=~"(a.){999}",'.repeat(100)}}`, /instructions; at most 40000/],
-    [`label_replace(vector(1), "a", "", "", "(?i)${'[B-\\\\x{1e942}]'.repeat(100)}")`, /instructions; at most 40000/],
+    [`label_replace(vector(1), "a", "", "", "(?i)${'[B-\\\\x{1e942}]'.repeat(100)}")`, /instructions; at most 8000/],
     [`${'-'.repeat(2_500)}x`, /more than 1200 levels/],
   ] as const;
   for (const [text, message] of table) assert.throws(() => query(text, 10_000_000, 1_000), message);
@@ -88,6 +88,20 @@ test('a query that could not end in time is refused before it starts, but panels
     `${'-'.repeat(1_100)}vector(1)`,
   ])
     assert.is(query(text, month, step).value.type, 'vector');
+});
+
+test('a long list of alternatives matches the same as a short one', () => {
+  const hosts = Array.from({ length: 1_500 }, (_, at) => `web-${at}.eu`).join('|');
+  const store = createPromqlStore();
+  for (const instance of ['web-0.eu:80', 'web-777.eu:80', 'web-1499.eu:80', 'web-1500.eu:80', 'web-3.eu', 'web-4xeu'])
+    store.add({ __name__: 'x', instance }, [{ time: 0, value: 1 }]);
+  const matching = (pattern: string) => {
+    const { value } = store.query(`x{instance=~"${pattern}"}`, { startMs: 0, endMs: 0, stepMs: 0 });
+    return value.type === 'vector' ? value.series.map(({ labels }) => labels['instance']) : null;
+  };
+  assert.equal(matching(`(${hosts}):.*`), ['web-0.eu:80', 'web-777.eu:80', 'web-1499.eu:80']);
+  assert.equal(matching(hosts), ['web-3.eu', 'web-4xeu']);
+  assert.throws(() => matching(`(${hosts})+`), /at most 8000 are allowed/);
 });
 
 test('a query that would fill the memory is refused', () => {

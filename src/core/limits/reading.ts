@@ -160,10 +160,14 @@ export const promql = {
   samplesMax: 100_000_000,
   /** Units of work (core/work.ts) for the windows of one function such as `quantile_over_time`. They take about as long as `deadlineMs`. */
   windowUnitsMax: 3_000_000_000,
-  /** Instructions of a regular expression. Counts such as `{1000}` are needed to get more out of a query of `lengthMax`. */
-  regexSizeMax: 40_000,
-  /** Instructions × characters of one match. At worst, they take about 0.1 s. */
-  regexStepsMax: 4_000_000,
+  /**
+   * Instructions of one regular expression, which is compiled in about 40 ms without a pause, and of all matchers in a query. A matcher with a
+   * long list of alternatives is compiled in parts, and the first limit is for each part.
+   */
+  regexSizeMax: 8_000,
+  regexSizesMax: 40_000,
+  /** Instructions × characters of one match. At worst, they take about 50 ms. */
+  regexStepsMax: 2_000_000,
   /** Parts of a query inside each other; `a + b + c` has three levels. The stack has room for about twice as many. */
   depthMax: 1_200,
   /** How long a selector waits for a broker that is not connected, as a multiple of the timeout of an aggregate. */

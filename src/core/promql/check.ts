@@ -44,7 +44,7 @@ export function typeOf(expr: Expr): ValueType {
 /** @throws VedetteError INVALID_ARGUMENT that says where the types do not fit; UNIMPLEMENTED for functions that are not supported. */
 export function* checkTypes(text: string, expr: Expr): Work<void> {
   const fail = (at: Expr, message: string) => promqlError(text, at, message);
-  const { regexSizeMax } = limits.promql;
+  const { regexSizesMax } = limits.promql;
   let regexSizes = 0;
 
   function* expect(part: Expr, type: ValueType, where: string): Work<void> {
@@ -97,8 +97,8 @@ export function* checkTypes(text: string, expr: Expr): Work<void> {
     switch (part.type) {
       case 'selector': {
         for (const { op, value } of part.matchers) if (op.endsWith('~')) regexSizes += regexSize(value);
-        if (regexSizes > regexSizeMax)
-          throw fail(part, tooLarge('the regular expressions of the query need', regexSizes));
+        if (regexSizes > regexSizesMax)
+          throw fail(part, tooLarge('the regular expressions of the query need', regexSizes, regexSizesMax));
         const matches = yield* compileMatchers(part.matchers);
         if (yield* resolved(matches({})))
           throw fail(part, 'vector selector must contain at least one non-empty matcher');

@@ -1,7 +1,7 @@
 // Label matchers.
 import { labelOf } from '../names.ts';
 import type { Work } from '../work.ts';
-import { COMPILE_UNITS, compileRegex, regexSize } from './regex.ts';
+import { COMPILE_UNITS, compileRegex, partsOfRegex, type Regex, regexSize } from './regex.ts';
 import type { Labels } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
@@ -20,13 +20,20 @@ function* compileText(pattern: string): Work<ValueTest> {
     yield 5 * pattern.length;
     return (value) => choices.has(value);
   }
-  const regex = compileRegex(pattern);
-  yield COMPILE_UNITS * regexSize(pattern);
+  const parts: Regex[] = [];
+  for (const part of partsOfRegex(pattern)) {
+    parts.push(compileRegex(part));
+    yield COMPILE_UNITS * regexSize(part);
+  }
   const known = new Map<string, boolean>();
   function* match(value: string): Work<boolean> {
-    const matches = regex.match(value) !== null;
+    let matches = false;
+    for (const regex of parts) {
+      matches = regex.match(value) !== null;
+      yield regex.unitsFor(value);
+      if (matches) break;
+    }
     known.set(value, matches);
-    yield regex.unitsFor(value);
     return matches;
   }
   return (value) => known.get(value) ?? match(value);

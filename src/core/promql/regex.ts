@@ -46,8 +46,25 @@ export function regexSize(pattern: string): number {
 
 const shown = (pattern: string): string => JSON.stringify(pattern.length > 100 ? `${pattern.slice(0, 100)}…` : pattern);
 
-export const tooLarge = (whatNeeds: string, size: number): string =>
-  `${whatNeeds} about ${size} instructions; at most ${regexSizeMax} are allowed: use fewer counts such as {100}, and fewer Unicode classes`;
+export const tooLarge = (whatNeeds: string, size: number, sizeMax: number): string =>
+  `${whatNeeds} about ${size} instructions; at most ${sizeMax} are allowed: use fewer counts such as {100}, fewer Unicode classes, or a shorter pattern`;
+
+const PART_LENGTH = 1_500;
+/** Alternatives without groups or classes: alone, or in a group that is not repeated, with a short text before and after it. */
+const ALTERNATIVES =
+  /^(?:([^()[\]]{0,100}(?<!\\)\((?:\?:)?)(?!\?)([^()[\]]*)((?<!\\)\)(?![*+?{])[^]{0,100})|([^()[\]]*))$/;
+
+/** Splits a long pattern such as `(a|b|c|d):.*` into `(a|b):.*` and `(c|d):.*`. A text matches the pattern if it matches a part. */
+export function partsOfRegex(pattern: string): readonly string[] {
+  const found = pattern.length <= PART_LENGTH || /\\[Q|]/.test(pattern) ? null : ALTERNATIVES.exec(pattern);
+  if (found === null) return [pattern];
+  const [, before = '', inGroup, after = '', alone = ''] = found;
+  const parts: string[] = [];
+  for (const alternative of (inGroup ?? alone).split('|'))
+    if ((parts.at(-1)?.length ?? PART_LENGTH) >= PART_LENGTH) parts.push(alternative);
+    else parts.push(`${parts.pop()}|${alternative}`);
+  return parts.map((part) => before + part + after);
+}
 
 export interface Regex {
   /** The most units of work that `match` takes for this text. */
@@ -63,7 +80,7 @@ export interface Regex {
 export function compileRegex(pattern: string): Regex {
   const estimate = regexSize(pattern);
   if (estimate > regexSizeMax)
-    throw invalidArgument('query', tooLarge(`the regular expression ${shown(pattern)} needs`, estimate));
+    throw invalidArgument('query', tooLarge(`the regular expression ${shown(pattern)} needs`, estimate, regexSizeMax));
   let regex: RE2JS;
   try {
     regex = RE2JS.compile(`^(?s:${pattern})$`);
