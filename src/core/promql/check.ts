@@ -4,7 +4,7 @@ import { limits } from '../limits.ts';
 import type { Work } from '../work.ts';
 import { signatureOf, UNSUPPORTED_FUNCTIONS, type ValueType } from './functions.ts';
 import { compileMatchers, resolved } from './matchers.ts';
-import { regexSize, tooLarge } from './regex.ts';
+import { partsOfRegex, regexSize, tooLarge } from './regex.ts';
 import { type Aggregation, type Binary, type Call, COMPARISONS, type Expr, SET_OPERATORS } from './syntax.ts';
 import { promqlError, unsupported } from './syntax-errors.ts';
 
@@ -96,7 +96,8 @@ export function* checkTypes(text: string, expr: Expr): Work<void> {
     yield 50;
     switch (part.type) {
       case 'selector': {
-        for (const { op, value } of part.matchers) if (op.endsWith('~')) regexSizes += regexSize(value);
+        for (const { op, value } of part.matchers)
+          if (op.endsWith('~')) for (const regex of partsOfRegex(value)) regexSizes += regexSize(regex);
         if (regexSizes > regexSizesMax)
           throw fail(part, tooLarge('the regular expressions of the query need', regexSizes, regexSizesMax));
         const matches = yield* compileMatchers(part.matchers);
