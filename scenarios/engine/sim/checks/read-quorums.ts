@@ -66,7 +66,8 @@ export function createReadQuorums({ names, who }: CheckedGroup, moment: () => nu
       const name = names[member] as BrokerId;
       for (const { heard, uncertain } of members) {
         const repliedAt = uncertain.get(name);
-        if (repliedAt !== undefined) heard.set(name, repliedAt);
+        // The member may have answered again while the record of its repair was being written.
+        if (repliedAt !== undefined) heard.set(name, Math.max(repliedAt, heard.get(name) ?? 0));
         uncertain.delete(name);
       }
     },
