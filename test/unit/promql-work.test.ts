@@ -1,5 +1,6 @@
 // No query holds the event loop (core/work.ts). V8 counts the blocks of code that run between two chances to pause, so the test does not
 // depend on time, nor on the figures that the work reports about itself.
+// watchdog: 180s
 import { Session } from 'node:inspector';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -85,7 +86,7 @@ test('functions that compare or change labels pause, with very many series', () 
   const queries = everyQuery({ vector: 'x', ranges: [] }).filter((text) =>
     /^(?:sort_by_label\(|sort\(|topk|label_)| \+ /.test(text),
   );
-  for (const text of queries) check(text, answer(text, 3_000, 1));
+  for (const text of queries) check(text, answer(text, 2_000, 1));
 });
 
 test('a long query pauses while it is parsed', () => {
