@@ -71,7 +71,7 @@ function* planGroups(
   const missingThroughMs = evictedThrough(shards, matchNames(request.hosts), request);
   const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory.schemas);
   const steps = stepsOf(request);
-  const cells = hostGroups.keys.length * seriesGroups.keys.length * steps;
+  const cells = hostGroups.count * seriesGroups.keys.length * steps;
   const { cellsMax } = limits.compute;
   if (cells > cellsMax)
     throw invalidArgument(
@@ -79,10 +79,10 @@ function* planGroups(
       `the result may have ${cells} values; at most ${cellsMax} are allowed: use fewer groups or a longer step`,
     );
   const { slabs, headers } = memory;
-  const sizes = { hostGroups: hostGroups.keys.length, seriesGroups: seriesGroups.keys.length };
+  const sizes = { hostGroups: hostGroups.count, seriesGroups: seriesGroups.keys.length };
   const keyOf = (group: number): readonly string[] | null => {
     if (group < 0) return null;
-    const host = hostGroups.keys[Math.floor(group / sizes.seriesGroups)];
+    const host = hostGroups.keyOf(Math.floor(group / sizes.seriesGroups));
     return joinedKey(seriesGroups.keys[group % sizes.seriesGroups], host);
   };
   return {
@@ -106,15 +106,17 @@ function describeHosts(
   const hosts = new Int32Array(hostNumbers).fill(-1);
   const groups = new Groups();
   const isByHostOnly = by.length === 1 && by[0] === 'host';
-  for (const { window, hosts: records } of shards) {
-    for (const [host, { number }] of window.hosts) {
-      if (!isWanted(host)) continue;
+  // A top k needs the keys of only a few hosts, so they are made later.
+  const names: string[] = [];
+  for (const { window, hosts: records } of shards)
+    window.hosts.forEach(({ number }, host) => {
+      if (!isWanted(host)) return;
       hosts[number] = isByHostOnly
-        ? groups.keys.push([host]) - 1
+        ? names.push(host) - 1
         : groups.numberOf(hostKey(by, host, records.get(host)?.labels));
-    }
-  }
-  return { hosts, groups };
+    });
+  const keyOf = (group: number) => (isByHostOnly ? [names[group]] : groups.keys[group]);
+  return { hosts, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };
 }
 
 function* describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {

@@ -31,10 +31,12 @@ export function evictedThrough(
   { startMs, endMs }: TimeRange,
 ): Millis | null {
   let evicted: Millis | null = null;
+  // Unlike a loop over the entries, this allocates nothing for each host.
   for (const { window } of shards)
-    for (const [host, { floor }] of window.hosts)
+    window.hosts.forEach(({ floor }, host) => {
       if (floor !== null && startMs <= floor && isWanted(host))
         evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
+    });
   return evicted;
 }
 
