@@ -2,6 +2,8 @@
 import { createInlinePool, type ReducePool } from '../../src/actors/compute/reduce-pool.ts';
 import { createReader } from '../../src/actors/reader/create-reader.ts';
 import { createThreadPool } from '../../src/actors/compute/thread-pool.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
@@ -34,6 +36,7 @@ function fill({ flags, report }: QueryBench, endMs: number) {
   const shards = Array.from({ length: flags.shards }, (_, id) => ({
     id,
     window: createHotWindow(budget),
+    series: new SeriesStore(new SeriesMemory(() => 0)),
     hosts: new Map(),
   }));
   const fleet = createFleet(flags.hosts, flags.metrics);

@@ -12,7 +12,7 @@ import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
 import { series } from '../support/fake-shard.ts';
 import { THROWS } from '../support/reduce-worker.ts';
-import { hostRows } from '../support/rows.ts';
+import { emptyStore, hostRows } from '../support/rows.ts';
 
 /** A job without rows. `steps` tells the function in test/support/reduce-worker.ts what to do. */
 export const emptyJob = (steps: number, slabs: readonly SharedArrayBuffer[] = []): Job => ({
@@ -54,7 +54,7 @@ export function reducePoolContract(name: string, create: () => ReducePool, faili
       top: { k: 1, lowest: false, rest: true },
     };
     const { reduce } = createReader({ budget, pool });
-    const reducing = reduce([{ id: 0, window, hosts: new Map() }], request);
+    const reducing = reduce([{ id: 0, window, series: emptyStore(), hosts: new Map() }], request);
     // Emptying the window must not take the rows away from the running query.
     window.takeOver(createHotWindow(budget));
     const { groups, rest } = finish(merge(request, [await reducing]));

@@ -27,7 +27,7 @@ import type { Pace } from '../../src/streams/run-work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
-import { hostRows } from '../support/rows.ts';
+import { emptyStore, hostRows } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('reader');
@@ -82,7 +82,7 @@ function open(fromMs: number, files: Files | null) {
   const hosts = new Map(
     HOSTS.map((host) => [host, { host, state: 'online', labels: { zone: host === 'a' ? 'eu' : 'us' } }]),
   );
-  const shard = { id: 0, window, hosts } as unknown as Shard;
+  const shard = { id: 0, window, series: emptyStore(), hosts } as unknown as Shard;
   return { reader: createReader({ budget, pool: createInlinePool(reduce), files }), shard, window };
 }
 
@@ -252,7 +252,8 @@ test('a host with many series is read in batches, and the caller can cancel the 
 test('rows that leave memory while a read pauses are reported as missing', async () => {
   const { reader, shard, window } = open(0, null);
   const set = await reader.samples([shard], { ...EVERYTHING, thinnings: [] }, GO_ON);
-  for await (const _ of set.batches) window.begin('c' as HostId, RANGE.endMs, EVICTED);
+  window.begin('c' as HostId, RANGE.endMs, EVICTED);
+  for await (const batch of set.batches) assert.ok(batch.length > 0);
   assert.equal(set.missingThroughMs(), EVICTED);
 });
 

@@ -1,4 +1,6 @@
 // Builds encoded rows from plain numbers.
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import type { HostRows, SampleRecord, Schema, SeriesDefinition } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
@@ -37,3 +39,5 @@ export function sampleRecord(
     values: Float64Array.from(samples, ([, , value]) => value),
   };
 }
+
+export const emptyStore = (): SeriesStore => new SeriesStore(new SeriesMemory(() => Number.POSITIVE_INFINITY));

@@ -25,6 +25,7 @@ import { parsePromql } from '../../src/core/promql/parse.ts';
 import { finish } from '../../src/core/work.ts';
 import { runPromqlScript } from '../support/promql-script.ts';
 import { createPromqlStore } from '../support/promql-store.ts';
+import { emptyStore } from '../support/rows.ts';
 
 const test = suite('PromQL');
 const OWN = fileURLToPath(new URL('../promql/', import.meta.url));
@@ -130,7 +131,7 @@ function evictedShard(now: number): Shard {
   const record = { host, labels: { zone: 'eu' }, state: 'offline', firstSeenMs: 0, lastSeenMs: now, stateSinceMs: now };
   const window = createHotWindow(budget);
   window.begin(host, now, now - 1);
-  return { id: 0, hosts: new Map([[host, record]]), window } as unknown as Shard;
+  return { id: 0, hosts: new Map([[host, record]]), window, series: emptyStore() } as unknown as Shard;
 }
 
 const budget = createWindowBudget(() => 0);

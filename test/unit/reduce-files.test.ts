@@ -11,12 +11,13 @@ import { reduce as reduceJob } from '../../src/core/compute/reduce.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import type { PartialResult } from '../../src/core/compute/partial.ts';
 import { invalidArgument, unavailable } from '../../src/core/errors.ts';
+import { emptyStore } from '../support/rows.ts';
 
 const test = suite('reduce-files');
 
 const NOTHING: PartialResult = { groups: [], groupsWithValue: 0, missingThroughMs: null };
 const window = { hosts: new Map([['web-1', { number: 0, floor: 60_000 }]]) };
-const shard = { id: 0, hosts: new Map(), window } as unknown as ReadableShard;
+const shard = { id: 0, hosts: new Map(), window, series: emptyStore() } as unknown as ReadableShard;
 const budget = createWindowBudget(() => 0);
 
 /** A history that waits one turn of the event loop, as if it were reading the log, and then calls `reduce`. */

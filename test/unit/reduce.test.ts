@@ -19,7 +19,7 @@ import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
 import { bruteForce, type Sample } from '../support/brute-force.ts';
 import { hostRecord } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
+import { emptyStore, hostRows } from '../support/rows.ts';
 import { fc } from '../support/fast-check.ts';
 
 const test = suite('reduce');
@@ -71,6 +71,8 @@ type Block = typeof block extends Arbitrary<infer T> ? T : never;
 function fleetOf(blocks: readonly Block[]) {
   const budgets = [createWindowBudget(() => 1e9, SLAB), createWindowBudget(() => 1e9, SLAB)] as const;
   const shards = budgets.map((budget) => ({
+    id: 0,
+    series: emptyStore(),
     budget,
     window: createHotWindow(budget),
     hosts: new Map<HostId, HostRecord>(),

@@ -11,7 +11,7 @@ import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import { finish } from '../../src/core/work.ts';
 import { series } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
+import { emptyStore, hostRows } from '../support/rows.ts';
 import { fc } from '../support/fast-check.ts';
 
 const test = suite('window budget');
@@ -77,7 +77,7 @@ test('a query sees the same rows until it ends, whatever is added, evicted or dr
         } else if (step.kind === 'begin') {
           const request = sumUntil(time);
           const memory = budget.read(request.startMs, request.endMs);
-          const shards = windows.map((window) => ({ window, hosts: new Map() }));
+          const shards = windows.map((window) => ({ id: 0, window, series: emptyStore(), hosts: new Map() }));
           const { job, nameGroups: name } = finish(plan(request, shards, memory, budget.numbers));
           const expected = sumsOf(windows, time);
           const check = () => {

@@ -5,6 +5,8 @@ import type { HistoryLevel, HistoryStore, StoredHost } from '../../../src/actors
 import { placeSteps } from '../../../src/actors/reader/reduce-files.ts';
 import { decodeProposal, encodeProposal } from '../../../src/actors/shard/row-proposal.ts';
 import { createSchemaCache } from '../../../src/actors/shard/schemas.ts';
+import { SeriesMemory } from '../../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../../src/actors/shard/series/series-store.ts';
 import { createHotWindow, type WritableWindow } from '../../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../src/actors/shard/window/window-budget.ts';
 import { reduce } from '../../../src/core/compute/reduce.ts';
@@ -25,6 +27,7 @@ export interface StoredPart {
 export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Number.POSITIVE_INFINITY): HistoryStore {
   const budget = createWindowBudget(() => Number.MAX_SAFE_INTEGER);
   const memory = { budget, pool: createInlinePool(reduce) };
+  const series = new SeriesStore(new SeriesMemory(() => 0));
 
   const storedThrough = (shard: ShardId) =>
     Math.max(0, ...parts.filter((part) => part.shard === shard).map(({ last }) => last));
@@ -67,7 +70,12 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       withWindow(shards, recent, async (window) => {
         const endMs = Math.min(request.endMs, beforeMs - 1);
         const clipped = { ...request, endMs, top: null };
-        const all = await reduceMemory(memory, [{ window, hosts: recordsOf(hosts) }], clipped, () => null);
+        const all = await reduceMemory(
+          memory,
+          [{ id: 0, window, series, hosts: recordsOf(hosts) }],
+          clipped,
+          () => null,
+        );
         return { ...all, groups: all.groups.map((group) => placeSteps(group, 0, stepsOf(request))) };
       }),
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>

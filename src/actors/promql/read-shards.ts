@@ -86,7 +86,8 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         values += times.length;
         yield 100 + times.length;
       } else {
-        const withEnds = isInstant(fn) ? { ends: endsOf(all.times, lastRowTime(host)), ...all } : all;
+        const withEnds =
+          isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
         const isAsked = fn === selection.fn && rangeMs === selection.rangeMs;
         const selected = yield* selectSteps(withEnds, isAsked ? selection : { ...selection, fn, rangeMs });
         if (selected === null) return;

@@ -4,6 +4,7 @@ import { type HostId, type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
+import type { Pace } from '../../streams/run-work.ts';
 import type { Reader } from '../reader/reader.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
@@ -65,14 +66,19 @@ function parseNext(next: string): { startMs: Millis; endMs: Millis } {
 }
 
 /** @throws VedetteError NOT_FOUND for a host that was never seen, and like `Reader.rows`. */
-export async function readPage(reader: Reader, shard: Shard, query: RowsQuery): Promise<vedette.v1.IMetricsResponse> {
+export async function readPage(
+  reader: Reader,
+  shard: Shard,
+  query: RowsQuery,
+  pace: Pace,
+): Promise<vedette.v1.IMetricsResponse> {
   const { host, metrics, maxRows, ownRows } = query;
-  const newest = reader.newest(shard, host);
-  if (newest === undefined && !shard.hosts.has(host))
+  if (reader.newest(shard, host) === undefined && !shard.hosts.has(host))
     throw new VedetteError('NOT_FOUND', `there is no host ${JSON.stringify(host)}`, { field: 'host_id' });
+  const newest = query.range === null ? await reader.newestRow(shard, host, metrics, pace) : undefined;
   const range = query.range ?? (newest === undefined ? null : { startMs: newest, endMs: newest });
   if (range === null || range.startMs > range.endMs) return answer(query, NO_ROWS, null);
-  const read = limitValues(await reader.rows(shard, { host, ...range, metrics, maxRows, ownRows }));
+  const read = limitValues(await reader.rows(shard, { host, ...range, metrics, maxRows, ownRows }, pace));
   const last = read.timestamps.at(-1);
   return answer(query, read, read.more && last !== undefined ? `${last + 1} ${range.endMs}` : null);
 }

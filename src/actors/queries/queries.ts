@@ -1,5 +1,6 @@
 // Queries for the rows of a host, and the lists of hosts and brokers. A replica on this broker answers, or another broker.
 import type { Clock } from '../../streams/clock.ts';
+import { createPace } from '../../streams/run-work.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { isEventual } from './check-request.ts';
@@ -27,11 +28,11 @@ export interface QueriesPorts {
 export function createQueries({ directory, clock, reach, reader }: QueriesPorts): Queries {
   const hosts = createListHosts(directory, clock, reach, reader);
 
-  const getMetrics: Queries['getMetrics'] = async (request, { forwarded }) => {
+  const getMetrics: Queries['getMetrics'] = async (request, { forwarded, signal }) => {
     const query = parseRowsQuery(request, clock.now());
     const reading: ShardQuery<vedette.v1.IMetricsResponse> = {
       async readReplica(replica) {
-        const page = await readPage(reader, replica, query);
+        const page = await readPage(reader, replica, query, createPace(clock, signal));
         // The rows leave memory with their shard.
         if (directory.shards.get(replica.id) !== replica) throw unavailable(`shard ${replica.id} has moved`);
         return page;

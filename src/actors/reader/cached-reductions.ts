@@ -13,7 +13,7 @@ import type { PartialResult } from '../../core/compute/partial.ts';
 import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import { crc32c } from '../../core/crc32c.ts';
 import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchNames, sameLabels } from '../../core/names.ts';
 import { finish } from '../../core/work.ts';
@@ -36,6 +36,12 @@ interface Watched {
   readonly hasHost: (host: HostId) => boolean;
   /** Null until the result is computed. */
   written: { readonly id: string; readonly bytes: number; readonly checksum: number } | null;
+}
+
+/** The ascending times of rows or samples. */
+interface Added {
+  readonly host: HostId;
+  readonly timestamps: readonly Millis[] | Float64Array;
 }
 
 const { resultsMax, resultBytesMax, bytesMax } = limits.redis.cache;
@@ -70,7 +76,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
       for (const one of watched) drop(one);
       records = new Map(shard.hosts);
     };
-    function apply({ rows, hosts }: AppliedEntry): void {
+    function apply({ rows, samples, hosts }: AppliedEntry): void {
       for (const record of hosts) {
         const before = records.get(record.host);
         const isDeleted = record.state === 'retired';
@@ -82,8 +88,12 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
         for (const one of watched) if (one.hasHost(record.host) && (changesRows || usesLabels(one.request))) drop(one);
       }
       if (watched.size === 0) return;
-      const oldestMs = rows.reduce((ms, { timestamps: [first = ms] }) => Math.min(ms, first), Number.POSITIVE_INFINITY);
-      for (const one of watched) if (one.request.endMs >= oldestMs && hasRowsOf(one, rows)) drop(one);
+      const added: readonly Added[] = [...rows, ...samples.map(({ host, times }) => ({ host, timestamps: times }))];
+      const oldestMs = added.reduce(
+        (ms, { timestamps }) => Math.min(ms, timestamps[0] ?? ms),
+        Number.POSITIVE_INFINITY,
+      );
+      for (const one of watched) if (one.request.endMs >= oldestMs && hasRowsOf(one, added)) drop(one);
     }
     merge(shard.applied, shard.restored).subscribe({
       next: (entry) => (entry === undefined ? dropAll() : apply(entry)),
@@ -134,5 +144,5 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
 const usesLabels = ({ by, labels }: ReduceRequest): boolean =>
   Object.keys(labels).length > 0 || by.some((name) => !NOT_LABELS.includes(name));
 
-const hasRowsOf = ({ request: { startMs, endMs }, hasHost }: Watched, rows: AppliedEntry['rows']): boolean =>
+const hasRowsOf = ({ request: { startMs, endMs }, hasHost }: Watched, rows: readonly Added[]): boolean =>
   rows.some(({ host, timestamps }) => hasHost(host) && timestamps.some((time) => time >= startMs && time <= endMs));

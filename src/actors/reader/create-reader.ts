@@ -9,11 +9,13 @@ import type { PublishedAggregates } from '../redis/published-aggregates.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import { createCachedReductions, type WatchedShard } from './cached-reductions.ts';
 import { reduceMemory } from './plan.ts';
+import { listLabels, listSeries } from './list-series.ts';
 import { readRows } from './read-rows.ts';
-import { labelsIn, listSeries, readSamples } from './read-series.ts';
+import { readSamples } from './read-series.ts';
 import type { ReadableShard, Reader } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
+import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
   /** Null unless queries are answered from Redis. */
@@ -39,14 +41,24 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   }
 
   return {
-    rows: (shard, query) => readRows(sources, query.ownRows || isOwnHost(query.host) ? null : redis, shard, query),
-    newest: ({ window }, host) => window.newest(host),
+    rows: (shard, query, pace = WITHOUT_PAUSES) =>
+      readRows({ ...sources, pace }, query.ownRows || isOwnHost(query.host) ? null : redis, shard, query),
+    newestRow: (shard, host, metrics, pace) => runPaced(newestRowOf(shard, host, metrics), pace),
+    newest({ window, series }, host) {
+      const [rowMs, sampleMs = Number.NEGATIVE_INFINITY] = [window.newest(host), series.hosts.get(host)?.newest];
+      return sampleMs > (rowMs ?? Number.NEGATIVE_INFINITY) ? sampleMs : rowMs;
+    },
     series: (shards, query, pace) => listSeries(sources, shards, query, pace),
-    labels: async (shards, query, name, pace) => labelsIn(await listSeries(sources, shards, query, pace), name, pace),
+    labels: (shards, query, name, pace) => listLabels(sources, shards, query, name, pace),
     samples: (shards, query, pace) => readSamples(sources, shards, query, pace),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
-      const hosts = () => shards.flatMap((shard) => [...shard.window.hosts.keys(), ...shard.hosts.keys()]);
+      const hosts = () =>
+        shards.flatMap(({ window, series, hosts }) => [
+          ...window.hosts.keys(),
+          ...series.hosts.keys(),
+          ...hosts.keys(),
+        ]);
       await runPaced(learnNames(request.hosts, hosts), pace);
       const compute = () => reduce(shards, request, pace);
       return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);

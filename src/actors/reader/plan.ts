@@ -1,19 +1,19 @@
 // Reduces the rows in memory. `plan` turns a request into a job for `reduce` (core/compute/job.ts). It runs on the main thread, so it only
 // looks at hosts and schemas. `reduce` finds the chunks itself.
 import { cached } from '../../core/cached.ts';
-import { invalidArgument } from '../../core/errors.ts';
 import type { Schema } from '../../core/frame.ts';
-import { limits } from '../../core/limits.ts';
 import { matchNames, matchSeries } from '../../core/names.ts';
 import { CELL } from '../../core/compute/cells.ts';
 import type { Job, Reduced } from '../../core/compute/job.ts';
 import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts';
-import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
-import type { Shard } from '../shard/shard.ts';
+import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
 import { each, mapped, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { later } from './find-series.ts';
+import type { ReadableShard } from './reader.ts';
+import { findStoredHosts, reduceStored } from './reduce-stored.ts';
 import { evictedThrough, type Sources } from './sources.ts';
 
 export interface Plan {
@@ -22,17 +22,32 @@ export interface Plan {
   nameGroups(reduced: Reduced): Work<PartialResult>;
 }
 
-/** Takes the rows that are in memory at the time of the call. @throws VedetteError INVALID_ARGUMENT, and like `ReducePool.run`. */
+/**
+ * Takes the rows that are in memory at the time of the call. Hosts with series in the store are left to reduce-stored.ts. A group may be in
+ * the result several times. @throws VedetteError INVALID_ARGUMENT, and like `ReducePool.run`.
+ */
 export async function reduceMemory(
   { budget, pool }: Pick<Sources, 'budget' | 'pool'>,
-  shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
+  shards: readonly ReadableShard[],
   request: ReduceRequest,
   pace: Pace,
 ): Promise<PartialResult> {
   const memory = budget.read(request.startMs, request.endMs);
   try {
     const { job, nameGroups } = await runPaced(plan(request, shards, memory, budget.numbers), pace);
-    return await runPaced(nameGroups(await pool.run(job)), pace);
+    const stored = await runPaced(findStoredHosts(shards, request), pace);
+    for (const { id, shard } of stored) {
+      const number = shard.window.hosts.get(id)?.number;
+      if (number !== undefined) job.hosts[number] = -1;
+    }
+    const ofRows = await runPaced(nameGroups(await pool.run(job)), pace);
+    if (stored.length === 0) return ofRows;
+    const others = await runPaced(reduceStored(stored, request), pace);
+    return {
+      groups: ofRows.groups.concat(others.groups),
+      groupsWithValue: ofRows.groupsWithValue + others.groupsWithValue,
+      missingThroughMs: later(ofRows.missingThroughMs, others.missingThroughMs),
+    };
   } finally {
     memory.release();
   }
@@ -44,7 +59,7 @@ export async function reduceMemory(
  */
 export function* plan(
   request: ReduceRequest,
-  shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
+  shards: readonly ReadableShard[],
   memory: WindowMemory,
   hostNumbers: number,
 ): Work<Plan> {
@@ -62,7 +77,7 @@ export function* plan(
 
 function* planGroups(
   request: ReduceRequest,
-  shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
+  shards: readonly ReadableShard[],
   memory: WindowMemory,
   hostNumbers: number,
 ): Work<Plan> {
@@ -71,13 +86,7 @@ function* planGroups(
   const missingThroughMs = evictedThrough(shards, matchNames(request.hosts), request);
   const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory.schemas);
   const steps = stepsOf(request);
-  const cells = hostGroups.count * seriesGroups.keys.length * steps;
-  const { cellsMax } = limits.compute;
-  if (cells > cellsMax)
-    throw invalidArgument(
-      'by',
-      `the result may have ${cells} values; at most ${cellsMax} are allowed: use fewer groups or a longer step`,
-    );
+  checkCells(hostGroups.count * seriesGroups.keys.length * steps);
   const { slabs, headers } = memory;
   const sizes = { hostGroups: hostGroups.count, seriesGroups: seriesGroups.keys.length };
   const keyOf = (group: number): readonly string[] | null => {
@@ -97,11 +106,7 @@ function* planGroups(
   };
 }
 
-function describeHosts(
-  { hosts: patterns, by }: ReduceRequest,
-  shards: Iterable<Pick<Shard, 'window' | 'hosts'>>,
-  hostNumbers: number,
-) {
+function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly ReadableShard[], hostNumbers: number) {
   const isWanted = matchNames(patterns);
   const hosts = new Int32Array(hostNumbers).fill(-1);
   const groups = new Groups();

@@ -2,20 +2,41 @@
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, seriesKey } from '../../core/names.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
+import { later } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 import { filesOrMemory, type Sources } from './sources.ts';
+import { readStoredRows } from './stored-rows.ts';
+
+type PacedSources = Sources & { readonly pace: Pace };
 
 const NO_ROWS: WindowRead = { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };
 
 export async function readRows(
-  sources: Sources,
+  sources: PacedSources,
   redis: RedisReads | null,
   shard: Shard,
   query: RowQuery,
 ): Promise<WindowRead> {
   if (redis === null) return readOwnRows(sources, shard, query);
+  if (!shard.series.hosts.has(query.host)) return readPreferringRedis(sources, redis, shard, query);
+  // Samples of one time arrive in several requests, so only a read of all of them could tell whether Redis has the whole row.
+  const own = await readOwnRows(sources, shard, query);
+  const lostMs = own.missingThroughMs;
+  if (lostMs === null) return own;
+  const older = await readPreferringRedis(sources, redis, shard, { ...query, endMs: lostMs });
+  if (older.more || lostMs >= query.endMs) return older;
+  return join(older, await readOwnRows(sources, shard, { ...query, startMs: lostMs + 1 }), query.maxRows);
+}
+
+async function readPreferringRedis(
+  sources: PacedSources,
+  redis: RedisReads,
+  shard: Shard,
+  query: RowQuery,
+): Promise<WindowRead> {
   const keptMs = Math.max(query.startMs, redis.keptFromMs());
   // After a flush, Redis gets only the rows that are still in the log. So it may lack any row that is in a file.
   const storedMs = Math.min(floorOf(shard, query.host), sources.files?.storedThroughMs(shard.id) ?? 0);
@@ -28,7 +49,7 @@ export async function readRows(
 
 /** Reads the rows from `fromMs` on from Redis, as far as it has them. */
 async function readWithRedis(
-  sources: Sources,
+  sources: PacedSources,
   redis: RedisReads,
   shard: Shard,
   query: RowQuery,
@@ -59,25 +80,31 @@ function lacksRows({ timestamps, more }: WindowRead, { window }: ReadableShard, 
   return own.timestamps.some((time) => !copied.has(time));
 }
 
-const floorOf = ({ window }: ReadableShard, host: HostId): Millis =>
-  window.hosts.get(host)?.floor ?? Number.NEGATIVE_INFINITY;
+const floorOf = ({ window, series }: ReadableShard, host: HostId): Millis =>
+  later(window.hosts.get(host)?.floor ?? null, series.hosts.get(host)?.floor ?? null) ?? Number.NEGATIVE_INFINITY;
 
 /** Reads files and memory. */
-function readOwnRows(sources: Sources, shard: ReadableShard, query: RowQuery): Promise<WindowRead> {
+function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuery): Promise<WindowRead> {
   const { host, startMs, endMs, metrics, maxRows } = query;
-  const inMemory = (fromMs: Millis) => shard.window.read(host, fromMs, endMs, matchSeries(metrics), maxRows);
+  const inMemory = async (fromMs: Millis) =>
+    shard.series.hosts.has(host)
+      ? runPaced(readStoredRows(shard, { ...query, startMs: fromMs }), sources.pace)
+      : shard.window.read(host, fromMs, endMs, matchSeries(metrics), maxRows);
   const floor = floorOf(shard, host);
   return filesOrMemory(
     sources.files,
     Number.isFinite(floor) && startMs <= floor ? floor : null,
     async (files) => {
-      // Must come before the first `await`, because more rows may leave memory meanwhile.
-      const newer = inMemory(floor + 1);
       const record = shard.hosts.get(host);
       // If a host of this name was deleted, the rows before `since` are that host's.
       const since = record?.forgottenIndex === undefined ? Number.NEGATIVE_INFINITY : record.firstSeenMs;
       const range = { startMs: Math.max(startMs, since), endMs: Math.min(floor, endMs) };
-      return join(await files.read({ shard: shard.id, host, ...range, metrics, maxRows }), newer, maxRows);
+      // Memory does not wait for the files, because more rows may leave it meanwhile.
+      const [newer, older] = await Promise.all([
+        inMemory(floor + 1),
+        files.read({ shard: shard.id, host, ...range, metrics, maxRows }),
+      ]);
+      return join(older, newer, maxRows);
     },
     () => inMemory(startMs),
   );
@@ -87,10 +114,14 @@ function readOwnRows(sources: Sources, shard: ReadableShard, query: RowQuery): P
 function join(older: WindowRead, newer: WindowRead, maxRows: number): WindowRead {
   if (older.more || newer === NO_ROWS) return older;
   if (older === NO_ROWS) return newer;
+  // The older rows would get a gap for each series that only the newer ones have.
+  const gaps = older.timestamps.length * (newer.columns.length - older.columns.length);
+  if (gaps > limits.queries.valuesMax) return { ...older, more: true };
   const all = new Float64Array(older.timestamps.length + newer.timestamps.length);
   all.set(older.timestamps);
   all.set(newer.timestamps, older.timestamps.length);
-  const timestamps = all.slice(0, maxRows);
+  const fitting = Math.ceil(limits.queries.valuesMax / older.columns.length);
+  const timestamps = all.slice(0, Math.min(maxRows, Math.max(older.timestamps.length, fitting)));
   const columns = new Map<string, WindowColumn>();
   const put = ({ series, values }: WindowColumn, at: number) => {
     const key = seriesKey(series);

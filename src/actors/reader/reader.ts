@@ -1,7 +1,7 @@
 // The reader gives the data of this broker's replicas to all kinds of queries. Only it knows where the data is. This file is all that queries
 // may import of it (scripts/walls.mjs).
 //
-//   host pages ─ rows ───────────────────┐           ┌─ memory: the windows of the shards
+//   host pages ─ rows ───────────────────┐           ┌─ memory: the windows and the series stores of the shards
 //   PromQL ─ samples, series, labels ────┼─ reader ──┼─ files, and the log for rows that are in no file yet
 //   aggregates, top k ─ reduce ──────────┘           └─ Redis, with `?read=redis`
 //
@@ -17,7 +17,7 @@ import type { Labels, Samples } from '../../core/promql/samples.ts';
 import type { Pace } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 
-export type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts'>;
+export type ReadableShard = Pick<Shard, 'id' | 'window' | 'series' | 'hosts'>;
 
 /** Both ends are included. */
 export interface TimeRange {
@@ -58,7 +58,8 @@ export interface HostSeries {
   readonly labels: Labels;
 }
 
-export type HostSamples = HostSeries & Pick<Samples, 'times' | 'values'>;
+/** The `ends` are the times of stale markers. A series that came as rows has no markers, and no `ends`. */
+export type HostSamples = HostSeries & Samples;
 
 /** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
 export interface SeriesSet<Series> {
@@ -75,8 +76,10 @@ export interface SampleSet extends SeriesSet<HostSamples> {
 
 export interface Reader {
   /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
-  rows(shard: Shard, query: RowQuery): Promise<WindowRead>;
-  /** The time of the host's newest row. */
+  rows(shard: Shard, query: RowQuery, pace?: Pace): Promise<WindowRead>;
+  /** The time of the row that shows the host's current values. @param metrics as in `RowQuery`. */
+  newestRow(shard: ReadableShard, host: HostId, metrics: readonly string[], pace: Pace): Promise<Millis | undefined>;
+  /** The time of the host's newest row or sample. */
   newest(shard: ReadableShard, host: HostId): Millis | undefined;
   /** The series that have samples in the range, or shortly before or after it. */
   series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;

@@ -16,7 +16,9 @@ import type { StoredHost } from '../history/history-store.ts';
 import { rowsInWindow } from '../history/rows-in-memory.ts';
 import { reduceMemory } from './plan.ts';
 import type { ReadableShard } from './reader.ts';
+import { findStoredHosts } from './reduce-stored.ts';
 import { cutAfter, type Files, type Sources, storedHosts } from './sources.ts';
+import { firstStoredRows } from './stored-rows.ts';
 
 /** Most series have a sample within this time. Looking further takes longer. */
 const NEXT_MS = 60_000;
@@ -72,9 +74,15 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
   const newer =
     borderMs > endMs ? null : reduceMemory(reduction, shards, { ...request, startMs: cut, top: null }, pace);
   const hosts = storedHosts(shards, request.hosts);
-  const next = newer === null || request.fn.kind !== 'increase' ? [] : firstRows(shards, hosts, request, cut);
+  const needsNext = newer !== null && request.fn.kind === 'increase';
+  const next = needsNext ? firstRows(shards, hosts, request, cut) : [];
   const beforeMs = cutAfter(borderMs - 1);
-  const older = files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next });
+  const older = (async () => {
+    const after = { ...request, startMs: cut };
+    for (const host of needsNext ? await runPaced(findStoredHosts(shards, after), pace) : [])
+      for (const rows of await runPaced(firstStoredRows(host, after), pace)) next.push(rows);
+    return files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next });
+  })();
   // Await both together, because an unhandled rejection of either one would end the process.
   const [stored, inMemory] = await Promise.all([older, newer]);
   const stepAt = (time: Millis) => (stepMs === null ? 0 : Math.floor(time / stepMs) - Math.floor(startMs / stepMs));
@@ -88,7 +96,7 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
     const wait = pace(CELL * stepsOf(request));
     if (wait !== null) await wait;
   }
-  return { groups, missingThroughMs: stored.missingThroughMs };
+  return { groups, missingThroughMs: inMemory?.missingThroughMs ?? stored.missingThroughMs };
 }
 
 /** Moves the cells of a group to a later step, with empty steps around them. */

@@ -8,7 +8,6 @@ import { MINUTE_MS } from '../../core/units.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import type { StoredHost } from '../history/history-store.ts';
-import type { Shard } from '../shard/shard.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import type { ReadableShard, TimeRange } from './reader.ts';
 
@@ -26,14 +25,14 @@ export interface Sources {
 
 /** Returns the time up to which rows in the range have left memory (a host's `floor`); null if all of them are still in memory. */
 export function evictedThrough(
-  shards: Iterable<Pick<Shard, 'window'>>,
+  shards: readonly ReadableShard[],
   isWanted: (host: HostId) => boolean,
   { startMs, endMs }: TimeRange,
 ): Millis | null {
   let evicted: Millis | null = null;
   // Unlike a loop over the entries, this allocates nothing for each host.
-  for (const { window } of shards)
-    window.hosts.forEach(({ floor }, host) => {
+  for (const hosts of shards.flatMap(({ window, series }) => [window.hosts, series.hosts]))
+    hosts.forEach(({ floor }, host) => {
       if (floor !== null && startMs <= floor && isWanted(host))
         evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
     });

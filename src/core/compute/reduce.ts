@@ -1,4 +1,5 @@
 // Reduces rows (job.ts) in TypeScript. This is used if the native function is missing; tests check that both give the same results.
+// The samples of the series store are always added by `addSamples`.
 import { addExtreme, addMoment, addSquare, addTo, CELL, mergeCell, valueOf } from './cells.ts';
 import { type Job, type Reduced, REST, type Top } from './job.ts';
 import { bucketOf, mergeSketches, type Sketch, tally } from './sketch.ts';
@@ -62,8 +63,8 @@ function columnsBySeries({ schemas, columns }: Job, chunks: readonly Chunk[]): M
 }
 
 interface Samples {
-  readonly times: readonly number[];
-  readonly values: readonly number[];
+  readonly times: ArrayLike<number>;
+  readonly values: ArrayLike<number>;
 }
 
 /** The samples of one series of one host in time order. If two have the same time, the one applied later counts. */
@@ -90,44 +91,70 @@ function samplesOf({ startMs, endMs }: Job, columns: readonly Column[]): Samples
   return { times: sorted.map(([time]) => time), values: sorted.map(([, value]) => value) };
 }
 
-function createGroups(job: Job) {
-  const { fn, startMs, stepMs, steps, hostGroups, seriesGroups, top } = job;
-  const { kind } = fn;
-  const firstStep = Math.floor(startMs / stepMs);
-  const cells = new Float64Array(hostGroups * seriesGroups * steps * CELL);
+export interface Accumulators {
+  readonly cells: Float64Array;
   /** For quantiles: the bucket of each sample, by cell. */
-  const buckets = new Map<number, number[]>();
+  readonly buckets: Map<number, number[]>;
+}
 
-  function addValue(cell: number, time: number, value: number): void {
-    const at = cell * CELL;
-    const isFirst = cells[at] === 0;
-    cells[at] = (cells[at] ?? 0) + 1;
-    if (kind === 'min' || kind === 'max') addExtreme(cells, at + 1, kind === 'max', isFirst, value);
-    else if (kind === 'first' || kind === 'last') addMoment(cells, at, kind === 'last', time, value, 0, 1);
-    else if (kind === 'quantile') {
-      addExtreme(cells, at + 1, false, isFirst, value);
-      addExtreme(cells, at + 2, true, isFirst, value);
-      const cellBuckets = buckets.get(cell);
-      if (cellBuckets === undefined) buckets.set(cell, [bucketOf(value)]);
-      else cellBuckets.push(bucketOf(value));
-    } else {
-      addTo(cells, at + 1, value);
-      if (kind === 'stddev') addSquare(cells, at + 3, value);
-    }
+/** Adds the samples of one series, which must be within the steps, to the cells of a group. */
+export function addSamples(
+  { fn: { kind }, startMs, stepMs, steps }: Pick<Job, 'fn' | 'startMs' | 'stepMs' | 'steps'>,
+  into: Accumulators,
+  group: number,
+  samples: Samples,
+): void {
+  const { times, values } = samples;
+  const firstStep = Math.floor(startMs / stepMs);
+  for (let from = 0; from < times.length; ) {
+    const step = steps === 1 ? 0 : Math.floor((times[from] ?? 0) / stepMs);
+    const cell = group * steps + (steps === 1 ? 0 : step - firstStep);
+    const next = (step + 1) * stepMs;
+    let to = steps === 1 ? times.length : from + 1;
+    while (to < times.length && (times[to] ?? 0) < next) to++;
+    if (kind === 'rate' || kind === 'increase') addGrowth(kind, into.cells, cell * CELL, samples, from, to);
+    else for (let at = from; at < to; at++) addValue(kind, into, cell, times[at] ?? 0, values[at] ?? 0);
+    from = to;
   }
+}
 
-  /** A counter that falls must have been reset to zero. The growth since the last sample before this step counts for this step. */
-  function addGrowth(cell: number, { times, values }: Samples, from: number, to: number): void {
-    const at = cell * CELL;
-    cells[at] = (cells[at] ?? 0) + to - from;
-    const base = Math.max(0, from - 1);
-    if (to - base < 2) return;
-    let growth = (values[to - 1] ?? 0) - (values[base] ?? 0);
-    for (let n = base + 1; n < to; n++) if ((values[n] ?? 0) < (values[n - 1] ?? 0)) growth += values[n - 1] ?? 0;
-    const seconds = ((times[to - 1] ?? 0) - (times[base] ?? 0)) / 1000;
-    addTo(cells, at + 1, kind === 'rate' ? growth / seconds : growth);
-    cells[at + 3] = (cells[at + 3] ?? 0) + 1;
+type Kind = Job['fn']['kind'];
+
+function addValue(kind: Kind, { cells, buckets }: Accumulators, cell: number, time: number, value: number): void {
+  const at = cell * CELL;
+  const isFirst = cells[at] === 0;
+  cells[at] = (cells[at] ?? 0) + 1;
+  if (kind === 'min' || kind === 'max') addExtreme(cells, at + 1, kind === 'max', isFirst, value);
+  else if (kind === 'first' || kind === 'last') addMoment(cells, at, kind === 'last', time, value, 0, 1);
+  else if (kind === 'quantile') {
+    addExtreme(cells, at + 1, false, isFirst, value);
+    addExtreme(cells, at + 2, true, isFirst, value);
+    const cellBuckets = buckets.get(cell);
+    if (cellBuckets === undefined) buckets.set(cell, [bucketOf(value)]);
+    else cellBuckets.push(bucketOf(value));
+  } else {
+    addTo(cells, at + 1, value);
+    if (kind === 'stddev') addSquare(cells, at + 3, value);
   }
+}
+
+/** A counter that falls must have been reset to zero. The growth since the last sample before this step counts for this step. */
+function addGrowth(kind: Kind, cells: Float64Array, at: number, { times, values }: Samples, from: number, to: number) {
+  cells[at] = (cells[at] ?? 0) + to - from;
+  const base = Math.max(0, from - 1);
+  if (to - base < 2) return;
+  let growth = (values[to - 1] ?? 0) - (values[base] ?? 0);
+  for (let n = base + 1; n < to; n++) if ((values[n] ?? 0) < (values[n - 1] ?? 0)) growth += values[n - 1] ?? 0;
+  const seconds = ((times[to - 1] ?? 0) - (times[base] ?? 0)) / 1000;
+  addTo(cells, at + 1, kind === 'rate' ? growth / seconds : growth);
+  cells[at + 3] = (cells[at + 3] ?? 0) + 1;
+}
+
+function createGroups(job: Job) {
+  const { fn, steps, hostGroups, seriesGroups, top } = job;
+  const { kind } = fn;
+  const into: Accumulators = { cells: new Float64Array(hostGroups * seriesGroups * steps * CELL), buckets: new Map() };
+  const { cells, buckets } = into;
 
   const sketchOf = (cell: number): Sketch => tally(Int32Array.from(buckets.get(cell) ?? []));
   const isEmpty = (group: number): boolean => {
@@ -136,19 +163,7 @@ function createGroups(job: Job) {
   };
 
   return {
-    add(group: number, samples: Samples): void {
-      const { times, values } = samples;
-      for (let from = 0; from < times.length; ) {
-        const step = steps === 1 ? 0 : Math.floor((times[from] ?? 0) / stepMs);
-        const cell = group * steps + (steps === 1 ? 0 : step - firstStep);
-        const next = (step + 1) * stepMs;
-        let to = from + 1;
-        while (to < times.length && (steps === 1 || (times[to] ?? 0) < next)) to++;
-        if (kind === 'rate' || kind === 'increase') addGrowth(cell, samples, from, to);
-        else for (let at = from; at < to; at++) addValue(cell, times[at] ?? 0, values[at] ?? 0);
-        from = to;
-      }
-    },
+    add: (group: number, samples: Samples): void => addSamples(job, into, group, samples),
     finish(): Reduced {
       const all = Array.from({ length: hostGroups * seriesGroups }, (_, group) => group).filter((g) => !isEmpty(g));
       const sketches = all.map((group) =>

@@ -39,6 +39,16 @@ export const stepsOf = ({ startMs, endMs, stepMs }: Range): number =>
 export const firstStepOf = ({ startMs, stepMs }: Range): Millis =>
   stepMs === null ? startMs : Math.floor(startMs / stepMs) * stepMs;
 
+/** @param cells groups × steps. @throws VedetteError INVALID_ARGUMENT naming `by`. */
+export function checkCells(cells: number): void {
+  const { cellsMax } = limits.compute;
+  if (cells > cellsMax)
+    throw invalidArgument(
+      'by',
+      `the result may have ${cells} values; at most ${cellsMax} are allowed: use fewer groups or a longer step`,
+    );
+}
+
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function checkRequest(request: ReduceRequest): void {
   const { by, startMs, endMs, stepMs, top } = request;

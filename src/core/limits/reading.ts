@@ -145,8 +145,8 @@ export const promql = {
   /** Steps of a range query, as in Prometheus, and of a subquery. */
   stepsMax: 11_000,
   subqueryStepsMax: 50_000,
-  /** The number of series that one selector may match. */
-  seriesMax: 50_000,
+  /** The series that one selector may give. One instance may have 200,000. With one step, they take about 150 MB. */
+  seriesMax: 250_000,
   /** Values (series × steps) of one selector, `count_values` or operator, and of all parts of a query that are in memory at once. */
   valuesMax: 4_000_000,
   heldValuesMax: 16_000_000,

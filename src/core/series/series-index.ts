@@ -20,6 +20,7 @@ export interface Indexed<Series> {
 export class SeriesIndex<Series> {
   readonly #byIdentity = new Map<string, Indexed<Series>>();
   readonly #postings = new Map<string, Map<string, Indexed<Series>[]>>();
+  readonly #byMetric = new Map<string, Indexed<Series>[]>();
 
   /** The number of definitions. */
   get size(): number {
@@ -34,6 +35,7 @@ export class SeriesIndex<Series> {
   add(definition: SeriesDefinition): Indexed<Series> {
     const indexed: Indexed<Series> = { definition, labels: labelsOf(definition), series: [] };
     this.#byIdentity.set(identityOf(definition), indexed);
+    cached(this.#byMetric, definition.metric, () => []).push(indexed);
     for (const [label, value] of Object.entries(indexed.labels)) {
       const values = cached(this.#postings, label, () => new Map());
       const list = values.get(value);
@@ -47,11 +49,18 @@ export class SeriesIndex<Series> {
   /** Removes series from these definitions, and then the definitions that have none left. */
   remove(from: ReadonlySet<Indexed<Series>>, isRemoved: (series: Series) => boolean): void {
     const stale = new Map<string, Set<string>>();
+    const staleMetrics = new Set<string>();
     for (const indexed of from) {
       indexed.series = indexed.series.filter((series) => !isRemoved(series));
       if (indexed.series.length > 0) continue;
       this.#byIdentity.delete(identityOf(indexed.definition));
+      staleMetrics.add(indexed.definition.metric);
       for (const [label, value] of Object.entries(indexed.labels)) cached(stale, label, () => new Set()).add(value);
+    }
+    for (const metric of staleMetrics) {
+      const left = this.#byMetric.get(metric)?.filter(({ series }) => series.length > 0) ?? [];
+      if (left.length > 0) this.#byMetric.set(metric, left);
+      else this.#byMetric.delete(metric);
     }
     for (const [label, staleValues] of stale) {
       const values = this.#postings.get(label);
@@ -76,6 +85,11 @@ export class SeriesIndex<Series> {
       if (shortest === null || list.length < shortest.length) shortest = list;
     }
     return shortest ?? this.#byIdentity.values();
+  }
+
+  /** The definitions of each metric, by its name in rows. That may differ from its name in PromQL. */
+  get metrics(): ReadonlyMap<string, readonly Indexed<Series>[]> {
+    return this.#byMetric;
   }
 
   /** For each label and each of its values, the definitions that have it. */

@@ -1,0 +1,57 @@
+// Joins the samples that a series has in several places. Of two samples with the same time, the store's counts before a row's, because it was
+// written later.
+import type { Samples } from '../../core/promql/samples.ts';
+import { endsOf } from '../../core/promql/staleness.ts';
+import { isMeasured, STALE } from '../../core/series/sample-record.ts';
+import type { TimesAndValues } from '../shard/series/series-memory.ts';
+import type { SeriesParts } from './find-series.ts';
+
+const NONE = new Float64Array(0);
+const NO_SAMPLES: TimesAndValues = { times: NONE, values: NONE };
+
+/** Returns one of its arguments if the other has no samples. */
+function mergeByTime(first: TimesAndValues | null, winner: TimesAndValues | null): TimesAndValues {
+  if (first === null || first.times.length === 0) return winner ?? NO_SAMPLES;
+  if (winner === null || winner.times.length === 0) return first;
+  const length = first.times.length + winner.times.length;
+  const [times, values] = [new Float64Array(length), new Float64Array(length)];
+  let count = 0;
+  for (let a = 0, b = 0; a + b < length; count++) {
+    const timeA = first.times[a] ?? Number.POSITIVE_INFINITY;
+    const timeB = winner.times[b] ?? Number.POSITIVE_INFINITY;
+    times[count] = Math.min(timeA, timeB);
+    values[count] = (timeA < timeB ? first.values[a] : winner.values[b++]) ?? Number.NaN;
+    if (timeA <= timeB) a++;
+  }
+  return { times: times.subarray(0, count), values: values.subarray(0, count) };
+}
+
+/** Returns its argument if all samples stay. */
+function filtered(samples: TimesAndValues, keep: (value: number) => boolean): TimesAndValues {
+  const { times, values } = samples;
+  let kept = 0;
+  while (kept < values.length && keep(values[kept] ?? 0)) kept++;
+  if (kept === values.length) return samples;
+  return { times: times.filter((_, at) => keep(values[at] ?? 0)), values: values.filter(keep) };
+}
+
+/** The samples for rows and aggregates. They are valid as long as the parts are. */
+export const measuredOf = ({ rows, stored }: SeriesParts): TimesAndValues =>
+  filtered(mergeByTime(rows, stored), isMeasured);
+
+/** The samples for PromQL, with the times of stale markers as ends. A series that has only rows gets no ends: the caller guesses them. */
+export function promqlSamplesOf({ rows, stored }: SeriesParts): Samples {
+  if (stored === null || stored.times.length === 0) return rows ?? NO_SAMPLES;
+  const all = mergeByTime(rows, stored);
+  const hasMarkers = all.values.includes(STALE);
+  const markers = hasMarkers ? all.times.filter((_, at) => all.values[at] === STALE) : NONE;
+  const { times, values } = hasMarkers
+    ? filtered(all, (value) => value !== STALE)
+    : all === stored
+      ? { times: all.times.slice(), values: all.values.slice() }
+      : all;
+  if (rows === null) return { times, values, ends: markers };
+  const storedFromMs = stored.times[0] ?? 0;
+  const guessed = endsOf(rows.times, storedFromMs).filter((end) => end < storedFromMs);
+  return { times, values, ends: Float64Array.from([...guessed, ...markers]) };
+}

@@ -1,0 +1,166 @@
+// Lists the series that a PromQL selector matches, or the names or values of their labels. No samples are read from memory: the schemas of
+// the window and the index of the store answer.
+import { VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { identityOf, labelsOf, labelTexts } from '../../core/prometheus/selector.ts';
+import { instanceOf } from '../../core/prometheus/series.ts';
+import type { Labels } from '../../core/promql/samples.ts';
+import { each, SLICE, type Work } from '../../core/work.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
+import type { StoredSeries } from '../shard/series/series-store.ts';
+import { candidatesOf, findSelected, type FoundHost, later, missingAt, overlaps, selectHosts } from './find-series.ts';
+import { fromMemory, requestFor, type SeriesByHost, seriesOfGroups } from './read-series.ts';
+import type { HostSeries, ReadableShard, SeriesQuery, SeriesSet } from './reader.ts';
+import { cutAfter, evictedThrough, filesOrMemory, hasTooManyValues, type Sources, storedHosts } from './sources.ts';
+
+interface Listed {
+  /** The series in files. */
+  readonly filed: SeriesByHost;
+  readonly missingThroughMs: Millis | null;
+  /** The part of the query that is left for memory. It may be empty. */
+  readonly rest: SeriesQuery;
+}
+
+async function listFiles(
+  sources: Sources,
+  shards: readonly ReadableShard[],
+  query: SeriesQuery,
+  pace: Pace,
+): Promise<Listed> {
+  const nothing: Listed = { filed: new Map(), missingThroughMs: null, rest: query };
+  return filesOrMemory(
+    sources.files,
+    evictedThrough(shards, query.selector.hosts, query),
+    async (files, evictedMs) => {
+      const request = requestFor(query, null);
+      // Rows go on leaving memory while the files are read, so both sides overlap by a minute.
+      const beforeMs = cutAfter(cutAfter(evictedMs));
+      try {
+        sources.admit(request);
+        const hosts = storedHosts(shards, request.hosts);
+        const stored = await files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next: [] });
+        const filed = await runPaced(seriesOfGroups(stored.groups, query.selector), pace);
+        return { filed, missingThroughMs: stored.missingThroughMs, rest: { ...query, startMs: beforeMs } };
+      } catch (error) {
+        // Pages fill their menus from these lists, so a part is better than an error.
+        const isBusy = error instanceof VedetteError && error.code === 'RESOURCE_EXHAUSTED';
+        if (isBusy || hasTooManyValues(error)) return nothing;
+        throw error;
+      }
+    },
+    () => nothing,
+  );
+}
+
+export async function listSeries(
+  sources: Sources,
+  shards: readonly ReadableShard[],
+  query: SeriesQuery,
+  pace: Pace,
+): Promise<SeriesSet<HostSeries>> {
+  const { filed, missingThroughMs, rest } = await listFiles(sources, shards, query, pace);
+  function* seriesAt({ id, shard, stored }: FoundHost): Iterable<HostSeries> {
+    const listed = new Set(filed.get(id)?.keys());
+    for (const schema of shard.window.schemas(id, rest.startMs, rest.endMs))
+      for (const column of query.selector.columnsOf(schema)) {
+        const series = schema.series[column];
+        if (series === undefined || listed.has(identityOf(series))) continue;
+        listed.add(identityOf(series));
+        yield { host: id, labels: labelsOf(series) };
+      }
+    for (const { indexed } of stored)
+      if (listed.size === 0 || !listed.has(identityOf(indexed.definition))) yield { host: id, labels: indexed.labels };
+  }
+  const hosts = rest.startMs > rest.endMs ? [] : await runPaced(findSelected(shards, rest), pace);
+  const newer = fromMemory(hosts, rest, pace, seriesAt);
+  async function* batches(): AsyncIterable<readonly HostSeries[]> {
+    for (const [host, series] of filed) yield Array.from(series.values(), ({ labels }) => ({ host, labels }));
+    yield* newer.batches;
+  }
+  return { batches: batches(), missingThroughMs: () => newer.missingThroughMs() ?? missingThroughMs };
+}
+
+/** @param name null for the names of the labels. */
+export async function listLabels(
+  sources: Sources,
+  shards: readonly ReadableShard[],
+  query: SeriesQuery,
+  name: string | null,
+  pace: Pace,
+): Promise<SeriesSet<string>> {
+  const { filed, rest, ...stored } = await listFiles(sources, shards, query, pace);
+  const texts = createTexts(name);
+  let missing = stored.missingThroughMs;
+  function* collect(): Work<void> {
+    for (const [host, series] of filed) {
+      texts.add(instanceOf(host));
+      yield* each(series.values(), 30, ({ labels }) => texts.add(labels));
+    }
+    for (const shard of rest.startMs > rest.endMs ? [] : shards) {
+      const hosts = yield* selectHosts(shard, rest);
+      yield* addWindowLabels(hosts, rest, texts);
+      yield* addStoreLabels(hosts, rest, texts);
+      for (const host of hosts) missing = later(missing, missingAt(host, rest));
+    }
+  }
+  await runPaced(collect(), pace);
+  return { batches: [[...texts.found]], missingThroughMs: () => missing };
+}
+
+type Texts = ReturnType<typeof createTexts>;
+
+function createTexts(name: string | null) {
+  const found = new Set<string>();
+  return {
+    found,
+    add(labels: Labels): void {
+      for (const text of labelTexts(labels, name)) found.add(text);
+    },
+    /** True if `add` would change the list. */
+    lacks: (labels: Labels): boolean => labelTexts(labels, name).some((text) => !found.has(text)),
+  };
+}
+
+function* addWindowLabels(
+  hosts: readonly FoundHost[],
+  { selector, startMs, endMs }: SeriesQuery,
+  texts: Texts,
+): Work<void> {
+  const seen = new Set<unknown>();
+  for (const { id, shard } of hosts) {
+    for (const schema of shard.window.schemas(id, startMs, endMs)) {
+      const columns = selector.columnsOf(schema);
+      if (columns.length > 0) texts.add(instanceOf(id));
+      if (seen.has(schema)) continue;
+      seen.add(schema);
+      yield* each(columns, 30, (column) => {
+        const series = schema.series[column];
+        if (series !== undefined) texts.add(labelsOf(series));
+      });
+    }
+    yield 100;
+  }
+}
+
+/** Tests only the definitions that could add something to the list. */
+function* addStoreLabels(hosts: readonly FoundHost[], query: SeriesQuery, texts: Texts): Work<void> {
+  const wanted = new Set(hosts.flatMap(({ inStore }) => inStore ?? []));
+  const unlisted = new Set([...wanted].filter(({ id }) => texts.lacks(instanceOf(id))));
+  const isWanted = (series: StoredSeries) => wanted.has(series.host) && overlaps(series, query);
+  const isUnlisted = (series: StoredSeries) => unlisted.has(series.host) && overlaps(series, query);
+  let done = 0;
+  for (const { labels, series } of candidatesOf(hosts, query.selector)) {
+    const mayAdd = (texts.lacks(labels) && series.some(isWanted)) || (unlisted.size > 0 && series.some(isUnlisted));
+    if (mayAdd && (yield* query.selector.series(labels))) {
+      texts.add(labels);
+      for (const { host } of unlisted.size === 0 ? [] : series.filter(isUnlisted)) {
+        texts.add(instanceOf(host.id));
+        unlisted.delete(host);
+      }
+    }
+    done += 20 + series.length;
+    if (done < SLICE) continue;
+    yield done;
+    done = 0;
+  }
+}
