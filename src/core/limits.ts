@@ -117,8 +117,10 @@ export const limits = {
     partValuesMax: 16 * MIB,
     /** A shard's share of `partValuesMax` is at least this. */
     partValuesMin: 128 * KIB,
-    /** Rows that arrive later than this may be duplicates of rows in files, and are looked up there. Newer duplicates are found in memory. */
-    lateMs: 60_000,
+    /** The size of a message with rows for the history process. Encoding one holds the broker for a few milliseconds. */
+    chunkBytes: 1 * MIB,
+    /** The samples in one answer of the history process. They take 64 MB, and each process holds them about three times for a moment. */
+    samplesMax: 4_000_000,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */
     minutesFromMs: 60 * 60 * 1000,
     /** A query for rows that are older than this may have to read files, … */

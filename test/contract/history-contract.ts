@@ -1,16 +1,19 @@
 // Tests that every HistoryStore must pass (src/actors/history/history-store.ts).
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { HistoryReduce, HistoryStore } from '../../src/actors/history/history-store.ts';
+import type { HistoryReduce, HistorySamples, HistoryStore } from '../../src/actors/history/history-store.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
+import type { Block } from '../../src/core/history/blocks.ts';
+import { identityOf } from '../../src/core/prometheus/selector.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { bruteForce, type Sample } from '../support/brute-force.ts';
-import { hostRows, valuesOf } from '../support/rows.ts';
+import { hostRows, sampleRecord, valuesOf } from '../support/rows.ts';
 
 export interface HistoryUnderTest {
   readonly store: HistoryStore;
@@ -68,7 +71,7 @@ function samplesOf(blocks: readonly HostRows[], by: readonly string[]): Sample[]
   });
 }
 
-const oneChunk = (rows: readonly HostRows[]) => {
+const oneChunk = (rows: readonly Block[]) => {
   const chunks = [rows, null];
   return async () => chunks.shift() ?? null;
 };
@@ -91,6 +94,42 @@ const queryFor = (request: Partial<ReduceRequest> & { fn: ReduceRequest['fn'] })
   recent: [],
   next: [],
 });
+
+const UP = series('up', { job: 'node' });
+const named = (value: string) => ({ label: '__name__', op: '=', value }) as const;
+const recordOf = (host: string, one: SeriesDefinition, ...samples: (readonly [second: number, value: number])[]) =>
+  sampleRecord(
+    host,
+    [one],
+    samples.map(([second, value]) => [0, START + second * 1_000, value]),
+  );
+
+const selecting = (query: Partial<HistorySamples> = {}): HistorySamples => ({
+  ...{ shards: [0], matchers: [], startMs: START, endMs: START + HOUR, recent: [] },
+  ...{ seriesMax: 1_000, samplesMax: 100_000 },
+  hosts: HOSTS.map((host) => ({ host: host as HostId, sinceMs: 0 })),
+  ...query,
+});
+
+/** A line for each series, with the second and the value of each sample. */
+async function selected(store: HistoryStore, query: Partial<HistorySamples> = {}): Promise<string[]> {
+  const found = await store.samples(selecting(query));
+  if (found.kind === 'tooMany') return [`too many ${found.of}`];
+  const sample = (time: number, at: number) =>
+    `${(time - START) / 1_000}=${found.values[at] === STALE ? 'stale' : found.values[at]}`;
+  const samples = Array.from(found.times, sample);
+  return found.series
+    .map(({ host, definition }, at) =>
+      [host, definition.metric, ...samples.slice(found.ends[at - 1], found.ends[at])].join(' '),
+    )
+    .sort();
+}
+
+async function listed(store: HistoryStore, query: Partial<HistorySamples> = {}): Promise<string[]> {
+  const found = await store.series(selecting(query));
+  if (found.kind === 'tooMany') return [`too many ${found.of}`];
+  return found.series.map(({ host, definition }) => `${host} ${definition.metric}`).sort();
+}
 
 /** Creates the suite; call `.run()` on it. */
 export function historyContract(name: string, open: () => Promise<HistoryUnderTest>): Test {
@@ -133,8 +172,8 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
   check('aggregates equal a direct computation over all samples', async ({ store }) => {
     const rows = makeRows(START, START + 2 * HOUR, 'all');
     const firstHour = rows.filter(({ timestamps }) => (timestamps[0] ?? 0) < START + HOUR);
-    await store.store(0, { first: 1, last: 10 }, oneChunk(firstHour), 0);
-    await store.store(0, { first: 11, last: 20 }, oneChunk(rows.filter((row) => !firstHour.includes(row))), 0);
+    await store.store(0, { first: 1, last: 10 }, oneChunk(firstHour));
+    await store.store(0, { first: 11, last: 20 }, oneChunk(rows.filter((row) => !firstHour.includes(row))));
     assert.is(store.storedThrough(0), 20);
     for (const fn of ['avg', 'min', 'max', 'sum', 'count', 'first', 'last', 'stddev', 'rate', 'increase', 'p95'])
       for (const stepMs of [null, 1_200_000]) await matches(store, queryFor({ fn: parseFunction(fn), stepMs }), rows);
@@ -148,7 +187,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   check('a query selects by the labels of hosts and series', async ({ store }) => {
     const rows = makeRows(START, START + HOUR, 'labels');
-    await store.store(0, { first: 1, last: 10 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 10 }, oneChunk(rows));
     const query = queryFor({
       fn: parseFunction('count'),
       metrics: ['c*'],
@@ -165,7 +204,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   check('the rows of a host can be read page by page', async ({ store }) => {
     const rows = makeRows(START, START + 2 * HOUR, 'rows');
-    await store.store(0, { first: 1, last: 10 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 10 }, oneChunk(rows));
     const own = rows.filter(({ host }) => host === 'b');
     const times = own.flatMap(({ timestamps }) => timestamps);
     const read = { shard: 0, host: 'b' as HostId, endMs: START + 2 * HOUR, metrics: [], maxRows: 500, recent: [] };
@@ -190,7 +229,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     const read = { shard: 0, host: 'a' as HostId, startMs: 0, endMs: START + HOUR, metrics: [], maxRows: 10 };
     const times = async () => [...(await store.read({ ...read, recent: [rowAt(START - HOUR)] })).timestamps];
     assert.equal(await times(), [START - HOUR]);
-    await store.store(0, { first: 1, last: 1 }, oneChunk([rowAt(START)]), 0);
+    await store.store(0, { first: 1, last: 1 }, oneChunk([rowAt(START)]));
     assert.equal(await times(), [START - HOUR, START]);
   });
 
@@ -210,7 +249,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     for (let part = 0; part < 8; part++) {
       const times = Array.from({ length: rows }, (_, row) => START + part * 60_000 + row * 1_000);
       const values = columns.flatMap((column) => times.map((_, row) => column[part * rows + row] ?? 0.25));
-      await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([hostRows('a', all, times, values)]), 0);
+      await store.store(0, { first: part + 1, last: part + 1 }, oneChunk([hostRows('a', all, times, values)]));
     }
     const read = { shard: 0, host: 'a' as HostId, startMs: START, endMs: START + 2 * HOUR, metrics: [], recent: [] };
     const checkAll = async () => {
@@ -231,7 +270,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
   check('an infinite sample makes sums and averages infinite', async ({ store }) => {
     const times = [0, 1, 2, 120, 121].map((second) => START + second * 1_000);
     const rows = [hostRows('a', [series('cpu')], times, [1, Number.POSITIVE_INFINITY, 2, 3, 4])];
-    await store.store(0, { first: 1, last: 1 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 1 }, oneChunk(rows));
     // The first range is read from samples, the second from the rollups of minutes.
     for (const range of [{ endMs: START + 600_000 }, { startMs: START - HOUR }]) {
       for (const [fn, expected] of [
@@ -252,7 +291,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       hostRows('a', [series('cpu')], times, [1, 1e200, 2]),
       hostRows('b', [series('cpu')], times, [2, 2, 2]),
     ];
-    await store.store(0, { first: 1, last: 1 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 1 }, oneChunk(rows));
     const query = queryFor({ fn: parseFunction('stddev'), metrics: ['cpu'], endMs: START + 600_000 });
     const [huge, usual] = finish(merge(query.request, [await store.reduce(query)])).groups.map(
       ({ values }) => values[0],
@@ -267,17 +306,17 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       const values = times.map(() => random.integer(0, 3) / 100 ** at);
       return hostRows(host, [series('cpu')], times, values);
     });
-    await store.store(0, { first: 1, last: 1 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 1 }, oneChunk(rows));
     await matches(store, queryFor({ fn: parseFunction('stddev'), metrics: ['cpu'], stepMs: 60_000 }), rows);
   });
 
   check('a part that is stored again, and rows that were sent again, count once', async (tested) => {
     const { store } = tested;
     const rows = makeRows(START, START + HOUR, 'again');
-    await store.store(0, { first: 1, last: 10 }, oneChunk(rows), 0);
-    await store.store(0, { first: 1, last: 10 }, oneChunk(rows), 0);
+    await store.store(0, { first: 1, last: 10 }, oneChunk(rows));
+    await store.store(0, { first: 1, last: 10 }, oneChunk(rows));
     const later = makeRows(START + HOUR, START + HOUR + 600_000, 'later');
-    await store.store(0, { first: 11, last: 12 }, oneChunk([...rows.slice(0, 40), ...later]), START + HOUR);
+    await store.store(0, { first: 11, last: 12 }, oneChunk([...rows.slice(0, 40), ...later]));
     const all = [...rows, ...later];
     for (const fn of ['count', 'sum']) await matches(store, queryFor({ fn: parseFunction(fn) }), all);
     const again = await tested.reopen();
@@ -293,7 +332,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       const own = rows
         .map((row) => cutTo(row, { startMs: from, endMs: to - 1 }))
         .filter((row) => row.timestamps.length > 0);
-      await store.store(0, { first: part + 1, last: part + 1 }, oneChunk(own), 0);
+      await store.store(0, { first: part + 1, last: part + 1 }, oneChunk(own));
     }
     await store.tidy(START + 3 * HOUR);
     for (const fn of ['count', 'stddev', 'increase', 'p50'])
@@ -306,10 +345,121 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
   check('aggregates include rows that are not stored yet', async ({ store }) => {
     const rows = makeRows(START, START + 2 * HOUR, 'recent');
     const stored = rows.filter(({ timestamps }) => (timestamps[0] ?? 0) < START + HOUR);
-    await store.store(0, { first: 1, last: 10 }, oneChunk(stored), 0);
+    await store.store(0, { first: 1, last: 10 }, oneChunk(stored));
     const recent = [...stored.slice(0, 5), ...rows.filter((row) => !stored.includes(row))];
     for (const fn of ['count', 'avg', 'increase', 'p50'])
       await matches(store, { ...queryFor({ fn: parseFunction(fn) }), recent }, rows);
+  });
+
+  check('matchers select the samples of agents and of other programs, in files or not', async ({ store }) => {
+    const idle = series('system.cpu.time', { 'cpu.mode': 'idle' }, 'counter');
+    const odd = series('up', { job: `it's "a" \\ \0 é ${'x'.repeat(4_000)}` });
+    await store.store(
+      0,
+      { first: 1, last: 1 },
+      oneChunk([
+        hostRows('a', [idle, series('cpu')], [START, START + 1_000], [0.25, Number.NaN, 1, 2]),
+        recordOf('a', UP, [0, 1], [15, 0]),
+        recordOf('b', UP, [0, 3], [130, 4]),
+        recordOf('c', odd, [5, 5]),
+      ]),
+    );
+    const recent = [recordOf('a', UP, [30, 1]), recordOf('c', series('new'), [30, 7]), recordOf('d', UP, [30, 1])];
+    const cases: [Partial<HistorySamples>, string[]][] = [
+      [{ matchers: [named('up')] }, ['a up 0=1 15=0 30=1', 'b up 0=3 130=4', 'c up 5=5']],
+      [{ matchers: [{ label: 'job', op: '=', value: odd.labels['job'] ?? '' }] }, ['c up 5=5']],
+      [
+        { matchers: [{ label: 'job', op: '!~', value: 'no.*|it.*' }] },
+        ['a cpu 0=1 1=2', 'a system.cpu.time 0=0.25', 'c new 30=7'],
+      ],
+      [
+        { matchers: [named(identityOf(idle).split(' ')[0] ?? ''), { label: 'cpu_mode', op: '=', value: 'idle' }] },
+        ['a system.cpu.time 0=0.25'],
+      ],
+      [{ startMs: START + 15_000, endMs: START + 30_000 }, ['a up 15=0 30=1', 'c new 30=7']],
+      // Earlier samples are those of a host that was deleted.
+      [{ hosts: [{ host: 'a' as HostId, sinceMs: START + 15_000 }] }, ['a up 15=0 30=1']],
+      [{ matchers: [named('none')] }, []],
+      [{ seriesMax: 5 }, ['too many series']],
+    ];
+    for (const [query, expected] of cases) {
+      assert.equal(await selected(store, { ...query, recent }), expected);
+      assert.equal(
+        await listed(store, { ...query, recent }),
+        expected.map((line) => line.replace(/ \d+=.*/, '')),
+      );
+    }
+    for (const [samplesMax, lines] of [
+      [7, 1],
+      [9, 1],
+      [10, 6],
+    ] as const)
+      assert.is((await selected(store, { samplesMax, recent })).length, lines, `at most ${samplesMax} samples`);
+  });
+
+  check('only PromQL sees stale markers and NaN, also in merged files', async (tested) => {
+    const never = series('never');
+    await tested.store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [1, Number.NaN], [2, 3])]));
+    // These parts have no other samples.
+    for (let part = 2; part <= 16; part++) {
+      const marker = part === 2 ? recordOf('a', UP, [3, STALE]) : recordOf('b', never, [part, Number.NaN]);
+      await tested.store.store(0, { first: part, last: part }, oneChunk([marker]));
+    }
+    const recent = [recordOf('a', UP, [20, Number.NaN], [21, STALE])];
+    const checkAll = async (store: HistoryStore) => {
+      const nans = Array.from({ length: 14 }, (_, at) => `${at + 3}=NaN`).join(' ');
+      assert.equal(await selected(store, { recent }), [
+        'a up 0=1 1=NaN 2=3 3=stale 20=NaN 21=stale',
+        `b never ${nans}`,
+      ]);
+      assert.equal(await listed(store), ['a up', 'b never']);
+      for (const [fn, value] of [
+        ['count', 2],
+        ['min', 1],
+        ['last', 3],
+      ] as const)
+        for (const endMs of [START + 30_000, START + 2 * HOUR]) {
+          const query = {
+            ...queryFor({ fn: parseFunction(fn), metrics: ['*'], startMs: START - 7_000, endMs }),
+            recent,
+          };
+          const { groups } = finish(merge(query.request, [await store.reduce(query)]));
+          assert.equal(
+            groups.map(({ values }) => values[0]),
+            [value],
+            fn,
+          );
+        }
+      const read = { shard: 0, host: 'a' as HostId, startMs: 0, endMs: START + HOUR, metrics: [], maxRows: 10, recent };
+      assert.equal([...(await store.read(read)).timestamps], [START, START + 2_000]);
+    };
+    await checkAll(tested.store);
+    await tested.store.tidy(START + HOUR);
+    await checkAll(await tested.reopen());
+  });
+
+  check('of two values for one time, PromQL gets the later one, and aggregates count one', async ({ store }) => {
+    const parts = [
+      recordOf('a', UP, [0, 1], [1, 1], [2, STALE], [3, 1], [9, 1]),
+      // The same series, although its kind has changed.
+      recordOf('a', { ...UP, kind: 'counter' }, [0, 2.5], [1, Number.NaN], [2, 2], [3, 2], [5, 2]),
+      ...Array.from({ length: 6 }, (_, at) => recordOf('a', UP, [3, 6 - at])),
+    ];
+    for (const [at, record] of parts.entries())
+      await store.store(0, { first: at + 1, last: at + 1 }, oneChunk([record]));
+    for (const _ of ['apart', 'merged']) {
+      const recent = [recordOf('a', UP, [9, 8]), recordOf('a', UP, [9, 9])];
+      assert.equal(await selected(store, { recent }), ['a up 0=2.5 1=NaN 2=2 3=1 5=2 9=9']);
+      const query = { ...queryFor({ fn: parseFunction('count'), metrics: ['up'] }), recent };
+      assert.is(finish(merge(query.request, [await store.reduce(query)])).groups[0]?.values[0], 6);
+      await store.tidy(START + HOUR);
+    }
+  });
+
+  check('a query that is cancelled fails with the reason', async ({ store }) => {
+    const reason = new Error('nobody waits');
+    assert.is(await store.samples(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);
+    assert.is(await store.series(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);
   });
 
   return test;

@@ -81,7 +81,7 @@ function storePart(store: HistoryStore, part: number): Promise<void> {
     ],
     null,
   ];
-  return store.store(0, { first: part, last: part }, async () => rows.shift() ?? null, 0);
+  return store.store(0, { first: part, last: part }, async () => rows.shift() ?? null);
 }
 
 const queryFor = (fn: string, stepMs: number | null = null): HistoryReduce => ({
@@ -295,7 +295,7 @@ test('a file with rows from the future keeps no later file, and does not make an
   const store = open(tempDirectory('history-future'), { retention: { ...FOREVER, rawMs: 3 * HOUR } });
   await storePart(store, 1);
   const future = [[hostRows('a', [LOAD], [START + 10_000 * HOUR], [1])], null];
-  await store.store(0, { first: 2, last: 2 }, async () => future.shift() ?? null, 0);
+  await store.store(0, { first: 2, last: 2 }, async () => future.shift() ?? null);
   for (let part = 3; part <= 7; part++) await storePart(store, part);
   await store.tidy(START + 7 * HOUR);
   assert.equal(
@@ -529,7 +529,7 @@ test('a late row does not hide that retention has removed samples, not even on a
   const store = open(directory, { retention: { ...FOREVER, rawMs: HOUR } });
   for (let part = 1; part <= 2; part++) await storePart(store, part);
   const chunks = [[hostRows('a', [LOAD], [START + 5, START + 3 * HOUR], [1, 2])], null];
-  await store.store(0, { first: 3, last: 3 }, async () => chunks.shift() ?? null, 0);
+  await store.store(0, { first: 3, last: 3 }, async () => chunks.shift() ?? null);
   await store.tidy(START + 3 * HOUR);
   const replica = open(tempDirectory('b'));
   await pair(store, replica).second.copyMissing(0, 3);
@@ -551,7 +551,7 @@ test('a part is not stored with half of its rows if the process has ended betwee
       if (chunks.length === 1) between();
       return chunks.shift() ?? null;
     };
-    return store.store(0, { first: 1, last: 1 }, rows, 0);
+    return store.store(0, { first: 1, last: 1 }, rows);
   };
   assert.match(await attempt(() => Object.assign(engine, start())).then(() => '', describeError), 'has ended');
   assert.is(store.storedThrough(0), 0);

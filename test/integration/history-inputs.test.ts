@@ -38,7 +38,7 @@ const open = (data: string): HistoryStore =>
 
 function write(store: HistoryStore, part: number, rows: HostRows): Promise<void> {
   const chunks = [[rows]];
-  return store.store(0, { first: part, last: part }, async () => chunks.shift() ?? null, END);
+  return store.store(0, { first: part, last: part }, async () => chunks.shift() ?? null);
 }
 
 const read = (store: HistoryStore, metrics: string[] = []) =>

@@ -113,7 +113,7 @@ const GO_ON: Pace = () => null;
 
 test.before(async () => {
   const parts = [ROWS.filter((rows) => timeOf(rows) < STORED), null];
-  await store.store(0, { first: 1, last: 1 }, async () => parts.shift() ?? null, 0);
+  await store.store(0, { first: 1, last: 1 }, async () => parts.shift() ?? null);
 });
 test.after(() => store.stop());
 

@@ -28,7 +28,7 @@ test('shows samples, and summaries of minutes', async () => {
     retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
   });
   const chunks = [[hostRows('a', [LOAD], [START, START + 1000, START + 2000], [0.1, 1 / 3, 12])], null];
-  await store.store(0, { first: 1, last: 1 }, async () => chunks.shift() ?? null, 0);
+  await store.store(0, { first: 1, last: 1 }, async () => chunks.shift() ?? null);
 
   const samples = await sql(data, "select host, labels->>'cpu' as cpu, value from samples order by time");
   assert.equal(

@@ -31,7 +31,7 @@ test('a part whose second file could not be renamed is stored by the next attemp
   const written = { checksum: crc32c(rows), bytes: rows.length };
   const storedBefore: (readonly string[])[] = [];
   const engine = {
-    async write(_part, paths, _lateBeforeMs, stored) {
+    async write(_part, paths, stored) {
       storedBefore.push(stored);
       for (const path of [paths.raw, paths.minute]) writeFileSync(path, rows);
       return { raw: written, minute: written, fromMs: 0, toMs: 1_000 };
@@ -41,7 +41,7 @@ test('a part whose second file could not be renamed is stored by the next attemp
     ...{ disk: failing, directory: tempDirectory('history'), engine: { ...engine, stop() {} }, crc32c, warn() {} },
     retention: { rawMs: 1e15, minuteMs: 1e15, bytesMax: 1e15 },
   });
-  const attempt = () => store.store(0, { first: 1, last: 5 }, async () => null, 5_000);
+  const attempt = () => store.store(0, { first: 1, last: 5 }, async () => null);
 
   assert.match(String(await attempt().catch((error: unknown) => error)), 'EIO');
   assert.equal(store.files(0, 'raw'), [], 'samples without their summary are not used');

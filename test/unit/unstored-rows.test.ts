@@ -9,6 +9,7 @@ import { createShardHistory, type ShardHistoryPorts } from '../../src/actors/his
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createShardReaders } from '../../src/actors/shard/shard-readers.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
+import { timesOf } from '../../src/core/history/blocks.ts';
 import type { HostId, Millis } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -31,6 +32,7 @@ function startHistory(times: readonly Millis[], ports: Partial<ShardHistoryPorts
     index: at + 1,
     stampMs: START + at,
     hosts: [],
+    samples: [],
     rows: [hostRows('a', SERIES, [time], VALUES)],
   }));
   let entriesRead = 0;
@@ -63,8 +65,9 @@ function startHistory(times: readonly Millis[], ports: Partial<ShardHistoryPorts
     },
     async query(beforeMs: Millis) {
       entriesRead = 0;
-      const rows = await history.recent(new Set(['a' as HostId]), beforeMs, []);
-      return { times: rows.map(({ timestamps }) => timestamps[0]), entriesRead };
+      const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: beforeMs - 1, isWanted: () => true };
+      const rows = await history.recent(selection, () => null);
+      return { times: rows.map((block) => timesOf(block)[0]), entriesRead };
     },
   };
 }

@@ -1,7 +1,12 @@
 // History in memory: the rows of all parts, reduced in TypeScript. A part has the rows of the entries `first` to `last` of a shard's log.
 import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
 import { reduceMemory } from '../../../src/actors/reader/plan.ts';
-import type { HistoryLevel, HistoryStore, StoredHost } from '../../../src/actors/history/history-store.ts';
+import type {
+  HistoryLevel,
+  HistorySeries,
+  HistoryStore,
+  StoredHost,
+} from '../../../src/actors/history/history-store.ts';
 import { placeSteps } from '../../../src/actors/reader/reduce-files.ts';
 import { decodeProposal, encodeProposal } from '../../../src/actors/shard/row-proposal.ts';
 import { createSchemaCache } from '../../../src/actors/shard/schemas.ts';
@@ -12,8 +17,18 @@ import { createWindowBudget } from '../../../src/actors/shard/window/window-budg
 import { reduce } from '../../../src/core/compute/reduce.ts';
 import { stepsOf } from '../../../src/core/compute/request.ts';
 import { type HistoryFile, historyFile, parseHistoryFile } from '../../../src/core/history/files.ts';
-import type { HostRecord, HostRows } from '../../../src/core/frame.ts';
-import type { HostId, ShardId } from '../../../src/core/ids.ts';
+import type { HostRecord, HostRows, SampleRecord } from '../../../src/core/frame.ts';
+import { type Block, isRecord, timesOf } from '../../../src/core/history/blocks.ts';
+import {
+  type FoundSeries,
+  foundSamples,
+  foundSeries,
+  selectRuns,
+  type TooMany,
+} from '../../../src/core/history/found-series.ts';
+import { type SeriesRun, seriesRuns } from '../../../src/core/history/series-runs.ts';
+import { rowsOfRecord } from '../../../src/core/series/sample-record.ts';
+import type { HostId, Millis, ShardId } from '../../../src/core/ids.ts';
 import { matchSeries } from '../../../src/core/names.ts';
 
 export interface StoredPart {
@@ -21,7 +36,12 @@ export interface StoredPart {
   readonly first: number;
   readonly last: number;
   readonly rows: readonly HostRows[];
+  readonly samples: readonly SampleRecord[];
+  /** The time of the newest sample, once the part has expired. */
+  readonly expiredMs?: Millis;
 }
+
+const blocksOf = ({ rows, samples }: StoredPart): Block[] => [...rows, ...samples];
 
 /** @param parts the stored parts. They outlive the store. An expired part stays, without its rows. */
 export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Number.POSITIVE_INFINITY): HistoryStore {
@@ -31,6 +51,22 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
 
   const storedThrough = (shard: ShardId) =>
     Math.max(0, ...parts.filter((part) => part.shard === shard).map(({ last }) => last));
+
+  const partsOf = (shards: readonly ShardId[]) =>
+    parts.filter(({ shard }) => shards.includes(shard)).sort((a, b) => a.first - b.first);
+
+  async function select<Found extends FoundSeries>(
+    query: HistorySeries,
+    signal: AbortSignal | undefined,
+    answer: (runs: readonly SeriesRun[]) => Found | TooMany,
+  ): Promise<Found | TooMany> {
+    signal?.throwIfAborted();
+    const own = partsOf(query.shards);
+    const found = answer(selectRuns(seriesRuns([...own.flatMap(blocksOf), ...query.recent]), query));
+    const expiredMs = Math.max(...own.flatMap((part) => part.expiredMs ?? []));
+    const isWhole = found.kind === 'tooMany' || expiredMs === Number.NEGATIVE_INFINITY || expiredMs < query.startMs;
+    return isWhole ? found : { ...found, missingThroughMs: Math.min(expiredMs, query.endMs) };
+  }
 
   /** A part is one file. There are no rollups. */
   function filesOf(shard: ShardId, level: HistoryLevel): HistoryFile[] {
@@ -44,12 +80,12 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
   /** A window keeps the later of two samples with the same series and time, so rows that were sent twice count once. */
   async function withWindow<T>(
     shards: readonly ShardId[],
-    recent: readonly HostRows[],
+    recent: readonly Block[],
     act: (window: WritableWindow) => T | Promise<T>,
   ): Promise<T> {
     const window = createHotWindow(budget);
-    const stored = parts.filter(({ shard }) => shards.includes(shard)).flatMap(({ rows }) => rows);
-    for (const rows of [...stored, ...recent]) window.add(rows);
+    for (const block of [...partsOf(shards).flatMap(blocksOf), ...recent])
+      for (const rows of isRecord(block) ? rowsOfRecord(block) : [block]) window.add(rows);
     try {
       return await act(window);
     } finally {
@@ -62,9 +98,10 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
     storedThrough,
     async store(shard, part, next) {
       if (part.last <= storedThrough(shard)) return;
-      const rows: HostRows[] = [];
-      for (let some = await next(); some !== null; some = await next()) rows.push(...some);
-      parts.push({ shard, ...part, rows });
+      const blocks: Block[] = [];
+      for (let some = await next(); some !== null; some = await next()) blocks.push(...some);
+      const rows = blocks.flatMap((block) => (isRecord(block) ? [] : block));
+      parts.push({ shard, ...part, rows, samples: blocks.filter(isRecord) });
     },
     reduce: ({ shards, request, beforeMs, hosts, recent }) =>
       withWindow(shards, recent, async (window) => {
@@ -80,6 +117,8 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       }),
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>
       withWindow([shard], recent, (window) => window.read(host, startMs, endMs, matchSeries(metrics), maxRows)),
+    samples: (query, signal) => select(query, signal, (runs) => foundSamples(runs, query)),
+    series: (query, signal) => select(query, signal, (runs) => foundSeries(runs, query.seriesMax)),
     shards: () => [...new Set(parts.map(({ shard }) => shard))],
     drop(shard) {
       const others = parts.filter((part) => part.shard !== shard);
@@ -92,18 +131,23 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       const { first } = parseHistoryFile(name) ?? {};
       const part = parts.find((one) => one.shard === shard && one.first === first);
       if (part === undefined || offset > 0) return new Uint8Array(0);
-      return encodeProposal({ rows: part.rows, hosts: [] }, () => false);
+      return encodeProposal({ rows: part.rows, samples: part.samples, hosts: [] }, () => false);
     },
     async adopt(shard, _, { first, last }, read) {
-      const { rows } = decodeProposal(await read(0), createSchemaCache());
-      parts.push({ shard, first, last, rows });
+      const { rows, samples = [] } = decodeProposal(await read(0), createSchemaCache());
+      parts.push({ shard, first, last, rows, samples });
     },
     missing: () => ({ damaged: [], expired: null }),
     markMissing: () => {},
     async tidy(now) {
-      for (const [at, part] of parts.entries())
-        if (part.rows.every(({ timestamps }) => (timestamps.at(-1) ?? 0) < now - retentionMs))
-          parts[at] = { ...part, rows: [] };
+      for (const [at, part] of parts.entries()) {
+        const ends = blocksOf(part)
+          .map(timesOf)
+          .map((times) => times[times.length - 1] ?? 0);
+        const newestMs = ends.reduce((most, time) => Math.max(most, time), 0);
+        if (ends.length > 0 && newestMs < now - retentionMs)
+          parts[at] = { ...part, rows: [], samples: [], expiredMs: newestMs };
+      }
     },
     stop: () => {},
   };

@@ -1,22 +1,33 @@
 // The history of a broker: one writer for each shard that it serves, and queries over memory and disk.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { HostRows } from '../../core/frame.ts';
-import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
+import type { Block } from '../../core/history/blocks.ts';
+import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
+import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { matchSeries } from '../../core/names.ts';
+import { labelsOf, selectSeries } from '../../core/prometheus/selector.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
+import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';
-import { HISTORY_LEVELS, type HistoryRead, type HistoryReduce, type HistoryStore } from './history-store.ts';
+import {
+  HISTORY_LEVELS,
+  type HistoryRead,
+  type HistoryReduce,
+  type HistorySamples,
+  type HistorySeries,
+  type HistoryStore,
+} from './history-store.ts';
 import { createReadyReplicas } from './ready-replicas.ts';
-import { rowsSinceStored } from './rows-in-memory.ts';
+import { rowsSinceStored, type Unstored } from './rows-in-memory.ts';
 import { createShardHistory, type ShardHistory } from './shard-history.ts';
 
 export interface HistoryFigures {
@@ -38,6 +49,10 @@ export interface BrokerHistory {
   reduce(query: Omit<HistoryReduce, 'recent'>): Promise<PartialResult>;
   /** Reads the rows of one host from the same sources. @throws VedetteError UNAVAILABLE or RESOURCE_EXHAUSTED, like `reduce`. */
   read(query: Omit<HistoryRead, 'recent'>): Promise<WindowRead>;
+  /** `HistoryStore.samples` over the same sources. @throws like `read`, and the reason of `signal` once that is aborted. */
+  samples(query: Omit<HistorySamples, 'recent'>, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
+  /** `HistoryStore.series` over the same sources. @throws like `samples`. */
+  series(query: Omit<HistorySeries, 'recent'>, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
   storedThroughMs(shard: ShardId): Millis;
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
@@ -94,13 +109,13 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   const queries = createQueryQueue(limits.history.queries);
 
   /** A query reads the log only when its turn comes, so waiting queries take no time from ingest. */
-  function queueQuery<T>(query: () => Promise<T>): Promise<T> {
+  function queueQuery<T>(query: (pace: Pace) => Promise<T>, signal?: AbortSignal): Promise<T> {
     const queuedAt = ports.clock.monotonic();
     return queries(async () => {
-      if (ports.clock.monotonic() - queuedAt <= waitMs) return query();
+      if (ports.clock.monotonic() - queuedAt <= waitMs) return query(createPace(ports.clock, signal));
       const message = `too many queries: this one has waited for more than ${waitMs / 1000} s; try again later`;
       throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
-    });
+    }, signal);
   }
 
   /** One write at a time, so that the memory for it does not depend on the number of shards. */
@@ -201,20 +216,25 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
         store.drop(id);
   }
 
-  /** Rows of these hosts that are not stored yet and have samples before this time. Series that `metrics` does not select may be left out. */
-  async function recentRows(
-    shard: ShardId,
-    hosts: ReadonlySet<HostId>,
-    beforeMs: Millis,
-    metrics: readonly string[],
-  ): Promise<readonly HostRows[]> {
-    const history = histories.get(shard);
-    if (history !== undefined) return history.recent(hosts, beforeMs, metrics);
-    const replica = directory.shards.get(shard);
-    const storedMs = store.files(shard, 'raw').at(-1)?.toMs ?? 0;
-    const rows = replica === undefined ? null : rowsSinceStored(replica, hosts, { storedMs, beforeMs });
-    if (rows === null) throw unavailable(`the history of shard ${shard} is not complete here yet`);
-    return rows;
+  /** The selected blocks that are not stored yet. */
+  async function recentRows(shards: readonly ShardId[], selection: Unstored, pace: Pace): Promise<Block[]> {
+    const ofShard = async (shard: ShardId) => {
+      const history = histories.get(shard);
+      if (history !== undefined) return history.recent(selection, pace);
+      const replica = directory.shards.get(shard);
+      const storedMs = store.files(shard, 'raw').at(-1)?.toMs ?? 0;
+      const rows = replica === undefined ? null : await runPaced(rowsSinceStored(replica, selection, storedMs), pace);
+      if (rows === null) throw unavailable(`the history of shard ${shard} is not complete here yet`);
+      return rows;
+    };
+    return (await Promise.all(shards.map(ofShard))).flat();
+  }
+
+  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(query: Query, pace: Pace) {
+    const selector = await runPaced(selectSeries(query.matchers), pace);
+    const hosts = new Set(query.hosts.map(({ host }) => host));
+    const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
+    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace) };
   }
 
   const changes = directory.changes.subscribe(followShards);
@@ -245,17 +265,20 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       damagedFiles: [...directory.shards.keys()].flatMap(damagedIn).length,
     }),
     reduce: (query) =>
-      queueQuery(async () => {
-        const { shards, hosts, beforeMs, request } = query;
-        const names = new Set(hosts.map(({ host }) => host));
-        const recent = await Promise.all(shards.map((id) => recentRows(id, names, beforeMs, request.metrics)));
-        return store.reduce({ ...query, recent: recent.flat() });
+      queueQuery(async (pace) => {
+        const { startMs, metrics } = query.request;
+        const hosts = new Set(query.hosts.map(({ host }) => host));
+        const selection = { hosts, startMs, endMs: query.beforeMs - 1, isWanted: matchSeries(metrics) };
+        return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) });
       }),
     read: (query) =>
-      queueQuery(async () => {
-        const { shard, host, endMs, metrics } = query;
-        return store.read({ ...query, recent: await recentRows(shard, new Set([host]), endMs + 1, metrics) });
+      queueQuery(async (pace) => {
+        const selection = { ...query, hosts: new Set([query.host]), isWanted: matchSeries(query.metrics) };
+        return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) });
       }),
+    samples: (query, signal) =>
+      queueQuery(async (pace) => store.samples(await withRecent(query, pace), signal), signal),
+    series: (query, signal) => queueQuery(async (pace) => store.series(await withRecent(query, pace), signal), signal),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
     answer: exchange.answer,

@@ -8,6 +8,7 @@ import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { runMachine } from '../../streams/run-machine.ts';
+import { whenAborted } from '../../streams/run-work.ts';
 import { type EngineAnswer, type EngineCall, errorFromMessage } from './engine-messages.ts';
 import type { HistoryEngine } from './history-engine.ts';
 
@@ -36,6 +37,7 @@ export interface EngineClient extends HistoryEngine {
 
 interface PendingCall {
   readonly call: EngineCall;
+  readonly signal: AbortSignal | undefined;
   readonly timeout: Timer;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: Error) => void;
@@ -64,7 +66,10 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
         case 'kill':
           return kill();
         case 'sendWaiting':
-          for (const { call } of calls.values()) child?.send(call);
+          for (const { call, signal } of calls.values()) {
+            child?.send(call);
+            if (signal?.aborted === true) cancel(call);
+          }
           return;
         case 'failCalls':
           warn(`the history process has ended (${reason}): queries lack older rows until it has started again`);
@@ -81,6 +86,7 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
   });
   const sendEvent = (type: 'call' | 'ready' | 'quiet' | 'exited' | 'hung' | 'retry.due') =>
     machine.send({ type, at: clock.monotonic() });
+  const cancel = ({ number }: EngineCall) => child?.send({ number, method: 'cancel', args: [] });
   const endedError = () => unavailable(`the history process has ended: ${reason}`);
 
   function spawn(): void {
@@ -124,20 +130,23 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
     calls.clear();
   }
 
-  function ask(method: keyof HistoryEngine, args: readonly unknown[]): Promise<unknown> {
+  function ask(method: keyof HistoryEngine, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
     if (stopped || machine.snapshot.value === 'resting') return Promise.reject(endedError());
+    const call = { number: next++, method, args };
+    const stopListening = whenAborted(signal, () => {
+      if (machine.snapshot.value === 'working') cancel(call);
+    });
     return new Promise((resolve, reject) => {
-      const call = { number: next++, method, args };
       const timeoutMs = method === 'write' || method === 'merge' ? writeMs : callMs;
       const timeout = clock.after(timeoutMs, () => {
         reason = `no answer for ${timeoutMs / 1000} s`;
         sendEvent('hung');
       });
       const isWorking = machine.snapshot.value === 'working';
-      calls.set(call.number, { call, timeout, resolve, reject });
+      calls.set(call.number, { call, signal, timeout, resolve, reject });
       if (isWorking) child?.send(call);
       else sendEvent('call');
-    });
+    }).finally(stopListening);
   }
   const method = <M extends keyof HistoryEngine>(name: M): HistoryEngine[M] =>
     // The cast is safe because the child process implements the same interface.
@@ -150,6 +159,8 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
     merge: method('merge'),
     reduce: method('reduce'),
     read: method('read'),
+    samples: (query, signal) => ask('samples', [query], signal) as ReturnType<HistoryEngine['samples']>,
+    series: (query, signal) => ask('series', [query], signal) as ReturnType<HistoryEngine['series']>,
     stop() {
       stopped = true;
       machine.stop();

@@ -4,7 +4,8 @@ import type { HistoryEngine } from './history-engine.ts';
 
 export interface EngineCall {
   readonly number: number;
-  readonly method: keyof HistoryEngine;
+  /** `cancel` aborts the signal of the call with this number, which still gets an answer. */
+  readonly method: keyof HistoryEngine | 'cancel';
   readonly args: readonly unknown[];
 }
 

@@ -1,10 +1,11 @@
 // The interface of the history's child process. It reads and writes files, and knows nothing of shards and logs. Each call is a message; the
 // arguments and results are plain data. A call that finds a damaged file throws DATA_LOSS, with the path as its field.
 import type { PartialResult } from '../../core/compute/partial.ts';
-import type { HostRows } from '../../core/frame.ts';
+import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { WindowRead } from '../shard/shard.ts';
-import type { HistoryRead, HistoryReduce } from './history-store.ts';
+import type { HistoryRead, HistoryReduce, HistorySamples, HistorySeries } from './history-store.ts';
+import type { PartChunk } from './part-chunks.ts';
 
 export interface WrittenFile {
   readonly checksum: number;
@@ -36,19 +37,24 @@ export interface ReadFiles extends Omit<HistoryRead, 'shard'> {
   readonly files: readonly string[];
 }
 
+export interface SeriesInFiles extends Omit<HistorySeries, 'shards'> {
+  readonly files: Files;
+}
+
+export interface SamplesInFiles extends SeriesInFiles, Pick<HistorySamples, 'samplesMax'> {}
+
 export interface HistoryEngine {
   /** Keeps rows for `write`. @param part a name for the rows that go into one file. @param chunk counts the calls for this part, from 0. */
-  add(part: string, chunk: number, rows: readonly HostRows[]): Promise<void>;
+  add(part: string, chunk: number, rows: PartChunk): Promise<void>;
   /**
    * Writes the rows of a part, and forgets them. The contents of both files are synced to disk, but their directories are not. Returns null if
    * there was nothing to write.
-   * @param lateBeforeMs rows before this time may have been stored already. They are left out if a file in `stored` has them.
+   * @param stored the shard's files of samples. A sample that one of them has is left out.
    * @throws VedetteError UNAVAILABLE if chunks are missing, because the process has ended since they were added.
    */
   write(
     part: { readonly name: string; readonly chunks: number },
     paths: { readonly raw: string; readonly minute: string },
-    lateBeforeMs: Millis,
     stored: readonly string[],
   ): Promise<WrittenPart | null>;
   forget(part: string): Promise<void>;
@@ -57,4 +63,7 @@ export interface HistoryEngine {
   /** @throws VedetteError INVALID_ARGUMENT if the result would be too large, or a quantile needs expired samples. */
   reduce(query: ReduceFiles): Promise<PartialResult>;
   read(query: ReadFiles): Promise<WindowRead>;
+  /** These two may throw any error once the signal is aborted. They leave `missingThroughMs` to the caller. */
+  samples(query: SamplesInFiles, signal: AbortSignal): Promise<FoundSamples | TooMany>;
+  series(query: SeriesInFiles, signal: AbortSignal): Promise<FoundSeries | TooMany>;
 }

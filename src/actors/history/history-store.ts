@@ -4,16 +4,19 @@
 // Invariants
 //   1. A part is stored as a whole or not at all. Storing it again changes nothing.
 //   2. A sample that was sent twice is stored once.
+//   3. Only `samples` and `series` see NaN and `STALE`.
+//   4. Of two values for one series and time, `samples` gives the later one. The other queries may keep the one that reached a file first.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { HostRows } from '../../core/frame.ts';
+import type { Block } from '../../core/history/blocks.ts';
 import type { HistoryFile, Part } from '../../core/history/files.ts';
+import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../core/history/found-series.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { WindowRead } from '../shard/shard.ts';
 
-/** Returns the next rows of a part, in the order of the log; null at its end. */
-export type RowSource = () => Promise<readonly HostRows[] | null>;
+/** Returns the next blocks of a part, in the order of the log; null at its end. */
+export type RowSource = () => Promise<readonly Block[] | null>;
 
 /** A host that a query selects. */
 export interface StoredHost {
@@ -31,9 +34,9 @@ export interface HistoryReduce {
   readonly beforeMs: Millis;
   readonly hosts: readonly StoredHost[];
   /** Rows that may not be stored yet. If some of them are stored after all, they count only once. */
-  readonly recent: readonly HostRows[];
+  readonly recent: readonly Block[];
   /** For `increase`, the first rows of each host from `beforeMs` on. The result includes each counter's growth up to its first sample there. */
-  readonly next: readonly HostRows[];
+  readonly next: readonly Block[];
 }
 
 export interface HistoryRead {
@@ -45,7 +48,19 @@ export interface HistoryRead {
   readonly metrics: readonly string[];
   readonly maxRows: number;
   /** Rows that may not be stored yet. */
-  readonly recent: readonly HostRows[];
+  readonly recent: readonly Block[];
+}
+
+export interface HistorySeries extends Selection {
+  readonly shards: readonly ShardId[];
+  readonly seriesMax: number;
+  /** Blocks that may not be stored yet, in the order of the log. */
+  readonly recent: readonly Block[];
+}
+
+export interface HistorySamples extends HistorySeries {
+  /** More than `limits.history.samplesMax` are never read at once. */
+  readonly samplesMax: number;
 }
 
 /** The levels of detail: all samples, and rollups of minutes. The files of a part are stored in this order. */
@@ -64,8 +79,7 @@ export interface HistoryStore {
   readonly retention: Retention | null;
   /** The last log entry of the shard whose rows are stored; 0 if there is none. */
   storedThrough(shard: ShardId): LogIndex;
-  /** @param lateBeforeMs rows before this time may have been stored with an earlier part. */
-  store(shard: ShardId, part: Part, rows: RowSource, lateBeforeMs: Millis): Promise<void>;
+  store(shard: ShardId, part: Part, rows: RowSource): Promise<void>;
   /**
    * If rows in the range have expired or are in damaged files, the result says so in `missingThroughMs`.
    * @throws VedetteError UNAVAILABLE if the files cannot be read now; INVALID_ARGUMENT if the result would be too large, or a quantile
@@ -74,6 +88,16 @@ export interface HistoryStore {
   reduce(query: HistoryReduce): Promise<PartialResult>;
   /** @throws VedetteError UNAVAILABLE if the files cannot be read now. */
   read(query: HistoryRead): Promise<WindowRead>;
+  /**
+   * The exact samples of the series that match. Those in files are counted first, so a query that has too many reads none.
+   * @throws VedetteError UNAVAILABLE if the files cannot be read now; the reason of `signal` once that is aborted.
+   */
+  samples(query: HistorySamples, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
+  /**
+   * The series that match and have samples in the range, or in the same minute on both sides of it. It reads no samples, and reaches back as
+   * far as rollups do. @throws like `samples`.
+   */
+  series(query: HistorySeries, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
   /** Returns the shards that have files. */
   shards(): readonly ShardId[];
   /** Removes all files of a shard. */

@@ -1,14 +1,12 @@
-// Reads rows from a shard's log.
-import type { HostRows } from '../../core/frame.ts';
+// Reads rows and records of samples from a shard's log.
 import type { Part } from '../../core/history/files.ts';
-import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { RowSource } from './history-store.ts';
 
 type Log = Pick<Shard, 'readEntries' | 'firstReadable' | 'appliedIndex' | 'hideDeleted'>;
 
-/** Reads the rows of a range of entries, a chunk at a time. Skips entries that have left the log, and the rows of deleted hosts. */
+/** Reads the blocks of a range of entries, a chunk at a time. Skips entries that have left the log, and the blocks of deleted hosts. */
 export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
   let next = first;
   return () =>
@@ -17,9 +15,9 @@ export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
       if (next > Math.min(last, shard.appliedIndex)) return resolve(null);
       shard.readEntries(next, limits.subscriptions.readBytes, (error, entries) => {
         if (error !== null) return reject(error);
-        const read = entries.filter(({ index }) => index <= last);
+        const read = entries.filter(({ index }) => index <= last).map((entry) => shard.hideDeleted(entry));
         next = (entries.at(-1)?.index ?? last) + 1;
-        resolve(read.flatMap((entry): readonly HostRows[] => [...rowsOfEntry(shard.hideDeleted(entry))]));
+        resolve(read.flatMap(({ rows, samples }) => [...rows, ...samples]));
       });
     });
 }

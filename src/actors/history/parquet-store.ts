@@ -11,6 +11,7 @@
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
 import { covers, historyFile, overlaps, type Part, type HistoryFile } from '../../core/history/files.ts';
+import type { FoundSeries, TooMany } from '../../core/history/found-series.ts';
 import { planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
 import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -21,9 +22,15 @@ import { DAY_MS, MINUTE_MS, sizeText } from '../../core/units.ts';
 import { isImpossible } from '../../core/trusted-time.ts';
 import { createActiveReads } from '../shard/active-reads.ts';
 import type { Disk } from '../stores/disk.ts';
-import type { HistoryEngine, WrittenFile } from './history-engine.ts';
+import type { Files, HistoryEngine, WrittenFile } from './history-engine.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel as Level, type HistoryStore } from './history-store.ts';
+import {
+  HISTORY_LEVELS as LEVELS,
+  type HistoryLevel as Level,
+  type HistorySeries,
+  type HistoryStore,
+} from './history-store.ts';
+import { chunksOf } from './part-chunks.ts';
 import { createScrubber } from './scrubber.ts';
 
 export interface ParquetStorePorts {
@@ -136,6 +143,29 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     }
   }
 
+  /** The last moment of the range whose rows have expired at this level, or are in a damaged file; null if there is none. */
+  function missingThrough(level: Level, shardIds: readonly ShardId[], startMs: Millis, endMs: Millis): Millis | null {
+    const kept = keptFrom(level, shardIds);
+    const removed = kept > 0 && startMs < kept ? Math.min(kept - 1, endMs) : null;
+    return latest(removed, damagedThrough(shardIds, startMs, endMs + 1));
+  }
+
+  /** @param level the level that must be complete. */
+  function select<Found extends FoundSeries>(
+    level: Level,
+    { shards: shardIds, startMs, endMs }: HistorySeries,
+    signal: AbortSignal,
+    ask: (files: Files) => Promise<Found | TooMany>,
+  ): Promise<Found | TooMany> {
+    return readIntactFiles(async () => {
+      signal.throwIfAborted();
+      const missingThroughMs = missingThrough(level, shardIds, startMs, endMs);
+      const paths = (of: Level) => pathsIn(of, shardIds, startMs, endMs + 1);
+      const found = await ask({ raw: paths('raw'), minute: paths('minute') }).finally(() => signal.throwIfAborted());
+      return found.kind === 'found' ? { ...found, missingThroughMs } : found;
+    });
+  }
+
   function expire(now: Millis, latestMs: Millis): void {
     const all = [...shards.values()];
     const kept = {
@@ -214,7 +244,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
   return {
     retention,
     storedThrough,
-    async store(shard, part, rows, lateBeforeMs) {
+    async store(shard, part, rows) {
       if (part.last <= storedThrough(shard)) return;
       const folders = foldersOf(shard);
       // Entries without new rows have no file of their own, so this one covers them.
@@ -223,13 +253,17 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       const name = `${shard}/${part.first}-${part.last}`;
       let chunks = 0;
       try {
-        for (let next = await rows(); next !== null; next = await rows()) await engine.add(name, chunks++, next);
+        for await (const chunk of chunksOf(rows)) await engine.add(name, chunks++, chunk);
       } catch (error) {
         engine.forget(name).catch(() => {});
         throw error;
       }
       const written = await readFiles(() =>
-        engine.write({ name, chunks }, drafts, lateBeforeMs, pathsIn('raw', [shard], 0, lateBeforeMs)),
+        engine.write(
+          { name, chunks },
+          drafts,
+          filesOf(shard, 'raw').map(({ path }) => path),
+        ),
       );
       if (written === null) return;
       const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs };
@@ -301,12 +335,16 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     read: ({ shard, ...query }) =>
       readIntactFiles(async () => {
         const { startMs, endMs } = query;
-        const kept = keptFrom('raw', [shard]);
-        const removed = kept > 0 && startMs < kept ? Math.min(kept - 1, endMs) : null;
-        const damaged = damagedThrough([shard], startMs, endMs + 1);
+        const missingThroughMs = missingThrough('raw', [shard], startMs, endMs);
         const read = await engine.read({ ...query, files: pathsIn('raw', [shard], startMs, endMs + 1) });
-        return { ...read, missingThroughMs: latest(removed, damaged) };
+        return { ...read, missingThroughMs };
       }),
+    samples(query, signal = new AbortController().signal) {
+      const samplesMax = Math.min(query.samplesMax, limits.history.samplesMax);
+      return select('raw', query, signal, (files) => engine.samples({ ...query, samplesMax, files }, signal));
+    },
+    series: (query, signal = new AbortController().signal) =>
+      select('minute', query, signal, (files) => engine.series({ ...query, files }, signal)),
     stop: () => engine.stop(),
   };
 }

@@ -5,25 +5,24 @@
 // A part is a range of entries that becomes one file (core/history/part-cutter.ts).
 // Each replica does this on its own. All cut the log at the same entries, so they store the same parts.
 import { describeError, unavailable } from '../../core/errors.ts';
-import type { HostRows } from '../../core/frame.ts';
+import { type Block, createBlockFilter, timesOf } from '../../core/history/blocks.ts';
 import type { Part } from '../../core/history/files.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
 import { PartCutter } from '../../core/history/part-cutter.ts';
-import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
+import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { createSeriesFilter } from '../../core/series-filter.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { runMachine } from '../../streams/run-machine.ts';
+import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { HistoryStore } from './history-store.ts';
 import { rowsOfPart } from './log-rows.ts';
-import { temporarySchema } from './rows-in-memory.ts';
+import type { Unstored } from './rows-in-memory.ts';
 
 export interface ShardHistoryPorts {
   readonly id: string;
@@ -52,8 +51,8 @@ export interface ShardHistory {
   follow(): void;
   /** Only an entry can end a part. If the hour of the current one is over and none has come, this makes the leader add one. */
   endHour(): void;
-  /** Rows of these hosts that are not stored yet and have samples before this time, with only the series of these selectors. */
-  recent(hosts: ReadonlySet<HostId>, beforeMs: Millis, metrics: readonly string[]): Promise<readonly HostRows[]>;
+  /** The selected blocks that are not stored yet, in the order of the log. */
+  recent(selection: Unstored, pace: Pace): Promise<readonly Block[]>;
   stop(): void;
 }
 
@@ -62,11 +61,9 @@ interface TimedPart extends Part {
   readonly rowsFrom: LogIndex;
   /** The time of the oldest sample. */
   readonly oldestMs: Millis;
-  /** The leader's time when it proposed the entry `rowsFrom`. */
-  readonly stampMs: Millis;
 }
 
-const { retryBaseMs: baseMs, retryMaxMs: maxMs, lateMs, sectionValues } = limits.history;
+const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues } = limits.history;
 
 export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const { shard, store, clock, random } = ports;
@@ -79,7 +76,6 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   /** The fields of `TimedPart` for the part that has not ended yet. */
   let rowsFrom: LogIndex = 0;
   let oldestMs = Number.POSITIVE_INFINITY;
-  let stampMs = 0;
   let stopped = false;
   let retry: Timer | null = null;
   let readAgain: Timer | null = null;
@@ -123,11 +119,11 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         samples.reduce((sum, record) => sum + record.values.length, 0);
       const ended = cutter.take({ index, stampMs: entry.stampMs, values, isMove: entry.isMove === true });
       if (ended !== null) {
-        parts.push({ ...ended, rowsFrom, oldestMs, stampMs });
+        parts.push({ ...ended, rowsFrom, oldestMs });
         oldestMs = Number.POSITIVE_INFINITY;
         machine.send({ type: 'ended', at: clock.monotonic() });
       }
-      if (oldestMs === Number.POSITIVE_INFINITY) [rowsFrom, stampMs] = [index, entry.stampMs];
+      if (oldestMs === Number.POSITIVE_INFINITY) rowsFrom = index;
       const entryMs = rows.reduce(
         (least, { timestamps }) => Math.min(least, timestamps[0] ?? least),
         samples.reduce((least, { times }) => Math.min(least, times[0] ?? least), Number.POSITIVE_INFINITY),
@@ -156,7 +152,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
     };
     ports
-      .queueWrite(() => store.store(shard.id, part, async () => rows(), part.stampMs - lateMs))
+      .queueWrite(() => store.store(shard.id, part, async () => rows()))
       .then(
         () => {
           if (!stopped && machine.snapshot.context.reason !== '')
@@ -192,22 +188,25 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     endHour() {
       if (reader?.isBehind === false && cutter.endsAt(clock.now())) shard.markTime();
     },
-    async recent(hosts, beforeMs, metrics) {
+    async recent({ hosts, startMs, endMs, isWanted }, pace) {
       // The notification of the latest entries may still be on its way.
       follow();
-      const toRead = sections.before(beforeMs);
+      const toRead = sections.before(endMs + 1);
       // Entries that the reader has not seen yet may have old rows, too.
       if (reader?.isBehind === true) toRead.push({ first: reader.position + 1, last: shard.appliedIndex });
       // Sending all series to the child process would block this one for seconds if many parts are waiting.
-      const selectSeries = createSeriesFilter(matchSeries(metrics), temporarySchema);
-      const found: HostRows[] = [];
+      const select = createBlockFilter(isWanted);
+      const found: Block[] = [];
       for (const part of toRead) {
         const next = rowsOfPart(shard, part);
-        for (let rows = await next(); rows !== null; rows = await next())
-          for (const hostRows of rows) {
-            const isWanted = hosts.has(hostRows.host) && (hostRows.timestamps[0] ?? beforeMs) < beforeMs;
-            const selected = isWanted ? selectSeries(hostRows) : null;
+        for (let blocks = await next(); blocks !== null; blocks = await next())
+          for (const block of blocks) {
+            const times = timesOf(block);
+            const isInRange = (times[0] ?? 0) <= endMs && (times[times.length - 1] ?? 0) >= startMs;
+            const selected = isInRange && hosts.has(block.host) ? await runPaced(select(block), pace) : null;
             if (selected !== null) found.push(selected);
+            const wait = pace(100);
+            if (wait !== null) await wait;
           }
       }
       return found;

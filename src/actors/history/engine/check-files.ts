@@ -27,15 +27,19 @@ export async function checkFile(path: string): Promise<void> {
   if (checksum >>> 0 !== parseHistoryFile(basename(path))?.checksum) throw damaged('has the wrong checksum');
 }
 
-/**
- * Returns the files that may have samples from `fromMs` to before `beforeMs`. Only these are checked, because a week of samples has gigabytes.
- * @throws VedetteError like `checkFile`.
- */
-export async function checkedFiles(paths: readonly string[], fromMs: Millis, beforeMs: Millis): Promise<string[]> {
-  const inRange = paths.filter((path) => {
+/** The files that may have samples from `fromMs` to before `beforeMs`. */
+export const filesBetween = (paths: readonly string[], fromMs: Millis, beforeMs: Millis): string[] =>
+  paths.filter((path) => {
     const file = parseHistoryFile(basename(path));
     return fromMs < beforeMs && file !== null && file.toMs >= fromMs && file.fromMs < beforeMs;
   });
+
+/**
+ * Like `filesBetween`, but checks these files. The others are not checked, because a week of samples has gigabytes.
+ * @throws VedetteError like `checkFile`.
+ */
+export async function checkedFiles(paths: readonly string[], fromMs: Millis, beforeMs: Millis): Promise<string[]> {
+  const inRange = filesBetween(paths, fromMs, beforeMs);
   for (const path of inRange) {
     const changedMs = statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? Number.NaN;
     if (checked.get(path) === changedMs) continue;

@@ -7,6 +7,7 @@ import {
   DuckDBListVector,
   type DuckDBType,
   type DuckDBVector,
+  ResultReturnType,
 } from '@duckdb/node-api';
 import { assert } from '../../../core/assert.ts';
 
@@ -46,10 +47,6 @@ export function pathAsGlob(path: string): string {
   const absolute = resolve(path);
   return /[*?[]/.test(absolute) ? absolute.replace(/[*?[]/g, '[$&]').replaceAll('\\', '?') : absolute;
 }
-
-/** Formats rows for a VALUES clause: `('a', 1), ('b', 2)`. */
-export const rowsOf = (rows: readonly (readonly (string | number)[])[]): string =>
-  rows.map((row) => `(${row.map((item) => (typeof item === 'number' ? item : quoted(item))).join(', ')})`).join(', ');
 
 function numbersOf(vector: DuckDBVector): Numbers {
   const items: unknown = Reflect.get(vector, 'items');
@@ -104,6 +101,37 @@ export class Result {
 export async function ask(connection: DuckDBConnection, sql: string): Promise<Result> {
   const result = await connection.run(sql);
   return new Result(await result.fetchAllChunks());
+}
+
+/** Gives a large result in pieces, so that it is never in memory as a whole. */
+export async function* askInChunks(connection: DuckDBConnection, sql: string): AsyncIterable<Result> {
+  const result = await connection.stream(sql);
+  for (let chunk = await result.fetchChunk(); chunk !== null && chunk.rowCount > 0; chunk = await result.fetchChunk())
+    yield new Result([chunk]);
+  // A stream that fails or is interrupted just ends, but the type of its result tells.
+  assert(result.returnType !== ResultReturnType.INVALID, 'DuckDB has failed in the middle of a result');
+}
+
+/** Creates a temporary table from columns of texts and of doubles. Unlike SQL text, it takes long labels in any number. */
+export async function loadTable(
+  connection: DuckDBConnection,
+  table: string,
+  texts: Readonly<Record<string, readonly string[]>>,
+  numbers: Readonly<Record<string, readonly number[]>>,
+): Promise<void> {
+  const columns = [
+    ...Object.keys(texts).map((name) => `${name} varchar`),
+    ...Object.keys(numbers).map((name) => `${name} double`),
+  ];
+  await connection.run(`create or replace temp table ${table} (${columns.join(', ')})`);
+  const appender = await connection.createAppender(table, null, 'temp');
+  const [textColumns, numberColumns] = [Object.values(texts), Object.values(numbers)];
+  for (let row = 0; row < (textColumns[0]?.length ?? 0); row++) {
+    for (const column of textColumns) appender.appendVarchar(storable(column[row] ?? ''));
+    for (const column of numberColumns) appender.appendDouble(column[row] ?? 0);
+    appender.endRow();
+  }
+  appender.closeSync();
 }
 
 /** Fills a table chunk by chunk. */

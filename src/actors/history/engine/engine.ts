@@ -1,55 +1,60 @@
 // The history engine over DuckDB.
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
 import { unavailable } from '../../../core/errors.ts';
-import type { HostRows } from '../../../core/frame.ts';
 import { seriesRuns } from '../../../core/history/series-runs.ts';
 import { limits } from '../../../core/limits.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
 import type { HistoryEngine } from '../history-engine.ts';
+import { blocksOf, type PartChunk } from '../part-chunks.ts';
 import { checkFile } from './check-files.ts';
 import { openDatabase } from './database.ts';
-import { withoutStored } from './late-rows.ts';
+import { rowsAndMarks } from './late-rows.ts';
 import { mergeFiles } from './merge.ts';
 import { readFiles } from './read.ts';
 import { reduceFiles } from './reduce.ts';
+import { listSeries, selectSamples } from './select.ts';
 import { writeRuns } from './write-part.ts';
 
 const { writeMemoryBytes, readMemoryBytes, readThreads } = limits.history;
 
 /** @param temporary see `openDatabase`. */
 export function createEngine(temporary: string): HistoryEngine {
-  const parts = new Map<string, (readonly HostRows[])[]>();
+  const parts = new Map<string, PartChunk[]>();
   let writer: Promise<DuckDBInstance> | null = null;
   let reader: Promise<DuckDBInstance> | null = null;
 
   async function withConnection<T>(
     database: Promise<DuckDBInstance>,
     act: (connection: DuckDBConnection) => Promise<T>,
+    signal?: AbortSignal,
   ) {
     const connection = await (await database).connect();
+    const stopListening = whenAborted(signal, () => connection.interrupt());
     try {
       return await act(connection);
     } finally {
+      stopListening();
       connection.closeSync();
     }
   }
   // The writer has one thread. With several, the order of rows in a file could differ between brokers.
   const withWriter = <T>(act: (connection: DuckDBConnection) => Promise<T>) =>
     withConnection((writer ??= openDatabase(1, writeMemoryBytes, temporary)), act);
-  const withReader = <T>(act: (connection: DuckDBConnection) => Promise<T>) =>
-    withConnection((reader ??= openDatabase(readThreads, readMemoryBytes, temporary)), act);
+  const withReader = <T>(act: (connection: DuckDBConnection) => Promise<T>, signal?: AbortSignal) =>
+    withConnection((reader ??= openDatabase(readThreads, readMemoryBytes, temporary)), act, signal);
 
   return {
     async add(part, chunk, rows) {
       if (chunk === 0) parts.set(part, []);
       parts.get(part)?.push(rows);
     },
-    async write({ name, chunks }, paths, lateBeforeMs, stored) {
+    async write({ name, chunks }, paths, stored) {
       const added = parts.get(name) ?? [];
       parts.delete(name);
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
       return withWriter(async (connection) => {
-        const runs = await withoutStored(connection, seriesRuns(added.flat()), stored, lateBeforeMs);
-        return runs.length === 0 ? null : writeRuns(connection, runs, paths);
+        const samples = await rowsAndMarks(connection, seriesRuns(blocksOf(added.splice(0))), stored);
+        return samples.rows.length + samples.marks.length === 0 ? null : writeRuns(connection, samples, paths);
       });
     },
     async forget(part) {
@@ -62,5 +67,7 @@ export function createEngine(temporary: string): HistoryEngine {
     },
     reduce: (query) => withReader((connection) => reduceFiles(connection, query)),
     read: (query) => withReader((connection) => readFiles(connection, query)),
+    samples: (query, signal) => withReader((connection) => selectSamples(connection, query, signal), signal),
+    series: (query, signal) => withReader((connection) => listSeries(connection, query, signal), signal),
   };
 }

@@ -16,6 +16,7 @@ const CHECK_AGAIN_MS = 10 * 60_000;
 const [, , temporary = ''] = process.argv;
 const engine = createEngine(temporary);
 const clock = createRealClock();
+const running = new Map<number, AbortController>();
 let collection: Timer | null = null;
 repeat(clock, CHECK_AGAIN_MS, forgetChecks);
 lowerPriority();
@@ -36,13 +37,17 @@ function lowerPriority(): void {
 }
 
 async function answer({ number, method, args }: EngineCall): Promise<void> {
+  if (method === 'cancel') return running.get(number)?.abort();
+  const controller = new AbortController();
+  running.set(number, controller);
   try {
     const call = engine[method] as (...all: readonly unknown[]) => Promise<unknown>;
-    process.send?.({ number, result: await call(...args) });
+    process.send?.({ number, result: await call(...args, controller.signal) });
   } catch (error) {
     process.send?.({ number, error: errorToMessage(error) });
   }
-  if (method === 'read' || method === 'reduce') collectSoon();
+  running.delete(number);
+  if (method !== 'add') collectSoon();
 }
 
 /**

@@ -3,6 +3,7 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../history-engine.ts';
 import { ask, quoted } from './database.ts';
 import { KEYS } from './load.ts';
+import { marksIn } from './marks.ts';
 import { filesOf } from './selection.ts';
 import { storedRows } from './short-values.ts';
 import { copyTo } from './write-part.ts';
@@ -17,8 +18,8 @@ export async function mergeFiles(
   const casts: string[] = [];
   for (const key of KEYS) {
     const words = (await ask(connection, `select distinct ${key} from ${filesOf(paths)} order by 1`)).texts(0);
-    casts.push(`${key}::enum (${words.map(quoted).join(', ')}) as ${key}`);
+    casts.push(`${key}::enum (${[...new Set(['', ...words])].map(quoted).join(', ')}) as ${key}`);
   }
   const rows = `select * replace (${casts.join(', ')}) from ${storedRows(paths)} order by ${KEYS.join(', ')}, time`;
-  return copyTo(connection, rows, path);
+  return copyTo(connection, rows, path, await marksIn(connection, paths));
 }

@@ -1,7 +1,7 @@
 // Reads the rows of one host from files, oldest first.
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { SeriesDefinition } from '../../../core/frame.ts';
-import { clipRun, seriesRuns } from '../../../core/history/series-runs.ts';
+import { clipRun, measuredRuns } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { matchSeries } from '../../../core/names.ts';
 import type { WindowColumn, WindowRead } from '../../shard/shard.ts';
@@ -27,7 +27,7 @@ const SPAN_MS = 2 * 3_600_000;
 export async function readFiles(connection: DuckDBConnection, query: ReadFiles): Promise<WindowRead> {
   const { files, startMs, endMs, maxRows } = query;
   const isWanted = matchSeries(query.metrics);
-  const runs = seriesRuns(query.recent)
+  const runs = measuredRuns(query.recent)
     .filter(({ series }) => isWanted(series))
     .map((run) => clipRun(run, startMs, endMs))
     .filter((run) => run.times.length > 0);

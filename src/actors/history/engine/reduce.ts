@@ -6,7 +6,7 @@ import type { PartialResult } from '../../../core/compute/partial.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from '../../../core/compute/request.ts';
 import { invalidArgument } from '../../../core/errors.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
-import { clipRun, seriesRuns } from '../../../core/history/series-runs.ts';
+import { clipRun, measuredRuns } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { matchSeries } from '../../../core/names.ts';
@@ -15,11 +15,11 @@ import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../
 import { finish } from '../../../core/work.ts';
 import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
-import { ask, quoted, type Result, rowsOf } from './database.ts';
+import { ask, loadTable, quoted, type Result } from './database.ts';
 import { withoutStored } from './late-rows.ts';
 import { loadRollups, loadSamples } from './load.ts';
 import { countBuckets, minuteRollups, sampleRollups, reduceSpans } from './reduce-sql.ts';
-import { filesOf, metricCondition } from './selection.ts';
+import { filesOf, inCondition, metricCondition } from './selection.ts';
 
 const NOTHING: PartialResult = { groups: [], groupsWithValue: 0, missingThroughMs: null };
 
@@ -51,12 +51,12 @@ async function reduceGroups(
   const isWanted = (one: SeriesDefinition) =>
     matches(one) && (only === undefined || (one.unit === only.unit && one.kind === only.kind));
   const untilMs = endOf(query);
-  const runs = seriesRuns(query.recent)
+  const runs = measuredRuns(query.recent)
     .filter(({ series }) => isWanted(series))
     .map((run) => clipRun(run, startMs, untilMs - 1))
     .filter(({ times }) => times.length > 0);
   const recent = await withoutStored(connection, runs, files.raw);
-  const next = seriesRuns(query.next).filter(({ series }) => isWanted(series));
+  const next = measuredRuns(query.next).filter(({ series }) => isWanted(series));
 
   const ofMetrics = metricCondition(request.metrics);
   const condition =
@@ -76,24 +76,18 @@ async function reduceGroups(
   const [seriesGroups, hostGroups] = [new Groups(), new Groups()];
   const series = [...candidates.values()];
   if (series.length === 0 || hosts.length === 0) return NOTHING;
-  const seriesRows = series.map((one) => [one.metric, one.text, seriesGroups.numberOf(seriesGroupKey(by, one))]);
-  const hostRows = hosts.map(({ host, labels, sinceMs }) => [
-    host,
-    hostGroups.numberOf(hostKey(by, host, labels)),
-    sinceMs,
-  ]);
+  const seriesNumbers = series.map((one) => seriesGroups.numberOf(seriesGroupKey(by, one)));
+  const hostNumbers = hosts.map(({ host, labels }) => hostGroups.numberOf(hostKey(by, host, labels)));
   const steps = stepsOf(request);
   const seriesGroupCount = seriesGroups.keys.length;
   checkSize(request, seriesGroupCount * hostGroups.keys.length);
-  await connection.run(
-    `create or replace temp table series as select metric, labels, s * ${steps} as s from (values ${rowsOf(seriesRows)}) t(metric, labels, s);
-     create or replace temp table hosts as select host, h * ${seriesGroupCount * steps} as h, since from (values ${rowsOf(hostRows)}) t(host, h, since)`,
-  );
+  const seriesTexts = { metric: series.map(({ metric }) => metric), labels: series.map(({ text }) => text) };
+  await loadTable(connection, 'series', seriesTexts, { s: seriesNumbers.map((number) => number * steps) });
+  const host = hosts.map((one) => one.host);
+  const h = hostNumbers.map((number) => number * seriesGroupCount * steps);
+  await loadTable(connection, 'hosts', { host }, { h, since: hosts.map(({ sinceMs }) => sinceMs) });
 
-  const where =
-    hosts.length > HOSTS_NAMED_MAX
-      ? condition
-      : `${condition} and host in (${rowsOf(hosts.map(({ host }) => [host]))})`;
+  const where = `${condition} and ${inCondition('host', host)}`;
   const step = (time: string) =>
     stepMs === null ? '0' : `(epoch_ms(${time}) // ${stepMs} - ${firstStepOf(request) / stepMs})`;
   const cells: Cells = {
@@ -128,8 +122,6 @@ async function reduceGroups(
 
 const unitKey = ({ unit, kind }: UnitAndKind): string => `${kind} ${unit}`;
 
-/** Up to this many hosts are named in the condition. For more, the join alone is fast enough. */
-const HOSTS_NAMED_MAX = 100;
 const RECENT_COLUMNS =
   'metric::varchar as metric, labels::varchar as labels, host::varchar as host, count, sum, squares, min, max, first, last, first_time, last_time, increase';
 

@@ -19,9 +19,22 @@ export function metricCondition(selectors: readonly string[]): string {
   return `(${tests.join(' or ')})`;
 }
 
-/** Selects the times from `fromMs` to `beforeMs`, which is exclusive. */
-export const timeCondition = (fromMs: Millis, beforeMs: Millis): string =>
-  `time >= make_timestamp_ms(${Math.ceil(fromMs)}) and time < make_timestamp_ms(${Math.ceil(beforeMs)})`;
+/** With more values than this, a join alone is fast enough. */
+const NAMED_MAX = 100;
+
+/** Lets DuckDB skip rows early. The condition may match other values, too. */
+export function inCondition(column: string, values: readonly string[]): string {
+  const distinct = [...new Set(values)];
+  const isUseful = distinct.length > 0 && distinct.length <= NAMED_MAX;
+  return isUseful ? `${column} in (${distinct.map(quoted).join(', ')})` : 'true';
+}
+
+/** DuckDB refuses times beyond the year 294,000, and a query may have no start or end. */
+const timestamp = (ms: Millis): string => `make_timestamp_ms(${Math.max(-1e15, Math.min(1e15, Math.ceil(ms)))})`;
+
+/** Selects the rows with times from `fromMs` to `beforeMs`, which is exclusive. A rollup has two columns for its times. */
+export const timeCondition = (fromMs: Millis, beforeMs: Millis, oldest = 'time', newest = 'time'): string =>
+  `${newest} >= ${timestamp(fromMs)} and ${oldest} < ${timestamp(beforeMs)}`;
 
 /** With `hive_partitioning`, a folder named `host=b1` would set the column `host`. */
 export const filesOf = (paths: readonly string[], ...options: readonly string[]): string =>
