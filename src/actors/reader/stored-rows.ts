@@ -7,7 +7,7 @@ import { limits } from '../../core/limits.ts';
 import { matchSeries, seriesKey } from '../../core/names.ts';
 import { pack } from '../../core/series-codec.ts';
 import { each, type Work } from '../../core/work.ts';
-import { temporarySchema } from '../history/rows-in-memory.ts';
+import { temporarySchema } from '../../core/history/blocks.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
 import type { WindowColumn, WindowRead } from '../shard/shard.ts';
 import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
