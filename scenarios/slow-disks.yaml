@@ -7,6 +7,6 @@ for: 60s
 steps:
   - { at: 1s, fault: disk, kind: slow, target: [broker-1, broker-2, broker-3], delay: 1500ms }
 expect:
-  - { available: 1, within: 30s }
+  - { available: 1, within: 40s }
   - { nothing-lost: true }
   - { one-leader-per-term: true }

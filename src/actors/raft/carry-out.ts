@@ -54,8 +54,8 @@ export interface CarryOutPorts {
   readonly notLeading: () => VedetteError;
   /** Called with the last durable entry when it has changed. */
   readonly synced: (end: DurableEntry) => void;
-  /** Called for each write, with the time until it was durable. */
-  readonly wrote: (tookMs: Millis) => void;
+  /** Called for each write, with the times at which it was requested and became durable. */
+  readonly wrote: (beganAt: Millis, at: Millis) => void;
   readonly isStopped: () => boolean;
 }
 
@@ -151,7 +151,7 @@ export function createCarryOut(ports: CarryOutPorts): CarryOut {
     const beganAt = ports.clock.monotonic();
     log.write(write, () => {
       if (ports.isStopped()) return;
-      ports.wrote(ports.clock.monotonic() - beganAt);
+      ports.wrote(beganAt, ports.clock.monotonic());
       const end = durability.synced(writeNumber);
       if (end !== null) ports.synced(end);
     });

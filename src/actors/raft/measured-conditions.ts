@@ -7,19 +7,24 @@ import type { RaftContext } from '../../machines/raft/context.ts';
 import type { BeatLinks } from './raft-group.ts';
 
 export interface MeasuredConditions {
-  /** A write became durable after this time. */
-  wrote(tookMs: Millis): void;
+  /** A write was requested at `beganAt`, and became durable at `at`. */
+  wrote(beganAt: Millis, at: Millis): void;
   /** The current conditions; null if the statechart knows them already. */
   changed(context: RaftContext, links: BeatLinks | undefined, isFull: boolean): Conditions | null;
 }
 
 export function createMeasuredConditions(): MeasuredConditions {
   let lastWriteMs: Millis = 0;
+  let lastEndedAt: Millis = Number.NEGATIVE_INFINITY;
   /** The shorter of the last two writes, so that a disk that hung once does not count as slow. */
   let usualWriteMs: Millis = 0;
 
   return {
-    wrote(tookMs) {
+    wrote(beganAt, at) {
+      // Writes that overlap count once, because one hang or pause delays them all.
+      if (beganAt < lastEndedAt) return;
+      lastEndedAt = at;
+      const tookMs = at - beganAt;
       usualWriteMs = Math.min(tookMs, lastWriteMs, limits.raft.measuredMaxMs);
       lastWriteMs = tookMs;
     },
