@@ -2,7 +2,7 @@
 import { createEffect, createSignal, onCleanup, Show } from 'solid-js';
 import { duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
-import { clusterHealth, hasMajority, isOverloaded } from '../store/cluster.ts';
+import { clusterHealth, hasMajority, isOverloaded, isSlow } from '../store/cluster.ts';
 import {
   lastArrival,
   latency,
@@ -35,6 +35,7 @@ function status(): Status {
   if (state === 'none' && hasMajority()) return { state: 'lost', text: 'no leader yet' };
   if (state === 'none') return { state: 'lost', text: `no quorum · ${brokersUp} of ${brokers} brokers` };
   if (state === 'partial') return { state: 'suspect', text: 'shards without a leader' };
+  if (isSlow()) return { state: 'suspect', text: 'brokers answer slowly' };
   if (streaming().size === 0) return { state: 'live', text: 'connected' };
   if (sinceRow() > QUIET_MS) return { state: 'unknown', text: `connected · no rows for ${duration(sinceRow())}` };
   const measured = latency();

@@ -26,6 +26,7 @@ export type Retention = Json<'Retention'>;
 const HEALTHY_POLL_MS = 5_000;
 const UNHEALTHY_POLL_MS = 1_000;
 const SILENT_MS = 5_000;
+const SLOW_MS = 3_000;
 /** An overload is shown for this time after the last answer of the brokers. */
 const OVERLOAD_KEPT_MS = 30_000;
 const openedAt = Date.now();
@@ -45,7 +46,9 @@ const [clusterHealth, setClusterHealth] = createSignal(unknown);
 const [retention, setRetention] = createSignal<Retention | null>(null, {
   equals: (a, b) => a?.samplesMs === b?.samplesMs && a?.minutesMs === b?.minutesMs && a?.bytesMax === b?.bytesMax,
 });
-export { clusterHealth, retention };
+/** True from when a request for the status takes long, until one is quick again. Overloaded brokers are slow to say that they are. */
+const [isSlow, setSlow] = createSignal(false);
+export { clusterHealth, isSlow, retention };
 
 /** True if the states and values of hosts are outdated. */
 export const isClusterUnavailable = () => clusterHealth().state === 'none' || clusterHealth().state === 'silent';
@@ -95,7 +98,12 @@ async function ask(): Promise<ClusterHealth> {
 async function watch(): Promise<void> {
   let before = unknown;
   for (;;) {
+    const askedAt = Date.now();
+    const timer = setTimeout(() => setSlow(true), SLOW_MS);
     const health = await ask();
+    clearTimeout(timer);
+    // A request that fails does not show that the brokers are quick.
+    if (answeredAt >= askedAt) setSlow(Date.now() - askedAt >= SLOW_MS);
     // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.
     if (health.state === 'quorum' || health.state === 'unknown' || health.state === before.state)
       setClusterHealth(health);
