@@ -107,6 +107,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const overloadAlarm = createOverloadAlarm({
     ...alarmPorts,
     self,
+    hasLeader,
     trouble: ports.trouble,
     rules: documents.rules,
     recorded: () => state.alerts,

@@ -22,6 +22,8 @@ export interface OverloadAlarm {
 
 export interface OverloadAlarmPorts extends Omit<UnrecordedAlarmPorts, 'hasLowestId'> {
   readonly self: BrokerId;
+  /** True if the control group has a leader, as far as this broker knows. */
+  readonly hasLeader: () => boolean;
   readonly trouble: () => ClusterTrouble;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly recorded: () => Pick<AlertLog, 'active'>;
@@ -47,6 +49,8 @@ export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
 
   function isUntold(): boolean {
     const { state, notified = [] } = recorded() ?? {};
+    // A leader sends a recorded alert, but may take long to record that it has.
+    if (state !== undefined && ports.hasLeader()) return false;
     return state !== 'pending' && notified.length === 0 && sinceAnnouncedMs() > limits.overload.silentMs;
   }
 
