@@ -259,10 +259,6 @@ function checkLabels(labels: Readonly<Record<string, string>>, of: string): void
   }
 }
 
-/** Returns the reason why the labels are not allowed, or ''. @param of the metric or host that has them. */
-export const problemWithLabels = (labels: Readonly<Record<string, string>>, of: string): string =>
-  problemOf(() => checkLabels(labels, of));
-
 /** Returns the reason why a series cannot be stored, or ''. */
 export const problemWithSeries = (series: SeriesDefinition): string => problemOf(() => checkDefinition(series));
 
@@ -278,7 +274,7 @@ function problemOf(act: () => void): string {
 
 /** Checks the labels of a host. @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export function checkHostLabels(labels: Readonly<Record<string, string>>, field: string): void {
-  const problem = problemWithLabels(labels, 'the host');
+  const problem = problemOf(() => checkLabels(labels, 'the host'));
   if (problem !== '') throw invalidArgument(field, problem);
 }
 
