@@ -13,6 +13,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   sim: 'messages per second in the simulator, with all invariants checked',
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
+  exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
   query: 'aggregates and the top k',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
   history: 'queries over files on disk',
@@ -26,26 +27,34 @@ const BENCHES: Readonly<Record<string, string>> = {
 /** The benchmarks that need V8 flags of their own. */
 const V8: Readonly<Record<string, readonly string[]>> = { sim: SIMULATOR_V8 };
 
-const CLUSTER_FLAGS: Flags = {
-  hosts: { value: 'N', help: 'ingest, ingest-history, query, push, history: hosts (default 1000; push 100)' },
+const CLUSTER_FLAGS = {
+  hosts: {
+    value: 'N',
+    help: 'ingest, ingest-history, query, push, history, exporters: hosts (default 1000; push 100; exporters 30)',
+  },
   metrics: { value: 'N', help: 'ingest, query, push, history: metrics of each host (default 60; push and history 10)' },
-  shards: { value: 'N', help: 'ingest, query, push, history: shards of the cluster (default 16)' },
-};
+  shards: { value: 'N', help: 'ingest, query, push, history, exporters: shards of the cluster (default 16)' },
+} satisfies Flags;
 const INGEST_FLAGS: Flags = {
   subscribers: { value: 'N', help: 'ingest: subscribers that receive every row (default 0)' },
 };
 const PUSH_FLAGS: Flags = {
   viewers: { value: 'N', help: 'push: browsers (default: 100, then 1000)' },
 };
+const EXPORTER_FLAGS: Flags = {
+  minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120)' },
+  churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
+  exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS },
   query: CLUSTER_FLAGS,
   history: CLUSTER_FLAGS,
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
-const SOME_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS };
+const SOME_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS };
 
 export const benchCommand: Command = {
   name: 'bench',
