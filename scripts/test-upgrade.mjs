@@ -1,5 +1,6 @@
 // `npm run test:upgrade`: upgrades a cluster under load from release 0.1.0 to this version: one broker after another, then a dashboard and an
-// agent. It checks that no row is missing.
+// agent. On the way, one broker returns to the release while the new formats are held back. It checks that no row of an agent and no sample
+// of remote write is missing, and that the release is refused afterwards.
 //
 //   npm run test:upgrade -- COMMIT      starts from this tag or commit
 //   npm run test:upgrade -- DIRECTORY   starts from this built checkout
@@ -9,6 +10,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { startSending } from './upgrade-samples.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
@@ -71,10 +73,38 @@ async function until(what, isDone) {
 
 const ready = (id) => until(`${id} is not ready`, async () => (await getJson(httpOf(id), '/readyz')).ready);
 
-function startBroker(id, program) {
+function brokerArguments(id) {
   const peers = BROKERS.map((each) => `${each}=${grpcOf(each)}`).join();
-  const flags = ['--id', id, '--grpc', grpcOf(id), '--http', httpOf(id), '--data', join(work, id)];
-  start(id, program, 'broker', ...flags, '--peers', peers);
+  return ['broker', '--id', id, '--grpc', grpcOf(id), '--http', httpOf(id), '--data', join(work, id), '--peers', peers];
+}
+
+async function restart(id, program, ...flags) {
+  const at = Date.now();
+  await stop(id);
+  start(id, program, ...brokerArguments(id), ...flags);
+  await ready(id);
+  const version = [program === root ? 'this version' : 'the release', ...flags].join(' ');
+  say(`restarted ${id} with ${version} in ${((Date.now() - at) / 1000).toFixed(1)} s`);
+  await sleep(LOAD_SECONDS / 3);
+}
+
+const problems = [];
+async function expectFormats(id, isOn) {
+  const { formats } = await getJson(httpOf(id), '/api/v1/cluster/status');
+  if (formats.enabled.includes('samples') !== isOn) problems.push(`${id} has the formats ${JSON.stringify(formats)}`);
+}
+
+/** Runs a broker of the release, which must end with this message. */
+async function expectRefusal(args, message) {
+  const child = spawn(process.execPath, [join(old, 'bin/vedette.mjs'), ...args], { timeout: 60_000 });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (chunk) => {
+      output += chunk;
+      if (message.test(output)) child.kill();
+    });
+  await new Promise((done) => child.once('close', done));
+  if (!message.test(output)) problems.push(`the release was not refused with ${message}:\n${output}`);
 }
 
 const startDashboard = (program) =>
@@ -130,20 +160,21 @@ const given = resolve(process.env.INIT_CWD ?? '.', release);
 const old = existsSync(join(given, 'bin/vedette.mjs')) ? given : build(release);
 
 const began = Date.now();
-for (const id of BROKERS) startBroker(id, old);
+for (const id of BROKERS) start(id, old, ...brokerArguments(id));
 await Promise.all(BROKERS.map(ready));
 start('fleet', old, 'fleet', '--hosts', String(HOSTS), '--brokers', all);
 startDashboard(old);
 startAgent(old);
+const samples = startSending([...BROKERS.map(httpOf), DASHBOARD]);
 await sleep(LOAD_SECONDS);
-for (const id of BROKERS) {
-  const at = Date.now();
-  await stop(id);
-  startBroker(id, root);
-  await ready(id);
-  say(`upgraded ${id} in ${((Date.now() - at) / 1000).toFixed(1)} s`);
-  await sleep(LOAD_SECONDS / 3);
-}
+await restart('b1', root, '--hold-formats');
+await restart('b2', root);
+await restart('b3', root);
+await restart('b2', old);
+await restart('b2', root);
+for (const id of BROKERS) await expectFormats(id, false);
+await restart('b1', root);
+for (const id of BROKERS) await expectFormats(id, true);
 await stop('dashboard');
 startDashboard(root);
 await until('the dashboard does not answer', async () => (await getJson(DASHBOARD, '/api/v1/hosts')).complete);
@@ -154,6 +185,7 @@ startAgent(root);
 await until('the agent has not reported', async () => (await missing(AGENT)).last > restarted + 5_000);
 say(`upgraded the agent, which missed ${(await missing(AGENT)).missing} s`);
 await stop('fleet');
+const written = await samples.check(DASHBOARD);
 
 const { hosts } = await getJson(DASHBOARD, '/api/v1/hosts');
 // One of the synthetic hosts fails now and then.
@@ -162,5 +194,14 @@ const results = await Promise.all(steady.map(({ hostId }) => missing(hostId)));
 const rows = results.reduce((sum, result) => sum + result.rows, 0);
 const lost = results.reduce((sum, result) => sum + result.missing, 0);
 say(`${steady.length} hosts, ${rows} rows, ${lost} missing`);
+say(`remote write: ${written.sent} samples, ${written.missing} missing, ${written.surplus} too many`);
+problems.push(...written.refusals);
+
+await stop('b3');
+await expectRefusal(brokerArguments('b3'), /written by a newer version of vedette/);
+rmSync(join(work, 'b3'), { recursive: true });
+await expectRefusal(brokerArguments('b3'), /Upgrade b3 and start it again/);
+for (const problem of problems) say(problem);
 for (const name of [...running.keys()]) await stop(name);
-process.exit(lost === 0 && steady.length === HOSTS - 1 ? 0 : 1);
+const isWhole = lost + written.missing + written.surplus === 0 && steady.length === HOSTS - 1 && written.sent > 0;
+process.exit(isWhole && problems.length === 0 ? 0 : 1);

@@ -116,11 +116,12 @@ export function createEndlessShard(
     propose: unsupported,
     release: () => {},
     load: () => 0,
+    findSchema: () => undefined,
     hideDeleted: (entry) => entry,
     stampMs: 0,
     markTime() {},
     forget: unsupported,
-    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0 },
+    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0 },
     stop: () => {},
   };
 }

@@ -244,6 +244,10 @@ export function checkLimits(): void {
     shard.batchBytes + ingest.proposalBytes + frames.seriesBytesMax + labelBytes < raft.entryBytesMax,
     'the largest entry of a shard must be within the limit of Raft',
   );
+  assert(
+    limits.series.definitionBytesMax + ingest.proposalBytes / 4 < raft.entryBytesMax,
+    'the largest series and its samples must fit into an entry',
+  );
   const bufferedBytes =
     subscriptions.tailBytes + subscriptions.remoteBytes + subscriptions.readsMax * subscriptions.readBytes;
   assert(

@@ -31,13 +31,14 @@ export function seriesBytes(series: readonly SeriesDefinition[]): number {
   let bytes = sizes.get(series);
   if (bytes === undefined) {
     bytes = 0;
-    for (const { metric, labels, unit } of series) {
-      bytes += SERIES_BYTES + textBytes(metric) + textBytes(unit) + labelBytes(labels);
-    }
+    for (const definition of series) bytes += definitionBytes(definition);
     sizes.set(series, bytes);
   }
   return bytes;
 }
+
+export const definitionBytes = ({ metric, labels, unit }: SeriesDefinition): number =>
+  SERIES_BYTES + textBytes(metric) + textBytes(unit) + labelBytes(labels);
 
 /** The approximate size of labels; never too low. */
 export function labelBytes(labels: Readonly<Record<string, string>>): number {
@@ -47,7 +48,8 @@ export function labelBytes(labels: Readonly<Record<string, string>>): number {
 }
 
 const encoder = new TextEncoder();
-const textBytes = (text: string): number => encoder.encode(text).length;
+const PRINTABLE_ASCII = /^[ -~]*$/;
+const textBytes = (text: string): number => (PRINTABLE_ASCII.test(text) ? text.length : encoder.encode(text).length);
 
 /** Returns packed values as numbers, and copies them only if they are not aligned. (Node.js supports only little-endian processors.) */
 export function unpack(packed: Uint8Array): Float64Array {

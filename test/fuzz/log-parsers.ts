@@ -2,6 +2,9 @@
 import { decodeConfiguration, encodeConfiguration } from '../../src/actors/raft/configuration-codec.ts';
 import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { createSeriesDecoder, encodeSeries } from '../../src/actors/shard/series/series-snapshot.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import { decodeEntry, EntryDraft } from '../../src/actors/shard/shard-entry.ts';
 import { createShardDecoder, encodeShard } from '../../src/actors/shard/shard-snapshot.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
@@ -14,7 +17,7 @@ import { BATCH_HEADER_BYTES, decodeMeta, encodeBatch } from '../../src/core/log/
 import type { LogRecord } from '../../src/core/log/log-records.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { hostRecord, series } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { ofGuarded, type Parser } from './fuzz.ts';
 
 const NOW = 1_800_000_000_000;
@@ -37,6 +40,7 @@ const controlEntries = [
   { documentChanged: { kind: 'rule', name: 'a', version: 0, body: '{}' } },
   { alertsChanged: { alerts: [{ rule: 'a', subject: 'web-1', state: 'firing', firedMs: NOW }] } },
   { audited: { who: 'admin', what: 'saved the rule a' } },
+  { announced: { brokerId: 'b1', grpcAddress: 'b1:1' }, features: ['samples'] },
 ].map((change) => encodeControlEntry({ stampMs: NOW, ...change }));
 const control = createControlState();
 controlEntries.forEach((entry, at) => control.apply(at + 1, entry));
@@ -47,6 +51,26 @@ const host = hostRecord('web-1', 'online', NOW, { labels: { zone: 'a' } });
 const entry = new EntryDraft();
 entry.addRows(rows, false);
 entry.setHost(host);
+
+const pods = [series('load', { pod: 'a' }), series('load', { pod: 'b' })];
+const sampleRecords = [
+  sampleRecord('web-1', pods, [
+    [0, NOW, 1.5],
+    [1, NOW, Number.NaN],
+  ]),
+  sampleRecord('web-1', pods, [
+    [0, NOW + 1, 2.25],
+    [1, NOW + 2, 1 / 3],
+    [0, NOW + 9, 700],
+  ]),
+];
+const entryWithSamples = new EntryDraft();
+const createStore = () => new SeriesStore(new SeriesMemory(() => 1e6));
+const store = createStore();
+for (const record of sampleRecords) {
+  entryWithSamples.addSamples(record, false);
+  store.add(record);
+}
 
 const createWindow = () => createHotWindow(createWindowBudget(() => 1e6, 4_096));
 const window = createWindow();
@@ -67,6 +91,15 @@ export const logParsers: readonly Parser[] = [
     createControlState(controlSnapshot).apply(9, bytes),
   ),
   ofGuarded('entries of shards', [entry.finish(NOW)], (bytes) => decodeEntry(1, bytes, createSchemaTable(), schemaOf)),
+  ofGuarded('entries with samples', [entryWithSamples.finish(NOW)], (bytes) => {
+    const filled = createStore();
+    for (const record of decodeEntry(1, bytes, createSchemaTable(), schemaOf).samples) filled.add(record);
+  }),
+  ofGuarded('snapshots of series', [...encodeSeries(store, 0, 8_000)], (bytes) => {
+    const restored = createStore();
+    createSeriesDecoder(restored)(bytes);
+    return [...encodeSeries(restored, 0, 8_000)];
+  }),
   ofGuarded(
     'headers of snapshots',
     [vedette.v1.SnapshotHeader.encode({ group: 1, index: 5, term: 1, ...members }).finish()],

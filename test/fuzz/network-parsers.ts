@@ -47,7 +47,7 @@ import { uncompressSnappy } from '../../src/core/protocols/snappy.ts';
 import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { series } from '../support/fake-shard.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
 import { ofMessages, variantsOf } from './messages.ts';
@@ -392,6 +392,19 @@ export const networkParsers: readonly Parser[] = [
     [
       encodeProposal(
         { rows: [hostRows('web-1', CPU, [NOW], [1, 2])], hosts: [{ host: 'web-1' as HostId, labels: { a: 'b' } }] },
+        () => false,
+      ),
+      encodeProposal(
+        {
+          rows: [],
+          samples: [
+            sampleRecord('web-1', CPU, [
+              [0, NOW, 1],
+              [1, NOW + 1, 2],
+            ]),
+          ],
+          hosts: [],
+        },
         () => false,
       ),
     ],

@@ -1,12 +1,20 @@
 // Samples of other programs in the log and in snapshots: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
-import type { SeriesDefinition } from '../../src/core/frame.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { openRecovery } from '../../src/actors/control/recovery.ts';
+import { createBatchSplit } from '../../src/actors/ingest/batch-split.ts';
+import type { ProposalOutcome, RefusedSamples, RowProposal } from '../../src/actors/shard/row-proposal.ts';
+import { readIdentity } from '../../src/actors/stores/identity.ts';
+import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
+import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
-import { sampleRecord } from '../support/rows.ts';
-import { allReady, commit, started } from '../support/scenes.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
+import { allReady, answerOf, commit, started } from '../support/scenes.ts';
 
 const test = suite('sample records');
 const pod = (name: string): SeriesDefinition => ({ metric: 'm', labels: { pod: name }, unit: '', kind: 'gauge' });
@@ -86,6 +94,207 @@ test('a snapshot of many chunks brings all samples back after a restart', async 
   await cluster.until('the broker is ready', allReady(cluster));
   assert.is(JSON.stringify(valuesAt(cluster, id)), before);
   assert.is(shardAt(cluster, id).series.hosts.get('h' as HostId)?.activeSeries, 299);
+});
+
+const [ONE, TWO, THREE, FOUR] = [1, 2, 3, 4].map((n) => `broker-${n}`) as [BrokerId, BrokerId, BrokerId, BrokerId];
+const SHORT_LOG = { everyBytes: 200, tailBytesMin: 0, tailBytesMax: 200, horizonMs: 0 };
+const isReady = (cluster: World, id: BrokerId) => () => cluster.broker(id).health().ready;
+const formatsAt = (cluster: World, id: BrokerId) => cluster.broker(id).view.status().formats;
+const leaderOf = (cluster: World): BrokerId =>
+  cluster.ids.find((id) => cluster.isRunning(id) && shardAt(cluster, id).raft.status.serving) ?? ONE;
+
+test('samples survive a killed leader, an installed snapshot, a move and a restore, and a deleted host stays deleted', async () => {
+  const cluster = createWorld({ brokers: 3, joiners: 1, shards: 1, replicas: 3, seed: 3, snapshots: SHORT_LOG });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  const sent: number[] = [];
+  async function send(count: number): Promise<void> {
+    for (let at = 0; at < count; at++) {
+      await cluster.advance(2);
+      await commit(cluster, sampleRecord('h', [pod('a')], [[0, cluster.clock.now(), sent.length]]));
+      sent.push(sent.length);
+    }
+  }
+  const hasAll = (id: BrokerId) => () =>
+    cluster.broker(id).shards.has(0) && valuesAt(cluster, id)['a']?.join() === sent.join();
+  await commit(cluster, sampleRecord('gone', [pod('a')], [[0, cluster.clock.now(), 1]]));
+  await send(2);
+
+  const killed = leaderOf(cluster);
+  cluster.crash(killed);
+  await send(2);
+  await answerOf(cluster, 'the host is deleted', cluster.broker(leaderOf(cluster)).admin.forgetHost('gone'));
+  await send(16);
+  cluster.start(killed);
+  await cluster.until('it has caught up', hasAll(killed));
+  assert.ok(cluster.snapshotsOffered > 0);
+
+  await cluster.join(FOUR, ONE);
+  await answerOf(cluster, 'a broker leaves', cluster.broker(ONE).admin.removeBroker(THREE));
+  await cluster.until('the shard has moved', hasAll(FOUR), 60_000);
+
+  // A backup is a copy of the directory of a running broker, and a restore is the recovery of that copy.
+  const disk = cluster.disk(FOUR).copy();
+  for (const id of [ONE, TWO, THREE, FOUR]) if (cluster.isRunning(id)) cluster.crash(id);
+  const { clock } = cluster;
+  const ports = { disk, directory: '/data', self: FOUR, clock, random: createRandom(1), crc32c, warn() {} };
+  const recovery = openRecovery({ ...ports, newClusterId: () => 'restored' as ClusterId });
+  let isRestored = false;
+  recovery.carryOut(recovery.makePlan(), () => recovery.close(() => (isRestored = true)));
+  await cluster.until('it is restored', () => isRestored);
+  cluster.start(FOUR, { disk, holdsFormats: true });
+  await cluster.until('it serves alone', isReady(cluster, FOUR));
+  assert.equal(valuesAt(cluster, FOUR), { a: sent });
+  assert.equal([...shardAt(cluster, FOUR).series.hosts.keys()], ['h']);
+  assert.equal(formatsAt(cluster, FOUR)?.enabled, ['samples']);
+  assert.equal(cluster.failures, []);
+});
+
+test('new formats stay off until the last member allows them, even if it is down, and then stay on', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 4 });
+  for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === THREE });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  cluster.crash(THREE);
+  await cluster.advance(2_000);
+  const obstacles = ['broker-3 runs with --hold-formats'];
+  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: ['samples'], obstacles });
+  assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, []);
+
+  cluster.start(THREE);
+  await cluster.until('all have switched', () =>
+    cluster.ids.every((id) => formatsAt(cluster, id)?.pending.length === 0),
+  );
+  cluster.crash(THREE);
+  cluster.start(THREE, { fresh: true, holdsFormats: true });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, ['samples']);
+});
+
+test('a snapshot with a format that is too new stops the broker, and stays as it is', async () => {
+  const cluster = await started(5, 1, 1);
+  await commit(cluster, sampleRecord('h', [pod('a')], [[0, cluster.clock.now(), 1]]));
+  const { clock } = cluster;
+  for (const group of ['control', 'shard-0'])
+    await answerOf(cluster, 'a snapshot', cluster.broker(ONE).admin.snapshot(group));
+  cluster.crash(ONE);
+  const stored = cluster.disk(ONE).copy();
+  for (const group of ['control', 'shard-0'] as const) {
+    const disk = stored.copy();
+    const directory = '/data/snapshots';
+    const store = openSnapshots({ disk, directory, clock, crc32c, cluster: '', warn() {}, failed() {} });
+    const meta = store.newest(group)?.meta;
+    let isSaved = false;
+    store.save(
+      () => (meta === undefined ? null : { meta, chunks: [Uint8Array.of(9)] }),
+      () => (isSaved = true),
+    );
+    await cluster.until('it is replaced', () => isSaved);
+    const files = disk.list(directory);
+    assert.throws(() => cluster.start(ONE, { disk }), /has format 9.*A newer version of vedette wrote it/);
+    assert.equal(disk.list(directory), files);
+  }
+});
+
+/** Splits a record as a broker does, and proposes all parts at once. @returns what the leader has refused. */
+async function submit(cluster: World, id: BrokerId, record: SampleRecord): Promise<RefusedSamples[]> {
+  const split = createBatchSplit(() => 0);
+  split.addSamples(record);
+  const propose = (proposal: RowProposal) =>
+    new Promise<ProposalOutcome>((resolve) =>
+      cluster.clockOf(id).enter(() => shardAt(cluster, id).propose(proposal, resolve)),
+    );
+  const outcomes = Promise.all(split.finish().map(({ proposal }) => propose(proposal)));
+  return (await answerOf(cluster, 'the samples are stored', outcomes)).flatMap((result) => {
+    if (result.outcome !== 'done') throw new Error(result.message);
+    return result.value ?? [];
+  });
+}
+
+test('a limit costs only the new series, tells the sender, and raises an alert', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 6, ownRows: true });
+  cluster.start(ONE);
+  await cluster.until('it is ready', allReady(cluster));
+  const broker = cluster.broker(ONE);
+  await answerOf(
+    cluster,
+    'the limits',
+    broker.admin.setConfig(0, { 'series.perHostMax': 2, 'series.perBrokerMax': 3 }),
+  );
+  await cluster.advance(6_000);
+  const logged = new Set<string | undefined>();
+  shardAt(cluster, ONE).applied.subscribe(({ samples }) => {
+    for (const { schema } of samples) for (const { labels } of schema.series) logged.add(labels['pod']);
+  });
+  const send = (host: string, pods: readonly string[], value: number) =>
+    submit(
+      cluster,
+      ONE,
+      sampleRecord(
+        host,
+        pods.map(pod),
+        pods.map((_, at) => [at, cluster.clock.now(), value]),
+      ),
+    );
+
+  const [ofHost] = await send('h', ['a', 'b', 'c', 'd'], 1);
+  assert.is(ofHost?.samples, 2);
+  assert.match(ofHost?.message ?? '', /"h" were refused: a host may have 2 active.*set series.perHostMax=4$/);
+  await send('h', ['e', 'b', 'a'], 2);
+  await send('other', ['a'], 1);
+  const [ofBroker] = await send('third', ['f'], 1);
+  assert.match(ofBroker?.message ?? '', /broker-1 may have 3 active.*set series.perBrokerMax=6$/);
+  assert.equal([valuesAt(cluster, ONE), [...logged]], [{ a: [1, 2], b: [1, 2] }, ['a', 'b']]);
+  assert.equal([...shardAt(cluster, ONE).series.hosts.keys()], ['h', 'other']);
+
+  assert.equal([await send('h', ['a'], STALE), await send('h', ['c'], 3)], [[], []], 'a series that ends makes room');
+  const { series, refusedSamples } = broker.figures();
+  assert.equal([series.active, series.inMemory, refusedSamples], [3, 4, 4]);
+  const fires = () => JSON.stringify(broker.alerts.list()).includes('too-many-series');
+  await cluster.until('the alert fires', fires, 60_000);
+});
+
+test('series with very long labels go into several entries, and only one that fits into none is refused', async () => {
+  const cluster = await started(7, 1, 1);
+  const pods = [...['a', 'b', 'c', 'd', 'e'].map((name) => pod(name.repeat(280_000))), pod('f'.repeat(1_000_000))];
+  const refused = await submit(
+    cluster,
+    ONE,
+    sampleRecord(
+      'h',
+      pods,
+      pods.map((_, at) => [at, cluster.clock.now(), at]),
+    ),
+  );
+  assert.equal(Object.values(valuesAt(cluster, ONE)), [[0], [1], [2], [3], [4]]);
+  assert.match(refused[0]?.message ?? '', /"m" at "h" was refused: its labels take .* the limit is 896/);
+});
+
+test('status/tsdb counts the active series of all shards, also of those on other brokers', async () => {
+  const cluster = createWorld({ brokers: 2, shards: 4, replicas: 1, seed: 8 });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  const now = cluster.clock.now();
+  const hosts = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const both = [
+    [0, now, 1],
+    [1, now, STALE],
+  ] as const;
+  await commit(cluster, ...hosts.map((host) => sampleRecord(host, [pod('x'), pod('ended')], both)));
+  await commit(cluster, hostRows('a', [{ ...pod('y'), metric: 'n' }], [now], [1]));
+  for (const address of cluster.addresses) {
+    const asked = cluster.client(address).prometheus({ path: 'status/tsdb', parameters: 'limit=2' });
+    const { body } = await answerOf(cluster, 'the status', asked);
+    const named = (figures: Record<string, number>) =>
+      Object.entries(figures).map(([name, value]) => ({ name, value }));
+    const { data, warnings } = JSON.parse(new TextDecoder().decode(body)) as {
+      data: Record<string, unknown>;
+      warnings?: unknown;
+    };
+    assert.is(warnings, undefined);
+    assert.equal(data['headStats'], { numSeries: 7, numLabelPairs: 10, chunkCount: 7, minTime: now, maxTime: now });
+    assert.equal(data['seriesCountByMetricName'], named({ m: 6, n: 1 }));
+    assert.equal((data['labelValueCountByLabelName'] as unknown[])[0], { name: 'instance', value: 6 });
+  }
 });
 
 test.run();

@@ -162,13 +162,14 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
       throw new Error('nothing is proposed here');
     },
     release: () => {},
+    findSchema: () => undefined,
     hideDeleted: (entry) => entry,
     stampMs: 0,
     markTime() {},
     forget: () => {
       throw new Error('nothing is deleted here');
     },
-    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0 },
+    counters: { rowsApplied: 0, samplesApplied: 0, duplicates: 0, conflicts: 0, refusedSamples: 0 },
     stop: () => applied.complete(),
   };
   return replica;

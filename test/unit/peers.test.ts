@@ -492,4 +492,25 @@ test('a stopped broker neither dials nor accepts connections', () => {
   );
 });
 
+test('a broker that cannot read the formats of the cluster is told what to do, and stops nobody else', () => {
+  for (const [current, outdated] of ['ab', 'ba']) {
+    const network = createPeerNetwork(['a', 'b']);
+    const features = { readable: ['samples'], enabled: [] as string[], isHeld: false };
+    const node = network.start(current ?? '', { hello: { features } });
+    const old = network.start(outdated ?? '');
+    network.clock.advance(1_000);
+    assert.equal(node.state(old.id), 'up');
+    features.enabled.push('samples');
+    node.peers.repeatHello();
+    network.clock.advance(5_000);
+    assert.deepEqual(node.events, [`opened ${old.id}`, `closed ${old.id}`]);
+    assert.match(old.warnings.join(), /runs an older version .* Upgrade . and start it again/);
+
+    network.kill(node);
+    const restarted = network.start(node.id, { hello: { features } });
+    network.clock.advance(5_000);
+    assert.deepEqual([restarted.events, restarted.refused], [[], []]);
+  }
+});
+
 test.run();

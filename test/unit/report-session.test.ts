@@ -9,12 +9,16 @@ import { openReportSession } from '../../src/actors/ingest/report-session.ts';
 import { createRouter } from '../../src/actors/ingest/router.ts';
 import type { RowQueue } from '../../src/actors/ingest/row-queue.ts';
 import type { ReportCall } from '../../src/actors/api/monitor-service.ts';
-import { decodeProposal, encodeProposal, type RowProposal } from '../../src/actors/shard/row-proposal.ts';
+import {
+  decodeProposal,
+  encodeProposal,
+  type ProposalOutcome,
+  type RowProposal,
+} from '../../src/actors/shard/row-proposal.ts';
 import { createSchemaCache, type SchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId, ShardId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
-import type { ProposalOutcome } from '../../src/actors/shard/row-proposal.ts';
 import { notDone } from '../../src/core/outcome.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { unpack } from '../../src/core/series-codec.ts';

@@ -1,8 +1,10 @@
 // The series store against a plain model of everything that was added.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { createSchemaTable } from '../../src/actors/shard/schema-table.ts';
+import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { encodeSeries } from '../../src/actors/shard/series/series-snapshot.ts';
 import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import type { Schema } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
@@ -132,6 +134,55 @@ test('hosts share definitions, and a deleted host takes only its own series alon
   assert.equal([pods(), read('one', 'b'), read('two', 'b')], [['b'], [], [[START, 3]]]);
   store.clear();
   assert.equal([memory.heads, memory.otherBytes], [0, 0]);
+});
+
+test('a sample that a wrong clock has put a year ahead stays, but does not end the other series of its host', () => {
+  const { store, add, read, host } = open();
+  const schema = schemaWith('wrong', 'right');
+  const future = START + 365 * 24 * 60 * MINUTE;
+  add('h', schema, START, [1, 1]);
+  add('h', schema, future, [2]);
+  store.forgetFuture(START + MINUTE);
+  for (let step = 1; step <= 70; step++) add('h', schema, START + step * 1_000, [3]);
+  store.sweep(0, NEVER);
+  assert.equal([host('h').newest, host('h').activeSeries], [START + 70_000, 2]);
+  assert.equal(read('h', 'wrong', START + 2 * MINUTE), [[future, 2]]);
+});
+
+test('many series end in several sweeps, and constant ones are saved in several chunks, so neither holds the event loop', () => {
+  const { memory, store, add } = open();
+  const schema = schemaWith(...Array.from({ length: 1_000 }, (_, pod) => `${pod}`));
+  const zeros = schema.series.map(() => 0);
+  for (let host = 0; host < 11; host++) add(`${host}`, schema, START, zeros);
+  assert.ok([...encodeSeries(store, NEVER, 1e7)].length > 1);
+  store.sweep(0, NEVER);
+  assert.equal([store.sweep(11 * MINUTE, NEVER), memory.heads], [true, 1_000]);
+  assert.equal([store.sweep(11 * MINUTE, NEVER), memory.heads], [false, 0]);
+});
+
+test('schemas share equal definitions, and only those, while they are in the cache', () => {
+  const cache = createSchemaCache(200);
+  const [one, two] = [cache.intern(schemaWith('a', 'b').series), cache.intern(schemaWith('b', 'c').series)];
+  assert.is(two.series[0], one.series[1]);
+  const lookalike = { metric: 'm{pod=b}', labels: {}, unit: '', kind: 'gauge' } as const;
+  assert.equal(cache.intern([lookalike]).series, [lookalike]);
+  for (let pod = 0; pod < 20; pod++) cache.intern(schemaWith(`${pod}`).series);
+  assert.is.not(cache.intern(schemaWith('a').series).series[0], one.series[0]);
+});
+
+test('a schema that is no longer used gives up its objects, can still be read, and leaves with its entries', () => {
+  const table = createSchemaTable();
+  const [ended, used] = [schemaWith('ended'), schemaWith('used')];
+  table.noteUse(ended, 1);
+  table.noteUse(used, 1);
+  table.packIdle(0);
+  table.noteUse(used, 20_000);
+  table.packIdle(10 * MINUTE);
+  assert.is(table.find(used.hash), used);
+  assert.is.not(table.find(ended.hash), ended);
+  assert.equal([table.find(ended.hash), table.all()[0]?.schema], [ended, ended]);
+  table.forgetUnused(20_000, 2);
+  assert.is(table.find(ended.hash), undefined);
 });
 
 test.run();

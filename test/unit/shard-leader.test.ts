@@ -2,6 +2,7 @@
 // and a second replica applies the same log.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { seriesLimitsOf } from '../../src/actors/shard/series/series-limits.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
@@ -45,6 +46,8 @@ function replica() {
     clock,
     inspector: createInspector({ clock }),
     seriesMemory: new SeriesMemory(() => 0),
+    seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
+    mayLogSamples: () => true,
     budget: createWindowBudget(() => 1e9),
     keepsLog: false,
     heartbeats,

@@ -12,6 +12,8 @@ import type { RaftGroups } from '../peers/raft-groups.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { Ingest } from '../ingest/ingest.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
+import type { SeriesLimits } from '../shard/series/series-limits.ts';
+import type { SeriesMemory } from '../shard/series/series-memory.ts';
 import type { Shard } from '../shard/shard.ts';
 import type { BrokerLog } from '../stores/log-store.ts';
 import type { Subscriptions } from '../subscriptions/subscriptions.ts';
@@ -21,6 +23,8 @@ export interface FigurePorts {
   readonly subscriptions: Pick<Subscriptions, 'count'>;
   readonly shards: Pick<ShardReplicas, 'counters' | 'replicas'>;
   readonly budget: Pick<WindowBudget, 'used'>;
+  readonly seriesMemory: Pick<SeriesMemory, 'heads' | 'series' | 'bytes'>;
+  readonly seriesLimits: () => SeriesLimits;
   readonly compute: Pick<ReducePool, 'figures'>;
   readonly aggregates: Pick<Aggregates, 'shared'>;
   readonly log: Pick<BrokerLog, 'pendingBytes'>;
@@ -41,6 +45,13 @@ export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }:
     ...shards.counters,
     hosts: [...shards.replicas.values()].reduce((sum, { hosts }) => sum + countHosts(hosts), 0),
     windowBytes: ports.budget.used,
+    /** The series of other programs. */
+    series: {
+      active: ports.seriesMemory.heads,
+      activeMax: ports.seriesLimits().perBroker,
+      inMemory: ports.seriesMemory.series,
+      bytes: ports.seriesMemory.bytes,
+    },
     compute: ports.compute.figures,
     /** Aggregate queries that shared the result of an equal query (`hits`), and the others (`misses`). */
     sharedResults: ports.aggregates.shared,

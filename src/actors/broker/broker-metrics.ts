@@ -44,6 +44,21 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
     ],
     ['vedette_log_pending_bytes', 'gauge', 'Bytes that wait to be written and synced.', figures.logPendingBytes],
     ['vedette_window_bytes', 'gauge', 'Bytes of rows in memory.', figures.windowBytes],
+    ['vedette_series_active', 'gauge', 'Active series of other programs on this broker.', figures.series.active],
+    ['vedette_series_active_limit', 'gauge', 'The limit on active series of this broker.', figures.series.activeMax],
+    [
+      'vedette_series_in_memory',
+      'gauge',
+      'Series of other programs in memory, active or ended.',
+      figures.series.inMemory,
+    ],
+    ['vedette_series_bytes', 'gauge', 'Estimated bytes of these series, with their samples.', figures.series.bytes],
+    [
+      'vedette_refused_samples_total',
+      'counter',
+      'Samples that this broker refused because of a limit on series.',
+      figures.refusedSamples,
+    ],
     [
       'vedette_history_failing',
       'gauge',

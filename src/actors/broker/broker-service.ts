@@ -15,6 +15,7 @@ import type { RowQueue } from '../ingest/row-queue.ts';
 import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
 import { createPromql } from '../promql/promql.ts';
+import { createTsdbStatus, TSDB_PATH } from '../promql/tsdb-status.ts';
 import { storeBody } from '../protocols/protocol-routes.ts';
 import { createSampleForwarder } from '../protocols/sample-forwarder.ts';
 import { createQueries } from '../queries/queries.ts';
@@ -96,6 +97,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const queries = createQueries({ directory, clock, reach, reader });
   const promql = createPromql({ directory, clock, reach, reader });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
+  const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({
     directory,
     readers,
@@ -142,7 +144,8 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     batchGetMetrics: (request, context) => unlessRefused(() => queries.batchGetMetrics(request, context)),
     aggregate: (request, signal) => unlessRefused(() => aggregates.aggregate(request, signal)),
     topK: (request, signal) => unlessRefused(() => aggregates.topK(request, signal)),
-    prometheus: (request, context) => unlessRefused(() => askPrometheus(request, context)),
+    prometheus: (request, context) =>
+      unlessRefused(() => (request.path === TSDB_PATH ? tsdbStatus : askPrometheus)(request, context)),
     reduce: (request, signal) => unlessRefused(() => aggregates.reduce(request, signal)),
     select: (request, signal) => unlessRefused(() => promql.answer(request, signal)),
     readHistory: (request) =>

@@ -42,6 +42,7 @@ import { createSessionSpread } from '../ingest/session-spread.ts';
 import { createRowQueue } from '../ingest/row-queue.ts';
 import { createShard } from '../shard/create-shard.ts';
 import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
+import { seriesLimitsOf } from '../shard/series/series-limits.ts';
 import { shareMemory } from '../shard/share-memory.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
@@ -137,9 +138,10 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   });
   stops.add(control);
   const schemas = createSchemaCache();
-  const { budget, seriesMemory } = shareMemory(() =>
-    guard.rowBytes(control.config['memory.windowBytes'] || ports.memoryBytes),
-  );
+  const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
+  const { budget, seriesMemory } = shareMemory(() => guard.rowBytes(memoryBytes()));
+  const seriesLimits = () =>
+    seriesLimitsOf(control.config['series.perHostMax'], control.config['series.perBrokerMax'], memoryBytes());
   const guard = createMemoryGuard({
     self: id,
     freeBytes: ports.freeMemory,
@@ -169,6 +171,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         inspector,
         budget,
         seriesMemory,
+        seriesLimits,
+        mayLogSamples: () => control.features.has('samples'),
         schemas,
         keepsLog: ports.history !== undefined,
         heartbeats: heartbeatsByShard.open(shard),
@@ -377,6 +381,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         ...parts,
         shards,
         budget,
+        seriesMemory,
+        seriesLimits,
         compute: ports.compute,
         log,
         raft,

@@ -33,7 +33,9 @@ export function createRequestHandler({ self, control, groups, shards, schemas, q
     if (shard === undefined) return done(notDone('FAILED_PRECONDITION', `${self} holds no replica of shard ${id}`));
     let rows: RowProposal;
     try {
-      rows = decodeProposal(proposal, schemas);
+      // The schemas of a large host do not all fit into the cache.
+      const find = (hash: string) => shard.findSchema(hash) ?? schemas.find(hash);
+      rows = decodeProposal(proposal, { intern: schemas.intern, find });
     } catch (error) {
       return done(failed(error, 'INVALID_ARGUMENT', shard.raft.status.leader));
     }

@@ -67,6 +67,18 @@ const SETTINGS = {
     0,
     'Bytes of rows that each broker keeps in memory. 0 uses the value of --memory.',
   ),
+  'series.perHostMax': setting(
+    1,
+    2 ** 31,
+    limits.series.perHostMax,
+    'Active series that other programs may send for one host. Further ones are refused.',
+  ),
+  'series.perBrokerMax': setting(
+    0,
+    2 ** 31,
+    0,
+    'Active series of other programs on one broker. 0: one for each KiB of its memory for rows, but at least 250000.',
+  ),
 };
 
 type Key = keyof typeof SETTINGS;

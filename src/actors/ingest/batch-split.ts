@@ -1,13 +1,16 @@
 // Splits a batch into proposals for the leaders of the shards: one or more for each shard, within the size limit of a proposal. A frame (rows
 // of one host) that is too large is split between rows. Its pieces may be applied separately, because a batch is acknowledged only when all
 // of it was applied.
+import { cached } from '../../core/cached.ts';
 import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import type { HostId, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { labelBytes, selectRows, seriesBytes } from '../../core/series-codec.ts';
+import { definitionBytes, labelBytes, selectRows, seriesBytes } from '../../core/series-codec.ts';
 import { selectSamples } from '../../core/series/sample-record.ts';
 import type { HostHint, RowProposal } from '../shard/row-proposal.ts';
 import { recordBytes, sampleRecordBytes } from '../shard/rows-codec.ts';
+import { schemaOf } from '../shard/schemas.ts';
+import { SchemaPart } from '../shard/series/schema-part.ts';
 
 export interface BatchSplit {
   add(rows: HostRows): void;
@@ -54,6 +57,15 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
     return part.proposal;
   }
 
+  function addRecord(record: SampleRecord): void {
+    const { length } = record.values;
+    for (let from = 0; from < length; from += RECORD_SAMPLES) {
+      const kept = () => Array.from({ length: Math.min(RECORD_SAMPLES, length - from) }, (_, at) => from + at);
+      const piece = length <= RECORD_SAMPLES ? record : selectSamples(record, kept());
+      if (piece !== null) proposalFor(piece, sampleRecordBytes(piece)).samples.push(piece);
+    }
+  }
+
   return {
     add(rows) {
       const { schema, timestamps } = rows;
@@ -65,11 +77,10 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
       }
     },
     addSamples(record) {
-      const { length } = record.values;
-      for (let from = 0; from < length; from += RECORD_SAMPLES) {
-        const kept = () => Array.from({ length: Math.min(RECORD_SAMPLES, length - from) }, (_, at) => from + at);
-        const piece = length <= RECORD_SAMPLES ? record : selectSamples(record, kept());
-        if (piece !== null) proposalFor(piece, sampleRecordBytes(piece)).samples.push(piece);
+      if (seriesBytes(record.schema.series) <= limits.frames.seriesBytesMax) return addRecord(record);
+      for (const part of cached(schemaParts, record.schema, divideSchema)) {
+        const piece = part.select(record);
+        if (piece !== null) addRecord(piece);
       }
     },
     hint(hint) {
@@ -82,6 +93,24 @@ export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit
     },
     finish: () => parts,
   };
+}
+
+const schemaParts = new WeakMap<Schema, readonly SchemaPart[]>();
+
+/** Divides a schema that is too large for an entry. A series that is larger than a proposal gets a part of its own. */
+function divideSchema(schema: Schema): readonly SchemaPart[] {
+  const groups: number[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  schema.series.forEach((definition, column) => {
+    const size = definitionBytes(definition);
+    if (bytes + size > proposalBytes) {
+      groups.push([]);
+      bytes = 0;
+    }
+    groups.at(-1)?.push(column);
+    bytes += size;
+  });
+  return groups.map((columns) => new SchemaPart(schema, columns, schemaOf));
 }
 
 function sliceRows(rows: HostRows, from: number, to: number): HostRows {

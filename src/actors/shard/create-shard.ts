@@ -15,7 +15,6 @@ import type { LostTime } from '../../machines/host-session.ts';
 import { consume } from '../../streams/channel.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
-import { repeat } from '../../streams/repeat.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
@@ -26,6 +25,7 @@ import type { WindowBudget } from './window/window-budget.ts';
 import { createProposer } from './proposer.ts';
 import { createSchemaTable } from './schema-table.ts';
 import type { SchemaCache } from './schemas.ts';
+import type { SeriesLimits } from './series/series-limits.ts';
 import type { SeriesMemory } from './series/series-memory.ts';
 import { createSeriesDecoder, encodeSeries, SERIES_FORMAT } from './series/series-snapshot.ts';
 import { SeriesStore } from './series/series-store.ts';
@@ -43,6 +43,9 @@ export interface ShardPorts {
   readonly inspector: Inspector;
   readonly budget: WindowBudget;
   readonly seriesMemory: SeriesMemory;
+  readonly seriesLimits: () => SeriesLimits;
+  /** False until all brokers can read records of samples. */
+  readonly mayLogSamples: () => boolean;
   /** Shared by all shards of this broker. */
   readonly schemas: SchemaCache;
   /** If true, entries stay in the log until `release` is called for them. */
@@ -55,11 +58,12 @@ export interface ShardPorts {
 
 /** The number of entries between two checks for unused schemas. */
 const FORGET_EVERY = 1_024;
+const { sweepEveryMs, sweepPauseMs, logBytesPerSavedSample } = limits.series;
 
 export function createShard(ports: ShardPorts): Shard {
   const { id, self, log, clock, inspector } = ports;
   const window = createHotWindow(ports.budget);
-  const schemas = createSchemaTable();
+  const schemas = createSchemaTable(ports.schemas);
   let series = new SeriesStore(ports.seriesMemory);
   const hosts = createHostTable((host) => {
     window.forget(host);
@@ -76,15 +80,28 @@ export function createShard(ports: ShardPorts): Shard {
   let released: LogIndex = ports.keepsLog ? 0 : Number.POSITIVE_INFINITY;
   /** Rows before this time are in another store, such as the history. */
   let storedBefore: Millis = Number.NEGATIVE_INFINITY;
+  /** The samples of other programs in the last snapshot. */
+  let savedSamples = 0;
+  let sweepTimer = clock.after(sweepEveryMs, sweep);
 
   const raft = ports.raft({
     apply: (entries) => entries.forEach(apply),
-    saved: { replay: (entries) => entries.forEach(replay), snapshot, restore, released: () => released },
+    saved: {
+      replay: (entries) => entries.forEach(replay),
+      snapshot,
+      restore,
+      released: () => released,
+      bytesUntilDue: () => savedSamples * logBytesPerSavedSample,
+    },
   });
   const proposer = createProposer({
     raft,
     window,
+    self,
     series: () => series,
+    seriesLimits: ports.seriesLimits,
+    mayLogSamples: ports.mayLogSamples,
+    intern: ports.schemas.intern,
     schemas,
     hosts: hosts.records,
     clock,
@@ -102,8 +119,6 @@ export function createShard(ports: ShardPorts): Shard {
     announce: (update) => proposer.announce(update),
   });
 
-  const sweeps = repeat(clock, limits.series.sweepEveryMs, () => series.sweep(clock.monotonic(), storedBefore));
-
   let serving = false;
   let stopped = false;
   const statusSubscription = consume(raft.statusChanges, (status) => {
@@ -114,13 +129,23 @@ export function createShard(ports: ShardPorts): Shard {
     else hostStates.end();
   });
 
+  function sweep(): void {
+    const now = clock.monotonic();
+    schemas.forgetUnused(appliedIndex, raft.status.firstIndex);
+    const hasMore = series.sweep(now, storedBefore) || schemas.packIdle(now);
+    sweepTimer = clock.after(hasMore ? sweepPauseMs : sweepEveryMs, sweep);
+  }
+
   function apply(entry: LogEntry): void {
     appliedIndex = entry.index;
     if (entry.kind === 'noop') return;
     const decoded = decode(entry);
     if (entry.kind === 'configuration') return applied.next(decoded);
-    if (Math.floor(decoded.stampMs / MINUTE_MS) !== Math.floor(lastStamp / MINUTE_MS))
-      window.forgetFuture(Math.max(decoded.stampMs, timeRange(clock).latestMs));
+    if (Math.floor(decoded.stampMs / MINUTE_MS) !== Math.floor(lastStamp / MINUTE_MS)) {
+      const latestMs = Math.max(decoded.stampMs, timeRange(clock).latestMs);
+      window.forgetFuture(latestMs);
+      series.forgetFuture(latestMs);
+    }
     lastStamp = decoded.stampMs;
     stamps.note(entry.index, decoded.stampMs);
     const changes = decoded.hosts.map((change) => hosts.apply(change, entry.index, decoded.stampMs));
@@ -170,7 +195,10 @@ export function createShard(ports: ShardPorts): Shard {
     // After a restart, most queries are for the newest rows. They come from memory even if they are stored elsewhere.
     const fromMs = Math.min(storedBefore, lastStamp - limits.snapshots.horizonMs);
     const { chunkBytes } = limits.snapshots;
-    const all = [encodeShard(parts, window.capture(fromMs), chunkBytes), encodeSeries(series, fromMs, chunkBytes)];
+    const all = [
+      encodeShard(parts, window.capture(fromMs), chunkBytes),
+      encodeSeries(series, fromMs, chunkBytes, (samples) => (savedSamples = samples)),
+    ];
     return (function* () {
       for (const chunks of all) yield* chunks;
     })();
@@ -193,6 +221,9 @@ export function createShard(ports: ShardPorts): Shard {
         stamps.replace(parts.stamps);
         ({ lastStamp, rowsApplied, samplesApplied } = parts.totals);
         appliedIndex = position;
+        // Series that had ended in silence are active again, and would count against the limits.
+        sweepTimer.cancel();
+        sweepTimer = clock.after(sweepPauseMs, sweep);
         restored.next();
       },
       abandon() {
@@ -240,6 +271,7 @@ export function createShard(ports: ShardPorts): Shard {
         done(null, decoded);
       });
     },
+    findSchema: (hash) => schemas.find(hash),
     release(through, beforeMs) {
       released = Math.max(released, through);
       storedBefore = beforeMs;
@@ -266,7 +298,8 @@ export function createShard(ports: ShardPorts): Shard {
       proposer.propose({ rows: [], hosts: [{ host, state }] }, done);
     },
     get counters() {
-      return { rowsApplied, samplesApplied, duplicates: proposer.duplicates, conflicts: proposer.conflicts };
+      const { duplicates, conflicts, refusedSamples } = proposer;
+      return { rowsApplied, samplesApplied, duplicates, conflicts, refusedSamples };
     },
     load: () => meter.perSecond(clock.now()),
     stop() {
@@ -278,7 +311,7 @@ export function createShard(ports: ShardPorts): Shard {
       applied.complete();
       restored.complete();
       window.takeOver(createHotWindow(ports.budget));
-      sweeps.cancel();
+      sweepTimer.cancel();
       series.clear();
     },
   };

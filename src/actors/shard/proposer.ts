@@ -8,10 +8,11 @@
 //      its rows are remembered until the outcome is certain, or the term has ended.
 //   2. An entry is never larger than the limit of Raft. When it is full, the remaining proposals go into the next one.
 import { assert } from '../../core/assert.ts';
-import type { HostRecord } from '../../core/frame.ts';
+import type { HostRecord, SampleRecord, Schema } from '../../core/frame.ts';
 import type { BrokerId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type NotDone, notDone, type Outcome } from '../../core/outcome.ts';
+import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
 import { sizeText } from '../../core/units.ts';
 import { nextStamp } from '../../core/trusted-time.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
@@ -19,11 +20,10 @@ import type { RaftGroup } from '../raft/raft-group.ts';
 import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';
 import type { WritableWindow } from './window/hot-window.ts';
 import { createInflightRows, filterRows } from './row-filter.ts';
-import type { ProposalOutcome, RefusedSamples, RowProposal } from './row-proposal.ts';
+import { addRefused, type ProposalOutcome, type RefusedSamples, type RowProposal, schemasOf } from './row-proposal.ts';
 import { recordsBytes } from './rows-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
-import { SampleFilter } from './series/sample-filter.ts';
-import type { SeriesStore } from './series/series-store.ts';
+import { SampleFilter, type SampleFilterPorts } from './series/sample-filter.ts';
 import { EntryDraft } from './shard-entry.ts';
 
 /** Like a RowProposal, but the leader may add other changes of a host. */
@@ -37,16 +37,18 @@ export interface Proposer {
   announce(update: HostUpdate): void;
   /** Leadership began or ended. Pending entries belong to the previous leadership. */
   leadershipChanged(): void;
-  /** This and `conflicts` are described at `ShardCounters` in shard.ts. */
+  /** These three are described at `ShardCounters` in shard.ts. */
   readonly duplicates: number;
   readonly conflicts: number;
+  readonly refusedSamples: number;
   stop(): void;
 }
 
-export interface ProposerPorts {
+export interface ProposerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly raft: RaftGroup;
   readonly window: WritableWindow;
-  readonly series: () => SeriesStore;
+  /** False until all brokers can read records of samples. */
+  readonly mayLogSamples: () => boolean;
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
@@ -76,12 +78,17 @@ interface Added {
 }
 
 const { gatherMs, batchMs, batchBytes, waitingBytesMax, proposalTimeoutMs, settleTimeoutMs } = limits.shard;
+/** The room in an entry that its estimated size may take. */
+const ENTRY_BYTES = limits.raft.entryBytesMax - 16 * 1024;
+/** The record of a host, without its labels. */
+const HOST_BYTES = 64;
 const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out before the rows were committed' };
 
 export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, window, schemas, clock } = ports;
   const inflight = createInflightRows<PendingEntry>();
-  const sampleFilter = new SampleFilter<PendingEntry>(ports.series);
+  const isLogged = (schema: Schema) => schemas.isKnown(schema, ports.appliedIndex());
+  const sampleFilter = new SampleFilter<PendingEntry>({ ...ports, isLogged });
   const records = createHostRecords<PendingEntry>(ports.hosts, () => timeRange(clock).latestMs);
   const pendingEntries = new Set<PendingEntry>();
   const announcements = new Map<HostId, HostUpdate>();
@@ -93,6 +100,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
   let stamp: Millis = 0;
   let duplicates = 0;
   let conflicts = 0;
+  let refusedSamples = 0;
   let stopped = false;
 
   /** @param isGathered true if the rows waited while another entry was in progress. Then they need no more time to gather. */
@@ -132,6 +140,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     let taken = 0;
     for (const { proposal, bytes, done } of waiting) {
       if (taken > 0 && draft.bytes >= batchBytes) break;
+      if (!draft.empty && draft.bytes + bytes + headBytes(proposal) > ENTRY_BYTES) break;
       taken++;
       waitingBytes -= bytes;
       const { waitsFor, refused } = addProposal(proposal, entry, draft);
@@ -143,6 +152,16 @@ export function createProposer(ports: ProposerPorts): Proposer {
     if (draft.empty) finish(entry, { outcome: 'done', value: null });
     else launch(entry, draft);
     if (waiting.length + announcements.size > 0) schedule();
+  }
+
+  /** The most that the schemas and hosts of a proposal with samples add to an entry. With rows alone it always fits (`checkLimits`). */
+  function headBytes({ rows, samples = [], hosts }: LeaderProposal): number {
+    if (samples.length === 0) return 0;
+    let bytes = 0;
+    for (const schema of schemasOf({ rows, samples })) if (!isLogged(schema)) bytes += seriesBytes(schema.series);
+    for (const { host } of [...rows, ...samples]) bytes += HOST_BYTES + host.length;
+    for (const { host, labels = {} } of hosts) bytes += HOST_BYTES + host.length + labelBytes(labels);
+    return bytes;
   }
 
   /** Adds the new rows to the entry. */
@@ -163,23 +182,30 @@ export function createProposer(ports: ProposerPorts): Proposer {
       if (rows === null) continue;
       // The record of a new host is added with its first rows.
       dependOnHost({ host: rows.host });
-      draft.addRows(rows, schemas.isKnown(rows.schema, ports.appliedIndex()));
+      draft.addRows(rows, isLogged(rows.schema));
       inflight.add(entry, rows);
       waitsFor.add(entry);
     }
+    let refused: RefusedSamples | null = null;
     for (const proposed of proposal.samples ?? []) {
+      if (seriesBytes(proposed.schema.series) > limits.series.definitionBytesMax) {
+        refused = addRefused(refused, tooLarge(proposed));
+        continue;
+      }
       const { record, ...filtered } = sampleFilter.take(proposed, entry);
+      refused = addRefused(refused, filtered.refused);
       conflicts += filtered.conflicts;
       for (const other of filtered.waitsFor) waitsFor.add(other);
       if (record === null) {
-        duplicates++;
+        if (filtered.refused === null) duplicates++;
         continue;
       }
       dependOnHost({ host: record.host });
-      draft.addSamples(record, schemas.isKnown(record.schema, ports.appliedIndex()));
+      draft.addSamples(record, isLogged(record.schema));
       waitsFor.add(entry);
     }
-    return { waitsFor, refused: null };
+    refusedSamples += refused?.samples ?? 0;
+    return { waitsFor, refused };
   }
 
   function putHost(update: HostUpdate, entry: PendingEntry, draft: EntryDraft): void {
@@ -252,7 +278,12 @@ export function createProposer(ports: ProposerPorts): Proposer {
         clock.defer(() => done(notLeading(leader)));
         return;
       }
-      const bytes = recordsBytes({ rows: proposal.rows, samples: proposal.samples ?? [] });
+      const { rows, samples = [] } = proposal;
+      if (samples.length > 0 && !ports.mayLogSamples()) {
+        clock.defer(() => done(notDone('UNAVAILABLE', 'the new formats are not on yet', leader)));
+        return;
+      }
+      const bytes = recordsBytes({ rows, samples });
       if (waitingBytes + bytes > waitingBytesMax) {
         const message = `more than ${sizeText(waitingBytesMax)} of rows are waiting for ${raft.id}`;
         clock.defer(() => done(notDone('RESOURCE_EXHAUSTED', message, leader)));
@@ -279,12 +310,22 @@ export function createProposer(ports: ProposerPorts): Proposer {
     get conflicts() {
       return conflicts;
     },
+    get refusedSamples() {
+      return refusedSamples;
+    },
     stop() {
       stopped = true;
       timer?.cancel();
       refuseAll();
     },
   };
+}
+
+/** A schema of this size has a single series, because ingest/batch-split.ts divides large ones. */
+function tooLarge({ host, schema, values }: SampleRecord): RefusedSamples {
+  const [size, limit] = [seriesBytes(schema.series), limits.series.definitionBytesMax].map((bytes) => sizeText(bytes));
+  const message = `a series of ${JSON.stringify(schema.series[0]?.metric)} at ${JSON.stringify(host)} was refused: its labels take ${size}, and the limit is ${limit}. Send shorter ones`;
+  return { samples: values.length, message };
 }
 
 function notLeading(leader: BrokerId | null): NotDone {

@@ -29,7 +29,7 @@ export interface RefusedSamples {
 
 export type ProposalOutcome = Outcome<RefusedSamples | null>;
 
-export const schemasOf = ({ rows, samples = [] }: RowProposal): ReadonlySet<Schema> =>
+export const schemasOf = ({ rows, samples = [] }: Pick<RowProposal, 'rows' | 'samples'>): ReadonlySet<Schema> =>
   new Set([...rows, ...samples].map(({ schema }) => schema));
 
 /** @param isKnown whether the receiver knows the series of a schema. If not, they are included. */
@@ -42,6 +42,10 @@ export function encodeProposal(proposal: RowProposal, isKnown: (schema: Schema) 
   }).finish();
   return encodeRecords(head, { rows, samples });
 }
+
+/** Adds up two refusals. The first one gives the message. */
+export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): RefusedSamples | null =>
+  a === null || b === null ? (a ?? b) : { samples: a.samples + b.samples, message: a.message };
 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
 export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProposal {

@@ -129,6 +129,8 @@ function readSamples(host: HostId, schema: Schema, bytes: Uint8Array, hasOneTime
   for (const column of columns)
     if (column >= schema.series.length)
       throw new Error(`a record has column ${column} of ${schema.series.length} series`);
+  // The store packs times as integers, and would never finish with an infinite one.
+  for (const time of times) if (!Number.isSafeInteger(time)) throw new Error(`a record has the time ${time}`);
   return { host, schema, times, columns, values };
 }
 

@@ -64,6 +64,8 @@ export interface ShardCounters {
   readonly duplicates: number;
   /** Samples that this replica proposed, although another value was stored for the same time. */
   readonly conflicts: number;
+  /** Samples that this replica refused as leader, because of a limit on series. */
+  readonly refusedSamples: number;
 }
 
 export interface Shard {
@@ -90,6 +92,8 @@ export interface Shard {
     maxBytes: number,
     done: (error: Error | null, entries: readonly AppliedEntry[]) => void,
   ): void;
+  /** A schema that the log refers to. */
+  findSchema(hash: string): Schema | undefined;
   /** Allows the log to remove entries up to this one, and snapshots to leave out rows before `beforeMs`: they are stored elsewhere. */
   release(through: LogIndex, beforeMs: Millis): void;
   /** Drops known rows and proposes the others. Works only on the leader; otherwise the outcome is `notDone` and names the leader. */

@@ -21,7 +21,7 @@ export function statusScreen(status: ClusterStatus): string {
     `term ${term}`,
     `storage ${storage.kind} ${storage.state === 'ready' ? storage.state : paint('yellow', `${storage.state} (${storage.reason})`)}`,
     `ring ${ringVersion}`,
-    `formats ${['0.1.0', ...(status.formats?.enabled ?? [])].join('+')}`,
+    `new formats ${status.formats?.pending.length === 0 ? 'on' : 'off'}`,
   ].join('   ');
   const rows = brokers.map(({ id, state, role, membership, grpc, http, zone }) => [
     cell(id),

@@ -214,6 +214,17 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     message: 'Redis uses {value} of its memory',
     why: 'When it is full, Redis refuses rows or removes keys. Raise maxmemory, or keep rows for a shorter time.',
   },
+  'too-many-series': {
+    metric: 'vedette_refused_samples_total',
+    hosts: OWN,
+    together: true,
+    fn: 'rate',
+    window: '5m',
+    threshold: 0,
+    recover: 0,
+    message: 'The brokers refuse samples of new series',
+    why: 'A host or a broker is at its limit of active series. /prometheus/api/v1/status/tsdb shows what has the most. Send fewer, or raise series.perHostMax or series.perBrokerMax.',
+  },
   'broker-disk-full': {
     metric: 'vedette_disk_free_bytes',
     hosts: OWN,

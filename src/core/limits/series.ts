@@ -1,10 +1,36 @@
 // Limits of the series of other programs in a broker's memory (actors/shard/series).
+import { KIB, MIB } from './units.ts';
 
 export const series = {
+  /** The default of `series.perHostMax`: twice what a large kube-state-metrics has, so that its series can all be replaced at once. */
+  perHostMax: 400_000,
+  /** By default, a broker may have one active series for this much of its memory, but at least `perBrokerMin`. */
+  memoryBytesEach: 1 * KIB,
+  perBrokerMin: 250_000,
+  /** Few series with very long labels must not fill the heap. So all series together may take this much for each one that is allowed. */
+  labelBytesEach: 2 * KIB,
+  /** The names and labels of one series. The rest of a log entry is for its samples and its host. The samples of a larger one are refused. */
+  definitionBytesMax: 896 * KIB,
   /** A series without samples for this time is no longer active. Prometheus looks back five minutes, and a sample may be five ahead. */
   idleMs: 10 * 60_000,
   /** A series that has ended stays in memory for this time, so that queries of the last hour need no files. */
   endedKeptMs: 70 * 60_000,
   /** The interval at which a shard looks for such series. That takes about 10 ms for 200,000. */
   sweepEveryMs: 30_000,
+  /** Series that end or leave memory in one sweep. If there are more, the next sweep follows after `sweepPauseMs`. */
+  sweepSeriesMax: 10_000,
+  sweepPauseMs: 100,
+  /** A chunk of a snapshot ends after this many samples, however small it is, because it is written and read in one turn. */
+  chunkSamplesMax: 50_000,
+  /**
+   * For each sample in a snapshot, the log grows by this many bytes before the next one. A sample takes 10 bytes in the log, so snapshots
+   * write at most 2.5 samples for each new one.
+   */
+  logBytesPerSavedSample: 4,
+  /** Requests for status/tsdb that run at the same time, and that wait. Each holds a count for every value of a label. */
+  statusQueue: { atOnce: 2, waitingMax: 50 },
+  /** The largest `limit` of such a request, as in Prometheus. */
+  statusLimitMax: 10_000,
+  /** The counts that another broker sends for one shard. Beyond this, the rarest values are left out, and the answer says so. */
+  statusBytesMax: 1 * MIB,
 } as const;

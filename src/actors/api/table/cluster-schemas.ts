@@ -102,6 +102,10 @@ const BrokerFigures = z.object({
   conflicts: count,
   hosts: count,
   windowBytes: z.number(),
+  refusedSamples: count.describe('Samples that this broker refused because of a limit on series.'),
+  series: z
+    .object({ active: count, activeMax: count, inMemory: count, bytes: z.number() })
+    .describe('The series of other programs on this broker.'),
   compute: z.object({
     threads: count,
     running: count,

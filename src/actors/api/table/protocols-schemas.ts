@@ -16,6 +16,8 @@ const vector = z.object({
 });
 const single = z.object({ resultType: z.enum(['scalar', 'string']), result: sample });
 
+const ranking = z.array(z.object({ name: text, value: count }));
+
 const PrometheusAlert = z.object({ labels, annotations: labels, state: text, activeAt: text, value: text });
 const evaluation = { evaluationTime: z.number(), lastEvaluation: text };
 const rule = z.object({
@@ -52,6 +54,23 @@ export const protocolSchemas = {
   PrometheusMetadata: success(z.record(text, z.array(z.object({ type: text, help: text, unit: text })))),
   PrometheusBuild: success(
     z.object({ version: text, revision: text, branch: text, buildUser: text, buildDate: text, goVersion: text }),
+  ),
+  PrometheusTsdb: success(
+    z.object({
+      headStats: z.object({
+        numSeries: count.describe('Active series, those of agents included.'),
+        numLabelPairs: count,
+        chunkCount: count.describe('Open chunks: one for each active series.'),
+        minTime: z
+          .number()
+          .describe('The oldest sample of these series in memory; for agents, only their newest rows count.'),
+        maxTime: z.number(),
+      }),
+      seriesCountByMetricName: ranking,
+      labelValueCountByLabelName: ranking,
+      memoryInBytesByLabelName: ranking.describe('The length of the name and the value, summed over all series.'),
+      seriesCountByLabelValuePair: ranking,
+    }),
   ),
   PrometheusAlert,
   PrometheusRules: success(z.object({ groups: z.array(ruleGroup) })),

@@ -76,6 +76,11 @@ export const protocols = {
     {},
     'PrometheusBuild',
   ),
+  'GET /prometheus/api/v1/status/tsdb': get(
+    'Lists the metrics, labels and values with the most active series in the cluster.',
+    { limit: { about: 'The length of each list, from 1 to 10000. By default, 10.', type: 'integer' } },
+    'PrometheusTsdb',
+  ),
   'GET /prometheus/api/v1/rules': get(
     'Lists the alert rules and recording rules.',
     {

@@ -86,7 +86,8 @@ export function createGroupSnapshots(ports: GroupSnapshotsPorts): GroupSnapshots
     unavailable(`the member of ${group} on this broker stopped before the snapshot was written`);
 
   function isDue(): boolean {
-    return horizon.bytes() - bytesAtLastSnapshot >= Math.max(options.everyBytes, newest()?.bytes ?? 0);
+    const dueBytes = Math.max(options.everyBytes, newest()?.bytes ?? 0, ports.state.bytesUntilDue?.() ?? 0);
+    return horizon.bytes() - bytesAtLastSnapshot >= dueBytes;
   }
 
   function create(done: Request['done']): void {

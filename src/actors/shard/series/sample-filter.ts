@@ -1,9 +1,15 @@
 // Drops samples that are already stored or proposed, as row-filter.ts does for rows. Nearly every sample is newer than all others of its
-// series, which one comparison shows. Only the rest are looked up.
+// series, which one comparison shows. Only the rest are looked up. It also refuses new series beyond the limits (series-limits.ts).
+//
+// Invariant: a refused series leaves nothing behind: neither in the store, nor in a schema that the log does not have yet.
 import { cached } from '../../../core/cached.ts';
-import type { SampleRecord } from '../../../core/frame.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
-import { selectSamples, timeAt } from '../../../core/series/sample-record.ts';
+import type { SampleRecord, Schema } from '../../../core/frame.ts';
+import type { BrokerId, HostId, Millis } from '../../../core/ids.ts';
+import { selectSamples, STALE, timeAt } from '../../../core/series/sample-record.ts';
+import type { RefusedSamples } from '../row-proposal.ts';
+import type { SchemaCache } from '../schemas.ts';
+import { SchemaPart } from './schema-part.ts';
+import { limitText, reachedLimit, type SeriesLimits } from './series-limits.ts';
 import type { SeriesStore, StoredSeries } from './series-store.ts';
 
 export interface FilteredSamples<Entry> {
@@ -13,6 +19,16 @@ export interface FilteredSamples<Entry> {
   readonly waitsFor: ReadonlySet<Entry>;
   /** New samples that replace another value. */
   readonly conflicts: number;
+  readonly refused: RefusedSamples | null;
+}
+
+export interface SampleFilterPorts {
+  readonly self: BrokerId;
+  readonly series: () => SeriesStore;
+  readonly seriesLimits: () => SeriesLimits;
+  readonly intern: SchemaCache['intern'];
+  /** True if an entry can use the schema without its series. */
+  readonly isLogged: (schema: Schema) => boolean;
 }
 
 interface Proposed<Entry> {
@@ -23,35 +39,67 @@ interface Proposed<Entry> {
 }
 
 export class SampleFilter<Entry> {
-  readonly #store: () => SeriesStore;
+  readonly #ports: SampleFilterPorts;
   /** The records of entries that have no outcome yet, oldest first. */
   readonly #proposed = new Map<HostId, Proposed<Entry>[]>();
+  /** For schemas with refused series, the others. A sender that stays over a limit gets the same part each time, which is logged once. */
+  readonly #accepted = new WeakMap<Schema, SchemaPart>();
 
-  constructor(store: () => SeriesStore) {
-    this.#store = store;
+  constructor(ports: SampleFilterPorts) {
+    this.#ports = ports;
   }
 
   /** Returns the new samples, and notes that `entry` has them. */
   take(record: SampleRecord, entry: Entry): FilteredSamples<Entry> {
-    const store = this.#store();
-    const { host, columns, values } = record;
-    const seriesAt = store.bind(host, record.schema);
+    const store = this.#ports.series();
+    const seriesLimits = this.#ports.seriesLimits();
+    const { host, schema, columns, values } = record;
     const waitsFor = new Set<Entry>();
     const kept: number[] = [];
+    let find = store.lookUp(host, schema);
+    let reached = reachedLimit(store.useOf(host), seriesLimits);
     let conflicts = 0;
+    let refused = 0;
     for (let at = 0; at < values.length; at++) {
-      const series = seriesAt(columns[at] ?? 0);
+      const column = columns[at] ?? 0;
       const time = timeAt(record, at);
-      const isNewest = time > series.newest && time > series.proposedMs;
-      const known = isNewest ? undefined : this.#valueOf(series, time, waitsFor);
+      let series = find(column);
+      const known =
+        series === undefined || (time > series.newest && time > series.proposedMs)
+          ? undefined
+          : this.#valueOf(series, time, waitsFor);
       if (Object.is(known, values[at])) continue;
+      const wasActive = series?.isActive === true;
+      if (!wasActive && reached !== null && (series === undefined || values[at] !== STALE)) {
+        refused++;
+        continue;
+      }
+      if (series === undefined) {
+        series = store.bind(host, schema)(column);
+        // The host may be new, too.
+        find = store.lookUp(host, schema);
+      }
       if (known !== undefined) conflicts++;
       store.noteProposed(series, time);
+      if (!wasActive) reached = reachedLimit(store.useOf(host), seriesLimits);
       kept.push(at);
     }
-    const fresh = selectSamples(record, kept);
+    let fresh = selectSamples(record, kept);
+    if (fresh !== null && reached !== null && !this.#ports.isLogged(schema)) fresh = this.#withoutRefused(fresh, find);
     if (fresh !== null) cached(this.#proposed, host, () => []).push({ entry, record: fresh });
-    return { record: fresh, waitsFor, conflicts };
+    const message = refused === 0 || reached === null ? '' : limitText(reached, seriesLimits, host, this.#ports.self);
+    return { record: fresh, waitsFor, conflicts, refused: refused === 0 ? null : { samples: refused, message } };
+  }
+
+  #withoutRefused(record: SampleRecord, find: (column: number) => StoredSeries | undefined): SampleRecord | null {
+    const { schema, columns } = record;
+    const before = this.#accepted.get(schema);
+    if (before !== undefined && columns.every((column) => before.has(column))) return before.select(record);
+    const stored = [...schema.series.keys()].filter((column) => find(column) !== undefined);
+    if (stored.length === schema.series.length) return record;
+    const part = new SchemaPart(schema, stored, this.#ports.intern);
+    this.#accepted.set(schema, part);
+    return part.select(record);
   }
 
   /** Forgets the entry, because its outcome is known. */
@@ -77,11 +125,11 @@ export class SampleFilter<Entry> {
       waitsFor.add(proposed.entry);
       return value;
     }
-    return this.#store().samples(series, time, time).values[0];
+    return this.#ports.series().samples(series, time, time).values[0];
   }
 
   #valuesOf(record: SampleRecord): NonNullable<Proposed<Entry>['values']> {
-    const seriesAt = this.#store().lookUp(record.host, record.schema);
+    const seriesAt = this.#ports.series().lookUp(record.host, record.schema);
     const values = new Map<StoredSeries | undefined, Map<Millis, number>>();
     record.values.forEach((value, at) =>
       cached(values, seriesAt(record.columns[at] ?? 0), () => new Map()).set(timeAt(record, at), value),

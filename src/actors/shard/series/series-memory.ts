@@ -2,7 +2,7 @@
 //
 //   sample ─▶ head ─▶ chunk, at the end of the newest slab ─▶ … ─▶ the oldest slab is evicted
 //
-//   chunk: | distance to the chunk before | the series' newest time so far | samples | times | values |      (core/series/column-codec.ts)
+//   chunk: | distance to the chunk before | the series' highest time so far | samples | times | values |      (core/series/column-codec.ts)
 //
 // Invariants
 //   1. Times ascend within a chunk. A sample that is not newer than the one before it starts a new head.
@@ -37,6 +37,8 @@ export class SampleChain<Host extends HasFloor = HasFloor> {
   readonly host: Host;
   oldest: Millis = Number.POSITIVE_INFINITY;
   newest: Millis = Number.NEGATIVE_INFINITY;
+  /** Like `newest`, but it still counts samples that a wrong clock has put far ahead. */
+  highest: Millis = Number.NEGATIVE_INFINITY;
   /** Null while the series has no head. */
   page: HeadPage | null = null;
   headAt = 0;
@@ -79,6 +81,8 @@ export class SeriesMemory {
   #values = new Float64Array(1_024);
   /** The stores add what they need for series, labels and indexes. */
   otherBytes = 0;
+  /** The series of all stores, including those that have ended. */
+  series = 0;
 
   /** @param limit returns the limit in bytes. Only chunks are evicted; the limits on active series bound the rest. */
   constructor(limit: () => number) {
@@ -107,6 +111,7 @@ export class SeriesMemory {
     page.times[at] = time - chain.headMs;
     page.values[at] = value;
     if (time > chain.newest) chain.newest = time;
+    if (time > chain.highest) chain.highest = time;
     if (time < chain.oldest) chain.oldest = time;
   }
 
@@ -120,6 +125,11 @@ export class SeriesMemory {
   drop(chain: SampleChain): void {
     this.#takeHead(chain);
     chain.chunk = -1;
+  }
+
+  /** Makes the newest sample up to `latestMs` count as the newest one. Later samples stay. */
+  forgetAfter(chain: SampleChain, latestMs: Millis): void {
+    chain.newest = this.read(chain, Number.NEGATIVE_INFINITY, latestMs).times.at(-1) ?? Number.NEGATIVE_INFINITY;
   }
 
   /** Evicts slabs down to the limit. The newest one always stays. @returns false if that was not enough. */
@@ -188,7 +198,7 @@ export class SeriesMemory {
     const start = this.#end % SLAB_BYTES;
     cursor.at = start;
     cursor.writeInteger(this.#end - chain.chunk);
-    cursor.writeInteger(chain.newest);
+    cursor.writeInteger(chain.highest);
     cursor.writeInteger(headSamples);
     for (let at = 0; at < headSamples; at++) this.#headTimes[at] = headMs + (page.times[headAt + at] ?? 0);
     cursor.write(this.#headTimes, 0, headSamples);

@@ -9,9 +9,10 @@
 import { assert } from '../../../core/assert.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { seriesBytes, seriesFromProto, seriesToProto } from '../../../core/series-codec.ts';
+import { definitionBytes, seriesFromProto, seriesToProto } from '../../../core/series-codec.ts';
 import { raiseFloor } from './series-memory.ts';
 import type { SeriesHost, SeriesStore } from './series-store.ts';
 
@@ -21,26 +22,46 @@ const RUN_SAMPLES = 128;
 const RUN_BYTES_MAX = 2 * 8 + 2 * columnBytesMax(RUN_SAMPLES);
 /** The approximate size of a host's fields. */
 const HOST_BYTES = 64;
+/** Looking at a series takes as long as packing about this many samples. */
+const SERIES_SAMPLES = 8;
 
-/** @param fromMs older samples are left out. @param chunkBytes the approximate size of a chunk. */
-export function encodeSeries(store: SeriesStore, fromMs: Millis, chunkBytes: number): Iterable<Uint8Array> {
+/**
+ * @param fromMs older samples are left out. @param chunkBytes the approximate size of a chunk.
+ * @param written called after the last chunk, with the number of samples in all of them.
+ */
+export function encodeSeries(
+  store: SeriesStore,
+  fromMs: Millis,
+  chunkBytes: number,
+  written: (samples: number) => void = () => {},
+): Iterable<Uint8Array> {
   const hosts = [...store.hosts.values()];
-  return hosts.length === 0 ? [] : chunksOf(store, hosts, fromMs, chunkBytes);
+  return hosts.length === 0 ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
 }
 
-function* chunksOf(store: SeriesStore, hosts: readonly SeriesHost[], fromMs: Millis, chunkBytes: number) {
+function* chunksOf(
+  store: SeriesStore,
+  hosts: readonly SeriesHost[],
+  fromMs: Millis,
+  chunkBytes: number,
+  written: (samples: number) => void,
+) {
   const numbers = new Map<SeriesDefinition, number>();
   const packed = new Uint8Array(chunkBytes + RUN_BYTES_MAX);
   const cursor = new ColumnCursor(packed);
   let state = vedette.v1.SeriesState.create({ definitions: [], hosts: [] });
   let otherBytes = 0;
   let hostFrom = 0;
+  let allSamples = 0;
+  /** The work for this chunk, in samples. Constant series are packed into almost nothing, so its size does not limit that. */
+  let work = 0;
+  const isFull = () => cursor.at + otherBytes >= chunkBytes || work >= limits.series.chunkSamplesMax;
 
   function numberOf(definition: SeriesDefinition): number {
     if (!numbers.has(definition)) {
       numbers.set(definition, numbers.size);
       state.definitions.push(seriesToProto(definition));
-      otherBytes += seriesBytes([definition]);
+      otherBytes += definitionBytes(definition);
     }
     return numbers.get(definition) ?? 0;
   }
@@ -61,17 +82,22 @@ function* chunksOf(store: SeriesStore, hosts: readonly SeriesHost[], fromMs: Mil
   function takeChunk(): Uint8Array {
     const chunk = Buffer.concat([Uint8Array.of(SERIES_FORMAT), vedette.v1.SeriesState.encode(state).finish()]);
     state = vedette.v1.SeriesState.create({ definitions: [], hosts: [] });
-    cursor.at = hostFrom = otherBytes = 0;
+    cursor.at = hostFrom = otherBytes = work = 0;
     return chunk;
   }
 
   for (const host of hosts) {
     const leftOut = { floor: null as Millis | null };
     for (const series of host.series.values()) {
-      if (series.oldest < fromMs) raiseFloor(leftOut, Math.min(series.newest, fromMs - 1));
+      if (isFull()) {
+        endHost(host, null);
+        yield takeChunk();
+      }
+      work += SERIES_SAMPLES;
+      if (series.oldest < fromMs) raiseFloor(leftOut, Math.min(series.highest, fromMs - 1));
       let { times, values } = store.samples(series, fromMs, Number.POSITIVE_INFINITY);
       for (let from = 0; from < times.length; from += RUN_SAMPLES) {
-        if (cursor.at + otherBytes >= chunkBytes) {
+        if (isFull()) {
           // Other reads use the same arrays while this one waits.
           [times, values] = [times.slice(), values.slice()];
           endHost(host, null);
@@ -82,13 +108,16 @@ function* chunksOf(store: SeriesStore, hosts: readonly SeriesHost[], fromMs: Mil
         cursor.writeInteger(to - from);
         cursor.write(times, from, to);
         cursor.write(values, from, to);
+        work += to - from;
       }
+      allSamples += times.length;
     }
     if (host.floor !== null) raiseFloor(leftOut, host.floor);
     endHost(host, leftOut.floor);
-    if (cursor.at + otherBytes >= chunkBytes) yield takeChunk();
+    if (isFull()) yield takeChunk();
   }
   if (state.hosts.length > 0) yield takeChunk();
+  written(allSamples);
 }
 
 /** Returns a function that adds the chunks of one snapshot to the store, in their order. */
@@ -107,6 +136,7 @@ export function createSeriesDecoder(store: SeriesStore): (chunk: Uint8Array) => 
         assert(definition !== undefined && count > 0 && count <= RUN_SAMPLES, 'the series of the snapshot are damaged');
         cursor.read(times, 0, count);
         cursor.read(values, 0, count);
+        assert(times.subarray(0, count).every(Number.isSafeInteger), 'the times of the snapshot are damaged');
         const series = store.seriesOf(host, definition);
         for (let at = 0; at < count; at++) store.addSample(series, times[at] ?? 0, values[at] ?? 0);
       }

@@ -10,10 +10,12 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
-import { seriesBytes } from '../../../core/series-codec.ts';
+import { definitionBytes } from '../../../core/series-codec.ts';
+import { isImpossible } from '../../../core/trusted-time.ts';
+import type { SeriesUse } from './series-limits.ts';
 import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
 
-const { idleMs, endedKeptMs } = limits.series;
+const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
 /** Estimates of the heap for a series, and for a definition without its text. */
 const SERIES_BYTES = 250;
 const DEFINITION_BYTES = 700;
@@ -56,6 +58,8 @@ export class SeriesStore {
   readonly index = new SeriesIndex<StoredSeries>();
   readonly #hosts = new Map<HostId, SeriesHost>();
   readonly #memory: SeriesMemory;
+  /** This store's share of the memory's `otherBytes`. */
+  #bytes = 0;
 
   /** @param memory shared by all shards of the broker. */
   constructor(memory: SeriesMemory) {
@@ -64,6 +68,12 @@ export class SeriesStore {
 
   get hosts(): ReadonlyMap<HostId, SeriesHost> {
     return this.#hosts;
+  }
+
+  /** The figures that the limits on series apply to. */
+  useOf(id: HostId): SeriesUse {
+    const { heads, otherBytes } = this.#memory;
+    return { ofHost: this.#hosts.get(id)?.activeSeries ?? 0, ofBroker: heads, bytes: otherBytes };
   }
 
   /** Adding a record again changes no answer. */
@@ -107,7 +117,7 @@ export class SeriesStore {
     let indexed = this.index.find(definition);
     if (indexed === undefined) {
       indexed = this.index.add(definition);
-      this.#memory.otherBytes += bytesOf(definition);
+      this.#account(0, bytesOf(definition));
     }
     let series = host.series.get(indexed);
     if (series === undefined) {
@@ -115,7 +125,7 @@ export class SeriesStore {
       host.series.set(indexed, series);
       if (indexed.series.length === 0) indexed.series = [series];
       else indexed.series.push(series);
-      this.#memory.otherBytes += SERIES_BYTES;
+      this.#account(1, SERIES_BYTES);
     }
     return series;
   }
@@ -128,7 +138,7 @@ export class SeriesStore {
     return (column) => {
       if (bound[column] !== undefined) return bound[column];
       const indexed = this.index.find(definitionAt(schema, column));
-      return indexed === undefined ? undefined : host.series.get(indexed);
+      return (bound[column] = indexed === undefined ? undefined : host.series.get(indexed));
     };
   }
 
@@ -141,21 +151,47 @@ export class SeriesStore {
    * Ends idle series, and drops those that ended long ago. Age is measured against the host's own samples and the monotonic clock, so neither
    * a backfill nor a wrong clock ends series.
    * @param now a monotonic time. @param inFilesBeforeMs all samples before this time are in files.
+   * @returns true if it has stopped early, so as not to hold the event loop.
    */
-  sweep(now: Millis, inFilesBeforeMs: Millis): void {
+  sweep(now: Millis, inFilesBeforeMs: Millis): boolean {
     const isShort = !this.#memory.makeRoom();
     const dropped: StoredSeries[] = [];
+    let ended = 0;
+    const isEnough = () => ended + dropped.length >= sweepSeriesMax;
     for (const host of this.#hosts.values()) {
       const hostNow = Math.max(host.newest, host.proposedMs) + now - (host.silentSince ??= now);
       for (const series of host.series.values()) {
+        if (isEnough()) break;
+        // Without any time, as after `forgetFuture`, this is infinite or NaN. Both count as old.
         const age = hostNow - Math.max(series.newest, series.proposedMs);
-        if (series.isActive && age > idleMs) this.#end(series);
-        if (series.isActive) continue;
-        const isEvicted = host.floor !== null && series.newest <= host.floor;
-        if (isShort || isEvicted || (age > endedKeptMs && series.newest < inFilesBeforeMs)) dropped.push(series);
+        if (series.isActive && age <= idleMs) continue;
+        if (series.isActive) {
+          this.#end(series);
+          ended++;
+        }
+        // A series whose proposal has failed has no samples at all.
+        const isGone = series.highest <= (host.floor ?? Number.NEGATIVE_INFINITY);
+        if (isShort || isGone || (age > endedKeptMs && series.highest < inFilesBeforeMs)) dropped.push(series);
       }
     }
     this.#drop(dropped);
+    return isEnough();
+  }
+
+  /** Keeps samples that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
+  forgetFuture(latestMs: Millis): void {
+    for (const host of this.#hosts.values()) {
+      if (host.floor !== null && isImpossible(host.floor, latestMs)) host.floor = latestMs;
+      if (!isImpossible(Math.max(host.newest, host.proposedMs), latestMs)) continue;
+      host.newest = host.floor ?? Number.NEGATIVE_INFINITY;
+      host.proposedMs = Number.NEGATIVE_INFINITY;
+      for (const series of host.series.values()) {
+        if (isImpossible(series.proposedMs, latestMs)) series.proposedMs = Number.NEGATIVE_INFINITY;
+        if (isImpossible(series.newest, latestMs)) this.#memory.forgetAfter(series, latestMs + limits.clock.aheadMaxMs);
+        host.newest = Math.max(host.newest, series.newest);
+        host.proposedMs = Math.max(host.proposedMs, series.proposedMs);
+      }
+    }
   }
 
   /** Removes a host with all its samples. */
@@ -164,10 +200,23 @@ export class SeriesStore {
     this.#hosts.delete(id);
   }
 
-  /** Gives all memory back. */
+  /** Gives all memory back. The store must not be used afterwards: the index is left to the garbage collector, which takes far less time. */
   clear(): void {
-    this.#drop([...this.#hosts.values()].flatMap(({ series }) => [...series.values()]));
+    let count = 0;
+    for (const host of this.#hosts.values()) {
+      for (const series of host.series.values()) this.#memory.drop(series);
+      // A query or a snapshot may still be reading.
+      if (host.newest > Number.NEGATIVE_INFINITY) raiseFloor(host, host.newest);
+      count += host.series.size;
+    }
     this.#hosts.clear();
+    this.#account(-count, -this.#bytes);
+  }
+
+  #account(series: number, bytes: number): void {
+    this.#bytes += bytes;
+    this.#memory.otherBytes += bytes;
+    this.#memory.series += series;
   }
 
   #activate(series: StoredSeries): void {
@@ -194,9 +243,8 @@ export class SeriesStore {
     }
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
     this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
-    this.#memory.otherBytes -= dropped.length * SERIES_BYTES;
-    for (const { definition, series } of definitions)
-      if (series.length === 0) this.#memory.otherBytes -= bytesOf(definition);
+    this.#account(-dropped.length, -dropped.length * SERIES_BYTES);
+    for (const { definition, series } of definitions) if (series.length === 0) this.#account(0, -bytesOf(definition));
   }
 }
 
@@ -211,4 +259,4 @@ function definitionAt({ series }: Schema, column: number): SeriesDefinition {
 }
 
 /** The text of a definition is kept in its labels and in its key. */
-const bytesOf = (definition: SeriesDefinition): number => DEFINITION_BYTES + 2 * seriesBytes([definition]);
+const bytesOf = (definition: SeriesDefinition): number => DEFINITION_BYTES + 2 * definitionBytes(definition);

@@ -82,6 +82,18 @@ export const brokerCharts: readonly HostChart[] = [
         ['process_resident_memory_bytes', 'process'],
         ['vedette_heap_bytes', 'objects'],
         ['vedette_window_bytes', 'recent rows'],
+        ['vedette_series_bytes', 'series'],
+      ]),
+  },
+  {
+    title: 'Series of other programs',
+    watch: 'vedette_series_active',
+    form: 'lines',
+    scale: countScale,
+    lines: (table) =>
+      gaugesOf(table, [
+        ['vedette_series_active', 'active'],
+        ['vedette_series_in_memory', 'in memory'],
       ]),
   },
   {
