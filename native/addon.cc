@@ -9,6 +9,7 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 NAPI_MODULE_INIT() {
   AddCrc32c(env, exports);
   AddReduce(env, exports);
+  AddSnappy(env, exports);
   AddWriteDurably(env, exports);
   return exports;
 }

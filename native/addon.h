@@ -7,4 +7,5 @@ void AddFunction(napi_env env, napi_value exports, const char* name, napi_callba
 
 void AddCrc32c(napi_env env, napi_value exports);
 void AddReduce(napi_env env, napi_value exports);
+void AddSnappy(napi_env env, napi_value exports);
 void AddWriteDurably(napi_env env, napi_value exports);

@@ -7,7 +7,7 @@ import { compileAddon, findCompiler } from './native.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const addon = 'dist/native/sanitized.node';
-const tests = ['crc32c', 'node-disk', 'reduce'];
+const tests = ['crc32c', 'node-disk', 'reduce', 'snappy'];
 
 function fail(message) {
   process.stderr.write(`✘ ${message}\n`);

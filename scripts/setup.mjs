@@ -159,7 +159,7 @@ function nativeStep() {
   const compiler = findCompiler();
   if (compiler === undefined) {
     say(
-      '!! No C++ compiler: checksums and aggregates run in TypeScript, several times slower, and writes are synced in two steps. Install g++ and run this again.',
+      '!! No C++ compiler: checksums, aggregates and Snappy run in TypeScript, several times slower, and writes are synced in two steps. Install g++ and run this again.',
     );
     return;
   }

@@ -262,7 +262,6 @@ async function runBroker(values: Values): Promise<number> {
   const grpc = await startGrpcServer({
     address: grpcAddress,
     service: broker.service,
-    samples: broker.samples,
     admin: broker.admin,
     peers,
     snapshots: snapshotStreams,

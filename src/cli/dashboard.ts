@@ -8,7 +8,7 @@ import { installRoutes } from '../actors/dashboard/install-routes.ts';
 import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
 import { askOverChannel } from '../actors/inspector/machine-channel.ts';
 import { protocolRoutes } from '../actors/protocols/protocol-routes.ts';
-import { createSampleForwarder } from '../actors/protocols/sample-forwarder.ts';
+import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
 import { openProgramArchives } from '../actors/stores/program-archive.ts';
 import { packageRoot } from '../actors/stores/package-root.ts';
 import { createGate } from '../actors/transports/access.ts';
@@ -96,6 +96,7 @@ async function runDashboard(values: Values): Promise<number> {
     agentId: `dashboard/${randomName()}` as AgentId,
     version: programVersion(),
     brokers: seeds,
+    members: () => dashboard.pool.brokers.map(({ grpcAddress }) => grpcAddress),
     clients: clients.get,
     clock,
     random: createRandom(randomName()),

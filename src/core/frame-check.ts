@@ -49,6 +49,8 @@ export interface FrameContext {
   readonly pastMaxMs: Millis;
 }
 
+export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'>;
+
 /** Returns the one shared schema for these series. */
 export type InternSchema = (series: readonly SeriesDefinition[]) => Schema;
 
@@ -138,7 +140,7 @@ function checkOrder(times: readonly number[]): readonly Millis[] {
 }
 
 /** The first reason why rows cannot be stored at their time. Null if all can. @param times in ascending order. */
-function wrongTime(times: readonly Millis[], { now, futureMaxMs, pastMaxMs }: FrameContext): Refusal | null {
+function wrongTime(times: readonly Millis[], { now, futureMaxMs, pastMaxMs }: AcceptedTimes): Refusal | null {
   const [first = now] = times;
   const last = times.at(-1) ?? now;
   if (last > now + futureMaxMs)
@@ -153,6 +155,10 @@ function wrongTime(times: readonly Millis[], { now, futureMaxMs, pastMaxMs }: Fr
     );
   return null;
 }
+
+/** Returns the reason why a sample cannot be stored at this time, or ''. */
+export const problemWithTime = (time: Millis, accepted: AcceptedTimes): string =>
+  wrongTime([time], accepted)?.message ?? (Number.isNaN(time) ? 'a timestamp is not a number' : '');
 
 function fromColumns(
   columns: readonly vedette.v1.IColumn[],

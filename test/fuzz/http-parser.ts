@@ -6,6 +6,9 @@ import { compilePath } from '../../src/actors/api/http-path.ts';
 import type { Route } from '../../src/actors/api/http-route.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
+import { createSampleIntake } from '../../src/actors/protocols/sample-intake.ts';
+import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { ReportingHosts } from '../../src/core/protocols/reporting-hosts.ts';
 import { protocolRoutes } from '../../src/actors/protocols/protocol-routes.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
@@ -40,7 +43,17 @@ const dashboard = createDashboard({
   say() {},
   warn() {},
 });
-const samples = { store: async () => ({ samples: 0, reason: '' }), stop() {} };
+const samples = createSampleIntake({
+  sink: {
+    takesRecords: () => true,
+    acceptedTimes: () => ({ now: 0, pastMaxMs: 0, futureMaxMs: 2 ** 50 }),
+    store: async () => ({ samples: 0, reason: '' }),
+  },
+  hosts: new ReportingHosts(),
+  intern: schemaOf,
+  clock,
+  random: createRandom('intake'),
+});
 const login = loginRoutes({ check: async () => ({ role: 'viewer' }), isEncrypted: true });
 
 const BODIES: Record<NonNullable<Route['body']>, (text: string) => unknown> = {

@@ -42,8 +42,11 @@ import { parseRecordingRule } from '../../src/core/promql/recording-rule.ts';
 import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
 import { reportFromExposition } from '../../src/core/protocols/exposition.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite } from '../../src/core/protocols/remote-write.ts';
-import { uncompressSnappy } from '../../src/core/protocols/snappy.ts';
+import { reportFromRemoteWrite } from '../support/remote-write.ts';
+import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
+import { describeError, invalidArgument } from '../../src/core/errors.ts';
+import { MalformedMessage } from '../../src/core/protocols/wire-reader.ts';
+import { expandSnappy as nativeExpandSnappy } from '../../src/actors/stores/native-functions.ts';
 import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { series } from '../support/fake-shard.ts';
@@ -181,6 +184,21 @@ async function listMachinesWith(answer: unknown): Promise<void> {
     throw new Error('a forged statechart is listed');
 }
 
+const remoteWrite2Request = prometheus.v2.Request.encode({
+  symbols: ['', '__name__', 'load', 'instance', 'web-1', 'seconds'],
+  timeseries: [
+    { labelsRefs: [1, 2, 3, 4], samples: [{ timestamp: NOW, value: 1 }], metadata: { type: 1, unitRef: 5 } },
+  ],
+}).finish();
+
+function readWrite(bytes: Uint8Array, version: 1 | 2): void {
+  try {
+    reportFromRemoteWrite(bytes, { version });
+  } catch (error) {
+    throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
+  }
+}
+
 export const networkParsers: readonly Parser[] = [
   ofMessages(
     'frames of agents',
@@ -282,10 +300,18 @@ export const networkParsers: readonly Parser[] = [
     (lines) => reportFromExposition(lines, { host: 'h' as HostId, at: NOW, labels: {} }),
   ),
   ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], reportFromOtlp),
-  ofGuarded('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), reportFromRemoteWrite),
-  ofGuarded('compressed remote write', [SnappyJS.compress(remoteWriteRequest)], (bytes) =>
-    uncompressSnappy(bytes, 4_000),
-  ),
+  ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
+  ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),
+  ofBytes('compressed remote write', [SnappyJS.compress(remoteWriteRequest)], (bytes) => {
+    const [native, portable] = [nativeExpandSnappy, expandSnappy].map((expand) => {
+      try {
+        return uncompressSnappy(bytes, expand).join();
+      } catch (error) {
+        return describeError(error);
+      }
+    });
+    if (native !== portable) throw new Error('Snappy in C++ and in TypeScript differ');
+  }),
   ofGuarded(
     'selections of PromQL between brokers',
     variantsOf(

@@ -4,6 +4,11 @@ import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { reply, type Route } from '../../src/actors/api/http-route.ts';
+import { createSampleIntake } from '../../src/actors/protocols/sample-intake.ts';
+import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { ReportingHosts } from '../../src/core/protocols/reporting-hosts.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { protocolRoutes } from '../../src/actors/protocols/protocol-routes.ts';
 import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
 import { openStaticFiles } from '../../src/actors/transports/static-files.ts';
@@ -55,7 +60,19 @@ const ROUTES: Route[] = [
     whyOpen: 'A probe.',
     handle: () => reply({ status: 503, body: { ready: false } }),
   },
-  ...protocolRoutes({ store: () => Promise.reject(unavailable('no quorum', 1_500)), stop() {} }),
+  ...protocolRoutes(
+    createSampleIntake({
+      sink: {
+        takesRecords: () => true,
+        acceptedTimes: () => ({ now: 0, pastMaxMs: 0, futureMaxMs: 0 }),
+        store: () => Promise.reject(unavailable('no quorum', 1_500)),
+      },
+      hosts: new ReportingHosts(),
+      intern: schemaOf,
+      clock: createVirtualClock(),
+      random: createRandom('http'),
+    }),
+  ),
 ];
 
 test.before(async (context) => {
@@ -111,11 +128,35 @@ test('an OpenTelemetry Collector gets the reason of an error in the format that 
   assert.match(((await wrong.json()) as { message: string }).message, 'not an ExportMetricsServiceRequest');
 });
 
+test('samples that can never be taken get a status after which no sender repeats them', async ({ url }) => {
+  const post = async (path: string, body: Uint8Array<ArrayBuffer>, headers: Record<string, string> = {}) =>
+    (
+      await fetch(`${url}${path}`, {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/x-protobuf', ...headers },
+        body,
+      })
+    ).status;
+  const write = '/prometheus/api/v1/write';
+  const empty = Uint8Array.of(0);
+  assert.is(await post(write, empty, { 'Content-Encoding': 'zstd' }), 415);
+  assert.is(
+    await post(write, empty, { 'Content-Type': 'application/x-protobuf;proto=io.prometheus.write.v3.Request' }),
+    415,
+  );
+  assert.is(await post(write, Uint8Array.of(2, 4, 0x0a, 9)), 400);
+  const claims17MiB = new Uint8Array(900_000);
+  claims17MiB.set([0x80, 0x80, 0xc0, 0x08]);
+  assert.is(await post(write, claims17MiB), 413);
+  assert.is(await post('/otlp/v1/metrics', new Uint8Array(17 << 20)), 413);
+  assert.is(await post('/otlp/v1/metrics', empty, { 'Content-Encoding': 'br' }), 415);
+});
+
 test('bodies that are not JSON, or too large, are refused', async ({ url }) => {
   const put = (body: string) => fetch(`${url}/api/v1/things/x`, { method: 'PUT', headers: json, body });
   assert.equal(await (await put('{"a":1}')).json(), { body: { a: 1 } });
   assert.is((await put('{')).status, 400);
-  assert.is((await put(`"${'x'.repeat(1_100_000)}"`)).status, 429);
+  assert.is((await put(`"${'x'.repeat(1_100_000)}"`)).status, 413);
 });
 
 test('large responses are compressed if the client accepts it', async ({ url }) => {

@@ -3,12 +3,9 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
-import { storeOtlp } from '../../src/actors/protocols/protocol-routes.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus } from '../../src/core/proto.ts';
+import { prometheus, vedette } from '../../src/core/proto.ts';
 import { answerOf, listHosts, started } from '../support/scenes.ts';
-
-const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 
 const test = suite('odd inputs');
 type Labels = Record<string, string>;
@@ -101,10 +98,13 @@ test('text that cannot be stored is refused, and the other points of the request
       { name: 'bad.one', unit, gauge: { dataPoints: [point(label)] } },
       { name: 'good', gauge: { dataPoints: [point(`${at}`)] } },
     ];
-    const request = ExportMetricsServiceRequest.fromObject({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
-    const { samples } = cluster.broker(cluster.ids[0] as BrokerId);
-    const { partialSuccess } = await answerOf(cluster, 'the points are stored', storeOtlp(samples, request));
-    assert.match(partialSuccess?.errorMessage ?? '', reason);
+    const body = new TextEncoder().encode(JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] }));
+    const { service } = cluster.broker(cluster.ids[0] as BrokerId);
+    const sent = service.write(
+      { format: vedette.v1.WriteFormat.OTLP_JSON, body },
+      { forwarded: false, remoteAddress: '' },
+    );
+    assert.match((await answerOf(cluster, 'the points are stored', sent)).reason ?? '', reason);
   }
   assert.is((await promql(cluster, '{__name__=~"good|bad.*"}')).length, cases.length);
 });

@@ -3,10 +3,11 @@ import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import { unavailable } from '../../src/core/errors.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import { unavailable, type VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus } from '../../src/core/proto.ts';
-import { reportFromRemoteWrite } from '../../src/core/protocols/remote-write.ts';
+import { opentelemetry, prometheus, type vedette } from '../../src/core/proto.ts';
+import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { allReady, answerOf, listHosts, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;
@@ -80,6 +81,68 @@ test('a target that Prometheus cannot reach is offline, even if a recording rule
   assert.equal(await states(), ['db online', 'typo unseen', 'web online']);
   await scrape({ db: 0, typo: 0, web: 1 });
   assert.equal(await states(), ['db offline', 'typo unseen', 'web online']);
+});
+
+/** Calls `Write` at the first broker. Each series is its labels and its times; the values are 1. */
+function write(
+  cluster: World,
+  all: [Record<string, string>, number[]][],
+  more: vedette.v1.IWriteRequest = {},
+  hosts: string[] = [],
+) {
+  const timeseries = all.map(([labels, times]) => ({
+    labels: Object.entries({ __name__: 'm', instance: 'h', ...labels }).map(([name, value]) => ({ name, value })),
+    samples: times.map((timestamp) => ({ timestamp, value: 1 })),
+  }));
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const { service } = cluster.broker(cluster.ids[0] as BrokerId);
+  return answerOf(
+    cluster,
+    'the answer',
+    service.write({ body, ...more }, { forwarded: false, remoteAddress: '', hosts }),
+  );
+}
+
+test('a token cannot write a series of another host, even one that the broker knows', async () => {
+  const cluster = await started(1, 1, 1);
+  const send = (named: string[], ofToken: string[]) =>
+    write(cluster, [[{}, [cluster.clock.now()]]], { hosts: named }, ofToken).then(
+      ({ stored }) => stored,
+      (error: unknown) => (error as VedetteError).code,
+    );
+  assert.is(await send(['h'], ['*']), 1);
+  assert.is(await send([], ['db-*']), 'PERMISSION_DENIED');
+  assert.is(await send(['db-*'], []), 'PERMISSION_DENIED');
+  assert.is(await send(['h'], ['db-*']), 'PERMISSION_DENIED');
+});
+
+test('samples that an agent writes do not keep its host online', async () => {
+  const cluster = await started(1, 1, 1);
+  await write(cluster, [[{}, [cluster.clock.now()]]], { noHeartbeats: true });
+  await cluster.advance(7_000);
+  assert.equal(
+    (await listHosts(cluster)).map(({ state }) => state),
+    ['unseen'],
+  );
+});
+
+test('a request with more samples than may wait is stored, and series with their own times take no more room', async () => {
+  const cluster = await started(1, 1, 1);
+  const begin = cluster.clock.now() - 3_600_000;
+  let logged = 0;
+  cluster
+    .broker(cluster.ids[0] as BrokerId)
+    .shards.get(0)
+    ?.applied.subscribe(({ rows, samples }) => {
+      for (const { packed } of rows) logged += packed.length / 8;
+      for (const { values } of samples) logged += values.length;
+    });
+  const all = Array.from({ length: 64 }, (_, n): [Record<string, string>, number[]] => [
+    { n: `${n}` },
+    Array.from({ length: 8_000 }, (_, at) => begin + 64 * at + n),
+  ]);
+  assert.equal(await write(cluster, all), { stored: 512_000, rejected: 0, reason: '' });
+  assert.is(logged, 512_000);
 });
 
 test('the response to an OTLP request has the number of samples that were refused', async () => {

@@ -8,7 +8,6 @@ import type { HttpReply, Route } from '../../src/actors/api/http-route.ts';
 import type { MonitorService } from '../../src/actors/api/monitor-service.ts';
 import { OPERATIONS } from '../../src/actors/dashboard/browser-messages.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
-import type { SampleForwarder } from '../../src/actors/protocols/sample-forwarder.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../../src/actors/transports/grpc/grpc-server.ts';
 import { startHttpServer } from '../../src/actors/transports/http-server.ts';
@@ -27,7 +26,6 @@ test('every gRPC method that a broker serves has a rule', async () => {
     const server = await startGrpcServer({
       address: '127.0.0.1:0',
       service: {} as MonitorService,
-      samples: {} as SampleForwarder,
       admin: {} as AdminService,
       peers: createGrpcPeers('b1' as BrokerId),
     });

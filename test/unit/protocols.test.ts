@@ -1,24 +1,16 @@
 // Reading and writing samples in the protocols of other programs: remote write, OTLP, and the text format of Prometheus.
 import { strict as assert } from 'node:assert';
-import { Subject } from 'rxjs';
-import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
-import { unavailable } from '../../src/core/errors.ts';
 import { type HostRows, type SeriesDefinition } from '../../src/core/frame.ts';
-import type { AgentId, HostId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
+import type { HostId } from '../../src/core/ids.ts';
+import { opentelemetry, prometheus } from '../../src/core/proto.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite } from '../../src/core/protocols/remote-write.ts';
-import { uncompressSnappy } from '../../src/core/protocols/snappy.ts';
+import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import type { Report } from '../../src/core/protocols/reported-series.ts';
-import { SeriesBlocks } from '../../src/core/protocols/series-blocks.ts';
 import { WriteRequestDraft } from '../../src/core/protocols/encode-write-request.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { pack } from '../../src/core/series-codec.ts';
-import { createSampleForwarder } from '../../src/actors/protocols/sample-forwarder.ts';
 import { startScraper } from '../../src/actors/agent/scraper.ts';
-import { createInspector } from '../../src/streams/inspector.ts';
-import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { settlePromises } from '../../scenarios/engine/world/promises.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
@@ -47,7 +39,6 @@ test('remote write: the instance is the host, and the name of a metric gives its
       ]),
       timeseries({ __name__: 'job:load:avg' }, [[1000, 1]]),
       timeseries({ __name__: 'calls_constructor' }, [[1000, 1]]),
-      timeseries({ __name__: 'gone', instance: 'web-1:9100' }, [[1000, Number.NaN]]),
       timeseries({ __name__: 'probe', instance: 'https://a.example/?q=1' }, [[1000, 1]]),
     ),
   );
@@ -72,17 +63,6 @@ test('instances that are not valid host ids stay different hosts', () => {
   const instances = ['北京', '上海', `${'x'.repeat(130)}1`, `${'x'.repeat(130)}2`];
   const all = instances.map((instance) => timeseries({ __name__: 'probe', instance }, [[1000, 1]]));
   assert.equal(new Set(reportFromRemoteWrite(writeRequest(...all)).series.map(({ host }) => host)).size, 4);
-});
-
-test('data that Snappy has compressed is read as it was', () => {
-  const random = createRandom('snappy');
-  for (const length of [0, 1, 59, 60, 61, 70_000]) {
-    const varied = Uint8Array.from({ length }, () => random.integer(0, 255));
-    const repeated = Uint8Array.from({ length }, (_, at) => (at % 700) % 7);
-    for (const bytes of [varied, repeated])
-      assert.deepEqual(uncompressSnappy(new Uint8Array(SnappyJS.compress(bytes)), length), bytes);
-  }
-  assert.throws(() => uncompressSnappy(Uint8Array.of(0x80, 0x80, 4), 1_000), /it has 65536 bytes; the maximum is 1000/);
 });
 
 test('samples that cannot be stored are counted, with a reason', () => {
@@ -150,100 +130,6 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
   ]);
   assert.equal(report.rejected, 1);
   assert.match(report.reason, /^changes has only the change .*TEMPORALITY_PREFERENCE=cumulative/);
-});
-
-test('a host that reports its series in different parts keeps the same schemas', () => {
-  const blocks = new SeriesBlocks();
-  const all = Array.from({ length: 150 }, (_, at) => ({
-    host: 'web-1' as HostId,
-    definition: { metric: `m${at}`, labels: {}, unit: '', kind: 'gauge' } satisfies SeriesDefinition,
-    times: [1000],
-    values: [at],
-  }));
-  const shapes = (from: number, to: number) =>
-    blocks.frames(all.slice(from, to), 0).map(({ columns }) => columns?.map(({ metric }) => metric).join());
-  const first = shapes(0, 150);
-  assert.equal(first.length, 3);
-  assert.deepEqual(shapes(0, 70), first.slice(0, 2));
-  assert.deepEqual(shapes(70, 150), first.slice(1));
-  const [frame] = blocks.frames(all.slice(1, 2), 0);
-  assert.deepEqual(
-    frame?.columns?.slice(0, 3).map(({ values }) => values),
-    [[Number.NaN], [1], [Number.NaN]],
-  );
-  blocks.forgetIdle(10 * 60_000);
-  assert.deepEqual(shapes(1, 2), ['m1']);
-});
-
-/** Creates a sample forwarder whose brokers are fake: they only record what they receive. */
-function forward() {
-  const clock = createVirtualClock();
-  interface Session {
-    readonly inbox: Subject<vedette.v1.ReportResponse>;
-    /** The number of rows in each batch, and of hosts in each heartbeat. */
-    readonly rows: number[];
-    readonly hosts: number[];
-  }
-  const sessions: Session[] = [];
-  const forwarder = createSampleForwarder({
-    agentId: 'test' as AgentId,
-    version: '',
-    brokers: ['b1', 'b2'],
-    clients: () => ({
-      listBrokers: () => new Promise(() => {}),
-      reportMetrics() {
-        const session: Session = { inbox: new Subject(), rows: [], hosts: [] };
-        sessions.push(session);
-        const next = ({ batch, heartbeat }: vedette.v1.IReportRequest) => {
-          const frames = batch?.frames ?? [];
-          if (batch) session.rows.push(frames.reduce((sum, each) => sum + (each.timestampsMs?.length ?? 0), 0));
-          if (heartbeat) session.hosts.push(heartbeat.hostIds?.length ?? 0);
-        };
-        return { inbox: session.inbox, outbox: { next, error() {}, complete() {} } };
-      },
-    }),
-    clock,
-    random: createRandom('forwarder'),
-    inspector: createInspector({ clock }),
-    say() {},
-    warn() {},
-  });
-  return {
-    clock,
-    sessions,
-    store: (hosts: readonly string[], times: readonly number[]) => {
-      const definition = { metric: 'load', labels: {}, unit: '', kind: 'gauge' } as const;
-      return forwarder.store(hosts.map((host) => ({ host: host as HostId, definition, times, values: times })));
-    },
-    answer: (session: number, response: vedette.v1.IReportResponse) =>
-      sessions[session]?.inbox.next(vedette.v1.ReportResponse.create({ sendWindow: 8, ...response })),
-    stop: forwarder.stop,
-  };
-}
-
-test('a large request reaches the broker in several batches; if the broker dies, the next one gets the rest', async () => {
-  const { store, answer, sessions, clock, stop } = forward();
-  const times = Array.from({ length: 50_000 }, (_, at) => at);
-  const stored = store(['web-1'], times);
-  answer(0, {});
-  assert.deepEqual(sessions[0]?.rows, [20_000, 20_000, 10_000]);
-  answer(0, { ackedSequence: 1, rejections: [{ sequence: 1, samples: 7, reason: 'too old' }] });
-  sessions[0]?.inbox.error(unavailable('gone'));
-  clock.advance(1_000);
-  answer(1, {});
-  assert.deepEqual(sessions[1]?.rows, [20_000, 10_000]);
-  answer(1, { ackedSequence: 2 });
-  assert.deepEqual(await stored, { samples: 7, reason: 'too old' });
-  stop();
-});
-
-test('a heartbeat names no more hosts than brokers accept', () => {
-  const { store, answer, sessions, stop } = forward();
-  const hosts = Array.from({ length: 10_001 }, (_, at) => `web-${at}`);
-  void store(hosts, [1]);
-  answer(0, {});
-  assert.deepEqual(sessions[0]?.hosts, [10_000, 1]);
-  stop();
 });
 
 test('rows sent by remote write are read as the same samples', () => {

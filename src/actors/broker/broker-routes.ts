@@ -46,7 +46,9 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),
     ...queryRoutes(pool, clock),
-    ...protocolRoutes(broker.samples),
+    ...protocolRoutes({
+      write: (request, caller) => broker.service.write(request, { ...caller, forwarded: false, remoteAddress: 'HTTP' }),
+    }),
     ...recordingRoutes(broker.recordingRules),
     // Agents are not asked about `messages`: those are the messages between brokers.
     ...machineRoutes((question) => (question.about === 'messages' ? askOwn(question) : askAll(question))),

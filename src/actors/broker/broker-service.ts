@@ -1,6 +1,6 @@
 // The public API of a broker, with the parts that take, store, query and stream rows. Calls are refused while the broker cannot serve them.
 import { unavailable, type VedetteError } from '../../core/errors.ts';
-import type { AgentId, BrokerId, Millis } from '../../core/ids.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { Stops } from '../../streams/stops.ts';
@@ -16,8 +16,7 @@ import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
 import { createPromql } from '../promql/promql.ts';
 import { createTsdbStatus, TSDB_PATH } from '../promql/tsdb-status.ts';
-import { storeBody } from '../protocols/protocol-routes.ts';
-import { createSampleForwarder } from '../protocols/sample-forwarder.ts';
+import { createBrokerIntake } from '../protocols/broker-intake.ts';
 import { createQueries } from '../queries/queries.ts';
 import { createReachShard } from '../queries/reach-shard.ts';
 import { createBrokerStorage } from '../redis/broker-storage.ts';
@@ -34,6 +33,8 @@ export interface BrokerServicePorts {
   readonly stops: Stops;
   readonly directory: Directory;
   readonly config: () => ClusterConfig;
+  /** True once all brokers can read records of samples. */
+  readonly takesRecords: () => boolean;
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;
   readonly queue: RowQueue;
@@ -51,7 +52,7 @@ export interface BrokerServicePorts {
 export type BrokerService = ReturnType<typeof createBrokerService>;
 
 export function createBrokerService({ broker, directory, config, clusterEvents, ...ports }: BrokerServicePorts) {
-  const { id, clock, random, inspector, say, warn } = broker;
+  const { id, clock, random, inspector, warn } = broker;
   const { schemas, queue, budget, guard, refusal, stops } = ports;
   const common = { directory, clock, inspector, warn };
   const readers = createShardReaders(directory, clock);
@@ -67,15 +68,15 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       recentWaitMs: ports.recentWaitMs,
     }),
   );
-  const samples = createSampleForwarder({
-    agentId: `${id}/protocols` as AgentId,
-    version: '',
-    brokers: [broker.grpcAddress],
-    clients: broker.clients,
+  const samples = createBrokerIntake({
+    address: broker.grpcAddress,
+    router: ingest,
+    shardOf: (host) => directory.shardOf(host),
+    queue,
+    intern: schemas.intern,
+    takesRecords: ports.takesRecords,
+    config,
     clock,
-    inspector,
-    say,
-    warn,
     random: random.fork('protocols'),
   });
   stops.add(samples);
@@ -134,7 +135,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       if (error === null) ingest.open(call, context);
       else call.responses.close(error);
     },
-    write: (request, context) => unlessRefused(() => storeBody(samples, request, context.hosts)),
+    write: (request, context) => unlessRefused(() => samples.write(request, context)),
     getMetrics: (request, context) => unlessRefused(() => queries.getMetrics(request, context)),
     streamMetrics(request, sink, context) {
       const error = refusal();

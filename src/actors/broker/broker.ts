@@ -21,7 +21,6 @@ import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RemoteWriteFigures, RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import type { RecordingRules } from '../promql/recording-rules.ts';
-import type { SampleForwarder } from '../protocols/sample-forwarder.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { HistoryStore } from '../history/history-store.ts';
 import type { RaftGroupOptions } from '../raft/options.ts';
@@ -91,8 +90,6 @@ export interface Broker {
   storage(): StorageFigures | null;
   /** The figures of the remote write; null if there is none. */
   remoteWrite(): RemoteWriteFigures | null;
-  /** Stores samples that other programs report in their own protocols. */
-  readonly samples: SampleForwarder;
   readonly recordingRules: RecordingRules;
   figures(): BrokerFigures;
   /** The durations of agents' batches and clients' queries. */

@@ -228,6 +228,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     guard,
     refusal: lifecycle.refusal,
     config: () => control.config,
+    takesRecords: () => control.features.has('samples'),
     rules: () => clients,
     controlLeader: () => control.raft.status.leader,
   });
@@ -238,7 +239,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     clock,
     fromPeers: messages.open('hostHeartbeats'),
     toShards: heartbeats,
-    takeHeartbeats: () => ingest.takeHeartbeats(),
+    takeHeartbeats: () => [...ingest.takeHeartbeats(), ...parts.samples.takeHeartbeats()],
     warnOfDuplicates: (hosts) => ingest.warnOfDuplicates(hosts),
   });
   stops.add(hostHeartbeats);
@@ -374,7 +375,6 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     health,
     storage: storage.figures,
     remoteWrite: () => clients.remoteWrite?.figures() ?? null,
-    samples: parts.samples,
     recordingRules: clients.recordingRules,
     figures: () =>
       figuresOf({

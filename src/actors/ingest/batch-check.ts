@@ -2,12 +2,12 @@
 // agent sends each only once.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import {
+  type AcceptedTimes,
   type AnnouncedSchema,
   checkFrame,
   checkHostLabels,
   checkSchema,
   type RejectedFrame,
-  type FrameContext,
 } from '../../core/frame-check.ts';
 import { type HostId, parseReportedHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -51,7 +51,7 @@ export interface BatchCheck {
 const { schemasPerSessionMax, schemaBytesPerSessionMax } = limits.ingest;
 
 /** Agents drop the rows that are rejected. So while the clock is in doubt, a row is accepted if its time may be right. */
-function acceptedTimes(clock: Clock, config: ClusterConfig): Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'> {
+export function acceptedTimes(clock: Clock, config: ClusterConfig): AcceptedTimes {
   const { earliestMs, latestMs } = timeRange(clock);
   const now = clock.now();
   // A broker that starts with its clock behind does not know how long it was stopped.

@@ -13,12 +13,15 @@ import type { Directory } from '../shard/directory.ts';
 import type { CallContext, ReportCall } from '../api/monitor-service.ts';
 import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RowQueue } from './row-queue.ts';
+import { recordsBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
-import { createRouter } from './router.ts';
+import { createRouter, type Router } from './router.ts';
 
 export interface Ingest {
   open(call: ReportCall, context: CallContext): void;
+  /** For samples that come in no session. They count in the figures below, a record as one row. */
+  readonly submit: Router['submit'];
   /** Returns the heartbeats received since the last call. */
   takeHeartbeats(): HostHeartbeat[];
   /** Warns the agents of these hosts that have a session here. */
@@ -79,7 +82,39 @@ export function createIngest(ports: IngestPorts): Ingest {
   /** The arrival of the first and of the last batch since the last acknowledgement. */
   let unacked: { readonly first: Millis; readonly last: Millis } | null = null;
 
+  function addWaitingBytes(bytes: number): void {
+    waitingBytes += bytes;
+    const now = clock.monotonic();
+    if (bytes > 0) unacked = { first: unacked?.first ?? now, last: now };
+  }
+
+  function acked(rows: number, tookMs: Millis): void {
+    ackedRows += rows;
+    unacked = null;
+    durations.observe(tookMs / 1000);
+  }
+
   return {
+    submit(shard, proposal, done) {
+      const { rows, samples = [] } = proposal;
+      const startedAt = clock.monotonic();
+      let bytes = recordsBytes({ rows, samples });
+      addWaitingBytes(bytes);
+      const release = (): void => {
+        addWaitingBytes(-bytes);
+        bytes = 0;
+      };
+      const cancel = router.submit(shard, proposal, (error, refused) => {
+        release();
+        const count = rows.reduce((sum, { timestamps }) => sum + timestamps.length, samples.length);
+        if (error === null) acked(count, clock.monotonic() - startedAt);
+        done(error, refused);
+      });
+      return () => {
+        release();
+        cancel();
+      };
+    },
     open(call, context) {
       if (sessions.size >= sessionsMax) {
         call.responses.close(
@@ -109,17 +144,9 @@ export function createIngest(ports: IngestPorts): Ingest {
           if (beat.agent !== '') byAgent.set(beat.agent, session);
           heartbeats.set(`${beat.agent} ${beat.host}`, { ...beat, at: clock.monotonic() });
         },
-        addWaitingBytes: (bytes) => {
-          waitingBytes += bytes;
-          const now = clock.monotonic();
-          if (bytes > 0) unacked = { first: unacked?.first ?? now, last: now };
-        },
+        addWaitingBytes,
         isOverloaded: () => waitingBytes > limits.ingest.waitingBytesMax,
-        acked: (rows, tookMs) => {
-          ackedRows += rows;
-          unacked = null;
-          durations.observe(tookMs / 1000);
-        },
+        acked,
         ended: () => {
           sessions.delete(session);
           trouble.endedAt = clock.monotonic();

@@ -21,7 +21,7 @@ import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { Route } from '../api/http-route.ts';
 import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
-import type { SampleForwarder } from '../protocols/sample-forwarder.ts';
+import type { SampleIntake } from '../protocols/sample-intake.ts';
 import type { Promql } from './promql.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
 import { route } from '../api/route.ts';
@@ -41,7 +41,7 @@ export interface RecordingRulesPorts extends StoredDocumentsPorts {
   /** True on the broker that evaluates the rules. */
   readonly isLeading: () => boolean;
   readonly promql: Pick<Promql, 'query'>;
-  readonly samples: Pick<SampleForwarder, 'store'>;
+  readonly samples: Pick<SampleIntake, 'storeComputed'>;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
@@ -64,7 +64,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       const missing = warnings.find(isMissingData);
       if (missing !== undefined)
         throw unavailable(`the result is not stored, because data is missing: ${missing.message}`);
-      const { reason } = await samples.store(await runWork(seriesOf(rule, value, at), clock), 'computed');
+      const { reason } = await samples.storeComputed(await runWork(seriesOf(rule, value, at), clock));
       if (reason !== '') throw new VedetteError('INVALID_ARGUMENT', reason);
     });
 

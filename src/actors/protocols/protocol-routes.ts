@@ -1,42 +1,50 @@
-// The HTTP routes for samples from other programs: Prometheus's remote write, and OTLP.
-import { describeError, invalidArgument } from '../../core/errors.ts';
-import { limits } from '../../core/limits.ts';
+// The HTTP routes for samples from other programs: Prometheus's remote write, and OTLP. They read only the headers.
+import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { opentelemetry, vedette } from '../../core/proto.ts';
-import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
-import { reportFromRemoteWrite, reportFromRemoteWrite2 } from '../../core/protocols/remote-write.ts';
-import { uncompressSnappy } from '../../core/protocols/snappy.ts';
-import type { Report } from '../../core/protocols/reported-series.ts';
-import { hostCheck } from '../access/tokens.ts';
 import { type HttpRequest, reply, type Route } from '../api/http-route.ts';
-import type { SampleForwarder } from './sample-forwarder.ts';
 import { route } from '../api/route.ts';
+import type { SampleIntake } from './sample-intake.ts';
 
-const { ExportMetricsServiceRequest, ExportMetricsServiceResponse, Status } = opentelemetry.proto.collector.metrics.v1;
-export type OtlpRequest = InstanceType<typeof ExportMetricsServiceRequest>;
-export type OtlpResponse = InstanceType<typeof ExportMetricsServiceResponse>;
+const { ExportMetricsServiceResponse, Status } = opentelemetry.proto.collector.metrics.v1;
+const { WriteFormat } = vedette.v1;
 
 const PROTOBUF = 'application/x-protobuf';
+/** By the parameter `proto` of the Content-Type. */
+const MESSAGES = new Map([
+  ['prometheus.WriteRequest', WriteFormat.REMOTE_WRITE_1],
+  ['io.prometheus.write.v2.Request', WriteFormat.REMOTE_WRITE_2],
+]);
+
 const isJson = (headers: HttpRequest['headers']): boolean =>
   /^application\/json\b/i.test(String(headers['content-type']));
 
-export function protocolRoutes(forwarder: SampleForwarder): Route[] {
+export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
+  const write = (format: vedette.v1.WriteFormat, { body, caller, signal }: Omit<HttpRequest, 'params'>) =>
+    intake.write({ format, body: body instanceof Uint8Array ? body : null }, { hosts: caller?.hosts ?? [], signal });
   return [
-    route('POST /prometheus/api/v1/write', async ({ body, headers, caller }) => {
-      if (/io\.prometheus\.write\.v2/.test(String(headers['content-type'])))
-        throw invalidArgument(
-          'Content-Type',
-          'remote write 2.0 is not supported; set protobuf_message: prometheus.WriteRequest',
-        );
-      const report = readRemoteWrite(bytesOf(body));
-      checkHosts(report, caller?.hosts);
-      const { rejected, problem } = await storeReport(forwarder, report);
+    route('POST /prometheus/api/v1/write', async (request) => {
+      checkEncoding(request.headers, 'snappy');
+      const answer = await write(remoteWriteFormat(request.headers), request);
+      // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
+      const headers = {
+        'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),
+        'X-Prometheus-Remote-Write-Histograms-Written': '0',
+        'X-Prometheus-Remote-Write-Exemplars-Written': '0',
+      };
+      if (!answer.rejected) return reply({ status: 200, headers, body: {} });
       // The sender does not repeat a request after this error. It logs the message.
-      if (rejected > 0) throw invalidArgument('timeseries', problem);
-      return {};
+      return reply({
+        status: 400,
+        headers,
+        body: { error: errorJson(invalidArgument('timeseries', problemOf(answer))) },
+      });
     }),
     {
-      ...route('POST /otlp/v1/metrics', async ({ body, headers, caller }) => {
-        const answer = await storeOtlp(forwarder, readOtlp(bytesOf(body), isJson(headers)), caller?.hosts);
+      ...route('POST /otlp/v1/metrics', async (request) => {
+        const { headers } = request;
+        checkEncoding(headers, 'gzip');
+        const format = isJson(headers) ? WriteFormat.OTLP_JSON : WriteFormat.OTLP_PROTOBUF;
+        const answer = otlpAnswer(await write(format, request));
         if (isJson(headers)) return ExportMetricsServiceResponse.toObject(answer);
         const bytes = ExportMetricsServiceResponse.encode(answer).finish();
         return reply({ status: 200, contentType: PROTOBUF, body: bytes });
@@ -48,70 +56,32 @@ export function protocolRoutes(forwarder: SampleForwarder): Route[] {
   ];
 }
 
-/**
- * Stores all valid samples. The response says how many were rejected, and why.
- * @param hosts the hosts that the caller may report for; all if it is missing or empty.
- */
-export async function storeOtlp(
-  forwarder: SampleForwarder,
-  request: OtlpRequest,
-  hosts?: readonly string[],
-): Promise<OtlpResponse> {
-  const report = reportFromOtlp(request);
-  checkHosts(report, hosts);
-  const { rejected, problem } = await storeReport(forwarder, report);
-  if (rejected === 0) return ExportMetricsServiceResponse.create();
+/** Says how many samples were rejected, and why. */
+export function otlpAnswer(answer: vedette.v1.IWriteResponse): InstanceType<typeof ExportMetricsServiceResponse> {
+  if (!answer.rejected) return ExportMetricsServiceResponse.create();
   return ExportMetricsServiceResponse.create({
-    partialSuccess: { rejectedDataPoints: rejected, errorMessage: problem },
+    partialSuccess: { rejectedDataPoints: answer.rejected, errorMessage: problemOf(answer) },
   });
 }
 
-export async function storeBody(
-  forwarder: SampleForwarder,
-  { format, body, hosts, noHeartbeats }: vedette.v1.IWriteRequest,
-  tokenHosts?: readonly string[],
-): Promise<vedette.v1.IWriteResponse> {
-  const { OTLP_JSON, OTLP_PROTOBUF, REMOTE_WRITE_2 } = vedette.v1.WriteFormat;
-  const report =
-    format === OTLP_JSON || format === OTLP_PROTOBUF
-      ? reportFromOtlp(readOtlp(bytesOf(body), format === OTLP_JSON))
-      : readRemoteWrite(bytesOf(body), format === REMOTE_WRITE_2 ? reportFromRemoteWrite2 : reportFromRemoteWrite);
-  checkHosts(report, tokenHosts);
-  checkHosts(report, hosts ?? []);
-  const refused = await forwarder.store(report.series, noHeartbeats ? 'computed' : 'reported');
-  const stored = report.series.reduce((sum, { times }) => sum + times.length, -refused.samples);
-  return { stored, rejected: report.rejected + refused.samples, reason: report.reason || refused.reason };
+const problemOf = ({ rejected, reason }: vedette.v1.IWriteResponse): string =>
+  `${rejected} ${rejected === 1 ? 'sample was' : 'samples were'} not stored: ${reason}. All others were stored`;
+
+/** The server answers it with 415, after which a sender may try another format. */
+const unsupported = (field: string, message: string): VedetteError =>
+  new VedetteError('UNIMPLEMENTED', message, { field });
+
+/** The server has already undone gzip. */
+function checkEncoding(headers: HttpRequest['headers'], usual: 'snappy' | 'gzip'): void {
+  const encoding = String(headers['content-encoding'] ?? '');
+  if (['', 'identity', 'gzip', usual].includes(encoding.toLowerCase())) return;
+  throw unsupported('Content-Encoding', `Content-Encoding is ${JSON.stringify(encoding)}; use ${usual}`);
 }
 
-function checkHosts({ series }: Report, hosts: readonly string[] = []): void {
-  const check = hostCheck(hosts);
-  for (const { host } of series) check(host);
-}
-
-/** Stores the valid samples. Returns the number of the others, and says why they were not stored. */
-async function storeReport(forwarder: SampleForwarder, report: Report): Promise<{ rejected: number; problem: string }> {
-  const refused = await forwarder.store(report.series);
-  const rejected = report.rejected + refused.samples;
-  const reasons = [report.reason, refused.reason].filter((reason) => reason !== '').join('; ');
-  const samples = rejected === 1 ? 'sample was' : 'samples were';
-  return { rejected, problem: `${rejected} ${samples} not stored: ${reasons}. All others were stored` };
-}
-
-const bytesOf = (body: unknown): Uint8Array => (body instanceof Uint8Array ? body : new Uint8Array(0));
-
-function readRemoteWrite(body: Uint8Array, read = reportFromRemoteWrite): Report {
-  try {
-    return read(uncompressSnappy(body, limits.protocols.requestBytesMax));
-  } catch (error) {
-    throw invalidArgument('body', `the body is not a WriteRequest compressed with Snappy: ${describeError(error)}`);
-  }
-}
-
-function readOtlp(body: Uint8Array, json: boolean): OtlpRequest {
-  try {
-    if (!json) return ExportMetricsServiceRequest.decode(body);
-    return ExportMetricsServiceRequest.fromObject(JSON.parse(new TextDecoder().decode(body)) as object);
-  } catch (error) {
-    throw invalidArgument('body', `the body is not an ExportMetricsServiceRequest: ${describeError(error)}`);
-  }
+function remoteWriteFormat(headers: HttpRequest['headers']): vedette.v1.WriteFormat {
+  const [, message] = /;\s*proto="?([^\s;"]*)/i.exec(String(headers['content-type'])) ?? [];
+  const format = message === undefined ? WriteFormat.REMOTE_WRITE_1 : MESSAGES.get(message);
+  if (format !== undefined) return format;
+  const known = [...MESSAGES.keys()].join(' or ');
+  throw unsupported('Content-Type', `Content-Type names the message ${JSON.stringify(message)}; use ${known}`);
 }

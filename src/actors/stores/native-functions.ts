@@ -5,6 +5,7 @@ import { KINDS } from '../../core/compute/functions.ts';
 import type { Job, Reduce, Reduced } from '../../core/compute/job.ts';
 import { crc32c as portableCrc32c } from '../../core/crc32c.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
+import { type ExpandSnappy, expandSnappy as portableExpandSnappy } from '../../core/protocols/snappy.ts';
 import { packageRoot } from './package-root.ts';
 
 /** See native/write_durably.cc. Neither the chunks nor their list may change until `done` is called. */
@@ -30,6 +31,8 @@ interface Addon {
     columns: Int32Array,
     groupOfSeries: Int32Array,
   ): Reduced;
+  /** Missing in an addon that release 0.1.0 built. */
+  expandSnappy?: ExpandSnappy;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
 }
@@ -74,6 +77,8 @@ const addon = load();
 export const isNative = addon !== null;
 
 export const crc32c: Crc32c = addon === null ? portableCrc32c : crc32cBySize(addon);
+
+export const expandSnappy: ExpandSnappy = addon?.expandSnappy ?? portableExpandSnappy;
 
 /** Null without the addon; core/compute/reduce.ts does the same. */
 export const nativeReduce: Reduce | null = addon === null ? null : (job) => reduceBy(addon, job);

@@ -49,6 +49,8 @@ export interface HttpServerOptions {
 }
 
 const BODY_BYTES_MAX = 1024 * 1024;
+/** A body is read up to this many times its limit. A sender that is cut off sees a broken connection instead of the status, and tries again. */
+const DISCARD_FACTOR = 16;
 const COMPRESS_BYTES_MIN = 2 * 1024;
 /** The response to plain HTTP on an HTTPS port. Its script opens the same address with https://. */
 const PLAIN_HTTP_ANSWER = [
@@ -253,12 +255,13 @@ async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unkno
   for await (const chunk of request) {
     if (!(chunk instanceof Buffer)) continue;
     bytes += chunk.length;
-    if (bytes > bytesMax) throw tooLarge(bytesMax);
-    chunks.push(chunk);
+    if (bytes <= bytesMax) chunks.push(chunk);
+    else if (bytes > DISCARD_FACTOR * bytesMax) break;
   }
+  if (bytes > bytesMax) throw tooLarge(bytesMax);
   if (bytes === 0) return undefined;
   const sent = Buffer.concat(chunks);
-  const content = request.headers['content-encoding'] === 'gzip' ? await unzip(sent, bytesMax) : sent;
+  const content = request.headers['content-encoding']?.toLowerCase() === 'gzip' ? await unzip(sent, bytesMax) : sent;
   if (kind === 'bytes') return content;
   const text = content.toString('utf8');
   if (kind === 'form') return new URLSearchParams(text);
@@ -270,7 +273,7 @@ async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unkno
 }
 
 const tooLarge = (bytesMax: number): VedetteError =>
-  new VedetteError('RESOURCE_EXHAUSTED', `the body must not be larger than ${sizeText(bytesMax)}`);
+  new VedetteError('RESOURCE_EXHAUSTED', `the body must not be larger than ${sizeText(bytesMax)}`, { field: 'body' });
 
 function unzip(bytes: Buffer, maxOutputLength: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
@@ -341,5 +344,12 @@ function sendError(
   if (failure.retryAfterMs !== undefined)
     response.setHeader('Retry-After', Math.max(1, Math.ceil(failure.retryAfterMs / 1000)));
   const { body, contentType } = describe?.(failure.message, request.headers) ?? { body: { error: errorJson(failure) } };
-  send(request, response, STATUS[failure.code], body, contentType);
+  send(request, response, statusOf(failure), body, contentType);
+}
+
+/** Senders repeat a request after 429 and 501, although these two can never succeed. */
+function statusOf({ code, field }: VedetteError): number {
+  if (code === 'RESOURCE_EXHAUSTED' && field === 'body') return 413;
+  if (code === 'UNIMPLEMENTED' && field?.startsWith('Content-') === true) return 415;
+  return STATUS[code];
 }

@@ -1,19 +1,40 @@
 // Limits of samples in the protocols of other programs: Prometheus's remote write and OTLP.
-import { MIB } from './units.ts';
+import { KIB, MIB } from './units.ts';
 
 export const protocols = {
-  /** The maximum number of series in one frame (a message with rows of one host). A host with more reports several frames. */
-  blockSeries: 64,
-  /** About how many values one batch has. A larger request is sent to a broker in several batches, so that each is soon acknowledged. */
-  batchValues: 20_000,
+  /**
+   * The series of a block (protocols/series-blocks.ts), and the size of their definitions. A host with more has several blocks. With half the
+   * size of a proposal, a block leaves room for its samples. One series may be larger; it has a block of its own.
+   */
+  blockSeries: 1_024,
+  blockBytes: 128 * KIB,
+  /** The samples of one record. A proposal holds this many without splitting the record. */
+  recordSamples: 3_000,
   /** A host or series that has not been reported for this time is forgotten. Prometheus counts a series as ended after the same time. */
   blockIdleMs: 5 * 60_000,
-  /** The size of a decompressed request. Larger ones are refused. */
+  /** The interval at which a broker looks for such series. */
+  sweepEveryMs: 60_000,
+  /** The memory for known series, enough for about a million. Further series are still stored, but their labels are read and logged each time. */
+  cacheBytesMax: 512 * MIB,
+  /** The size of a decompressed request, and of the labels of all its series when each is written out. Larger ones get the status 413. */
   requestBytesMax: 16 * MIB,
-  /** Samples that the brokers have not acknowledged. More are refused with UNAVAILABLE, and the sender tries again. */
+  labelBytesPerRequestMax: 256 * MIB,
+  /** Samples and bodies that wait for the brokers. At a limit, further requests are refused with UNAVAILABLE, and the sender tries again. */
   waitingSamplesMax: 500_000,
-  /** If the brokers have not acknowledged a request by then, it is refused with UNAVAILABLE. */
+  waitingBytesMax: 64 * MIB,
+  /** Proposals of one request that are on their way at the same time. Together they fill half of what a shard lets wait. */
+  proposalsAtOnce: 32,
+  /** If the brokers acknowledge no part of a request for this time, it is refused with UNAVAILABLE. */
   acknowledgeMs: 10_000,
+  /** A dashboard also asks the next broker after this time, plus a millisecond for so many bytes of the body. An election takes less. */
+  forwardSlowMs: 3_000,
+  forwardBytesPerMs: 200,
+  /** Its call to a broker ends after this time. Prometheus gives up after half of it. */
+  forwardDeadlineMs: 60_000,
+  /** The interval at which a dashboard asks brokers of release 0.1.0 whether they have been upgraded. */
+  askOldBrokersMs: 10_000,
+  /** About how many values one batch for such a broker has, so that each is soon acknowledged. */
+  batchValues: 20_000,
   /** The response of a service that an agent scrapes: its size, and the time for it. */
   scrapeBytesMax: 16 * MIB,
   scrapeMs: 10_000,

@@ -1,42 +1,289 @@
-// Reads Prometheus's remote write, version 1.0. The label `instance` is the host.
-import { prometheus } from '../proto.ts';
-import { fromPromqlLabels } from '../prometheus/series.ts';
-import { hostIdFrom, type Report, ReportDraft } from './reported-series.ts';
+// Reads Prometheus's remote write, versions 1.0 and 2.0 (proto/prometheus). The labels of a series are decoded only the first time; after
+// that, their bytes find it (series-blocks.ts). Fields may come in any order.
+import { limits } from '../limits.ts';
+import { fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
+import { STALE } from '../series/sample-record.ts';
+import { sizeText } from '../units.ts';
+import { SLICE, type Work } from '../work.ts';
+import { hostIdFrom } from './reported-series.ts';
+import { type SampleBatch, unitsToLearn } from './sample-batch.ts';
+import type { KnownSeries } from './series-blocks.ts';
+import { DELIMITED, FIXED64, MalformedMessage, tagOf, VARINT, WireReader } from './wire-reader.ts';
 
-/** @param message the decompressed body. @throws Error if it is not a WriteRequest. */
-export function reportFromRemoteWrite(message: Uint8Array): Report {
-  const draft = new ReportDraft();
-  for (const { labels, samples, histograms } of prometheus.WriteRequest.decode(message).timeseries) {
-    const { host, series } = fromPromqlLabels(
-      Object.fromEntries((labels ?? []).map(({ name, value }) => [name ?? '', value ?? ''])),
-    );
-    draft.reject(histograms?.length ?? 0, `${series.metric} is a native histogram; send classic histograms`);
-    // NaN marks the end of a series. vedette notices by itself that there are no more samples.
-    const kept = (samples ?? []).filter(({ value }) => !Number.isNaN(value ?? 0));
-    if (kept.length === 0) continue;
-    draft.add({
-      host: hostIdFrom(host),
-      definition: series,
-      times: kept.map(({ timestamp }) => timestamp ?? 0),
-      values: kept.map(({ value }) => value ?? 0),
-    });
+const [FIELD_1, FIELD_2, FIELD_3, FIELD_4, FIELD_5] = [1, 2, 3, 4, 5].map((field) => tagOf(field, DELIMITED));
+const SAMPLE = FIELD_2;
+const SAMPLE_VALUE = tagOf(1, FIXED64);
+const SAMPLE_TIME = tagOf(2, VARINT);
+/** The two halves of the NaN with which Prometheus ends a series. */
+const [STALE_LOW, STALE_HIGH] = [2, 0x7ff00000];
+/** By their numbers in version 2.0. */
+const TYPES: readonly PromqlType[] = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary'];
+/** One series may fill a request, so its samples are read in slices. */
+const FIELDS_PER_SLICE = 1_000;
+
+const { definitionBytesMax } = limits.series;
+const TOO_LARGE = `the labels of a series are larger than ${sizeText(definitionBytesMax)}, the maximum`;
+/** Bytes that differ must not become the same text. */
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** @param message the decompressed body. @throws MalformedMessage, and the errors of `batch`. */
+export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
+  const reader = new WireReader(message);
+  const symbols = version === 1 ? null : yield* readSymbols(new WireReader(message));
+  const labels = new SeriesFinder(message, symbols, batch);
+  const [seriesTag, histogramTag] = version === 1 ? [FIELD_1, FIELD_4] : [FIELD_5, FIELD_3];
+  let units = 0;
+  while (reader.at < message.length) {
+    const tag = reader.varint(message.length);
+    if (tag === seriesTag) {
+      const end = reader.endOfField(message.length);
+      const series = labels.find(reader, end);
+      units += labels.units;
+      while (reader.at < end) {
+        units += readSamples(reader, end, histogramTag, series, batch);
+        if (reader.at < end) yield SLICE;
+      }
+    } else reader.skip(tag, message.length);
+    if (++units < SLICE) continue;
+    yield units;
+    units = 0;
   }
-  return draft.finish();
 }
 
-const TYPES = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary', 'unknown', 'unknown'] as const;
-
-/** The same for version 2.0. */
-export function reportFromRemoteWrite2(message: Uint8Array): Report {
-  const draft = new ReportDraft();
-  const { symbols, timeseries } = prometheus.v2.Request.decode(message);
-  for (const { labelsRefs, samples, metadata } of timeseries) {
-    const texts = (labelsRefs ?? []).map((ref) => symbols[ref] ?? '');
-    const labels = texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? ''] as const] : []));
-    const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[metadata?.type ?? 0]);
-    const kept = (samples ?? []).filter(({ value }) => !Number.isNaN(value ?? 0));
-    const times = kept.map(({ timestamp }) => timestamp ?? 0);
-    draft.add({ host: hostIdFrom(host), definition: series, times, values: kept.map(({ value }) => value ?? 0) });
+/** @param series a text is the reason why it cannot be stored. @returns the units of work. */
+function readSamples(
+  reader: WireReader,
+  end: number,
+  histogramTag: number | undefined,
+  series: KnownSeries | string,
+  batch: SampleBatch,
+): number {
+  let fields = 0;
+  for (; reader.at < end && fields < FIELDS_PER_SLICE; fields++) {
+    const tag = reader.varint(end);
+    if (tag === SAMPLE && typeof series !== 'string') {
+      readSample(reader, reader.endOfField(end), series, batch);
+      continue;
+    }
+    reader.skip(tag, end);
+    if (tag !== SAMPLE && tag !== histogramTag) continue;
+    if (typeof series === 'string') batch.reject(1, series);
+    else batch.reject(1, `${series.shared.definition.metric} is a native histogram; send classic histograms`);
   }
-  return draft.finish();
+  return 10 * fields;
+}
+
+function readSample(reader: WireReader, end: number, series: KnownSeries, batch: SampleBatch): void {
+  const { view } = reader;
+  let [time, value] = [0, 0];
+  while (reader.at < end) {
+    const tag = reader.varint(end);
+    if (tag === SAMPLE_VALUE) {
+      const at = reader.take(8, end);
+      value = view.getFloat64(at, true);
+      if (Number.isNaN(value))
+        value =
+          view.getUint32(at, true) === STALE_LOW && view.getUint32(at + 4, true) === STALE_HIGH ? STALE : Number.NaN;
+    } else if (tag === SAMPLE_TIME) time = reader.varint(end);
+    else reader.skip(tag, end);
+  }
+  batch.add(series, time < 2 ** 63 ? time : time - 2 ** 64, value);
+}
+
+/** Returns where each symbol begins and ends. */
+function* readSymbols(reader: WireReader): Work<number[]> {
+  const { length } = reader.bytes;
+  const bounds: number[] = [];
+  for (let fields = 1; reader.at < length; fields++) {
+    const tag = reader.varint(length);
+    if (tag === FIELD_4) {
+      const end = reader.endOfField(length);
+      bounds.push(reader.at, end);
+      reader.at = end;
+    } else reader.skip(tag, length);
+    if (fields % SLICE === 0) yield 2 * SLICE;
+  }
+  return bounds;
+}
+
+/** The labels of a series, and its metadata in version 2.0. */
+interface Described {
+  /** Where each text begins and ends in the message: a name, its value, the next name, and so on. */
+  readonly bounds: number[];
+  type: number;
+  /** The number of a symbol. */
+  unit: number;
+}
+
+/** Finds the series that a TimeSeries message is about. */
+class SeriesFinder {
+  /** The work of the last call. */
+  units = 0;
+  readonly #message: Uint8Array;
+  readonly #symbols: readonly number[] | null;
+  readonly #batch: SampleBatch;
+  /** Holds a key that is not in the message in one piece. */
+  #key = new Uint8Array(0);
+  #keyView = new DataView(this.#key.buffer);
+
+  constructor(message: Uint8Array, symbols: readonly number[] | null, batch: SampleBatch) {
+    this.#message = message;
+    this.#symbols = symbols;
+    this.#batch = batch;
+  }
+
+  /** Returns the series, or the reason why it cannot be stored. It leaves the reader before the first sample. */
+  find(reader: WireReader, end: number): KnownSeries | string {
+    const start = reader.at;
+    const labelsEnd = this.#symbols === null ? endOfLeadingLabels(reader, end) : -1;
+    this.units = 10 + (end - start) / 8;
+    const known = labelsEnd < 0 ? undefined : this.#batch.findByLabels(reader.view, start, labelsEnd);
+    reader.at = known === undefined ? start : labelsEnd;
+    if (known !== undefined) return known;
+    const described = this.#symbols === null ? readLabels(reader, end) : readReferences(reader, end, this.#symbols);
+    reader.at = start;
+    if (typeof described === 'string') return described;
+    const length = labelsEnd < 0 ? this.#writeKey(described) : labelsEnd - start;
+    if (length > definitionBytesMax) return TOO_LARGE;
+    if (labelsEnd >= 0) return this.#learn(described, [reader.view, start, labelsEnd]);
+    return this.#batch.findByLabels(this.#keyView, 0, length) ?? this.#learn(described, [this.#keyView, 0, length]);
+  }
+
+  /** | 0 | type | length (4) | unit | length (4) | name | …   No message begins with 0, so this is never the key of other labels. */
+  #writeKey({ bounds, type, unit }: Described): number {
+    const [unitFrom, unitTo] = this.#boundsOfUnit(unit);
+    let length = 6 + unitTo - unitFrom;
+    for (let at = 0; at < bounds.length; at += 2) length += 4 + (bounds[at + 1] ?? 0) - (bounds[at] ?? 0);
+    if (length > definitionBytesMax) return length;
+    this.#batch.countLabels(length);
+    this.units += length / 4;
+    if (length > this.#key.length) {
+      this.#key = new Uint8Array(2 * length);
+      this.#keyView = new DataView(this.#key.buffer);
+    }
+    this.#key[1] = type < TYPES.length ? type : 0;
+    let end = this.#writeText(2, unitFrom, unitTo);
+    for (let at = 0; at < bounds.length; at += 2) end = this.#writeText(end, bounds[at] ?? 0, bounds[at + 1] ?? 0);
+    return length;
+  }
+
+  #writeText(start: number, from: number, to: number): number {
+    const key = this.#key;
+    const message = this.#message;
+    this.#keyView.setUint32(start, to - from, true);
+    let end = start + 4;
+    for (let at = from; at < to; at++) key[end++] = message[at] ?? 0;
+    return end;
+  }
+
+  #boundsOfUnit(unit: number): [from: number, to: number] {
+    return unit === 0 ? [0, 0] : [this.#symbols?.[2 * unit] ?? 0, this.#symbols?.[2 * unit + 1] ?? 0];
+  }
+
+  #learn({ bounds, type, unit }: Described, key: readonly [DataView, number, number]): KnownSeries | string {
+    this.units += unitsToLearn(key[2] - key[1]);
+    const labels = new Map<string, string>();
+    for (let at = 0; at < bounds.length; at += 4) {
+      const name = this.#text(bounds[at], bounds[at + 1]);
+      const value = this.#text(bounds[at + 2], bounds[at + 3]);
+      const metric = labels.get('__name__') ?? 'a series';
+      if (name === null) return `the name of a label of ${metric} is not valid UTF-8`;
+      if (value === null) return `label ${name} of ${metric} is not valid UTF-8`;
+      if ((labels.get(name) ?? value) !== value) return `${metric} has the label ${name} twice`;
+      labels.set(name, value);
+    }
+    const word = this.#text(...this.#boundsOfUnit(unit));
+    if (word === null) return `the unit of ${labels.get('__name__') ?? 'a series'} is not valid UTF-8`;
+    const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[type]);
+    const hasUnit = word === '' || series.unit !== '' || /_(?:bucket|count)$/.test(series.metric);
+    return this.#batch.learn(hostIdFrom(host), hasUnit ? series : { ...series, unit: unitOf(word) }, key);
+  }
+
+  #text(from = 0, to = 0): string | null {
+    try {
+      return utf8.decode(this.#message.subarray(from, to));
+    } catch {
+      return null;
+    }
+  }
+}
+
+/** Metadata has the word that a name would end with, such as `seconds`. */
+const unitOf = (word: string): string => fromPromqlLabels({ __name__: `any_${word}` }).series.unit || word;
+
+/** Returns the end of the labels if they come before all other fields, as they do from every known sender; otherwise -1. */
+function endOfLeadingLabels(reader: WireReader, end: number): number {
+  let labelsEnd = reader.at;
+  while (reader.at < end) {
+    const start = reader.at;
+    const tag = reader.varint(end);
+    reader.skip(tag, end);
+    if (tag !== FIELD_1) continue;
+    if (start !== labelsEnd) return -1;
+    labelsEnd = reader.at;
+  }
+  return labelsEnd;
+}
+
+/** A series with more is refused before its labels are decoded. It is far above the limit on labels. */
+const BOUNDS_MAX = 4 * 1_000;
+const TOO_MANY_LABELS = `a series has more than ${BOUNDS_MAX / 4} labels`;
+
+/** Reads the labels of version 1.0. */
+function readLabels(reader: WireReader, end: number): Described | string {
+  const bounds: number[] = [];
+  while (reader.at < end) {
+    const tag = reader.varint(end);
+    if (tag !== FIELD_1) {
+      reader.skip(tag, end);
+      continue;
+    }
+    const labelEnd = reader.endOfField(end);
+    const first = bounds.push(0, 0, 0, 0) - 4;
+    if (bounds.length > BOUNDS_MAX) return TOO_MANY_LABELS;
+    while (reader.at < labelEnd) {
+      const part = reader.varint(labelEnd);
+      if (part !== FIELD_1 && part !== FIELD_2) {
+        reader.skip(part, labelEnd);
+        continue;
+      }
+      const at = part === FIELD_1 ? first : first + 2;
+      const textEnd = reader.endOfField(labelEnd);
+      bounds[at] = reader.at;
+      bounds[at + 1] = textEnd;
+      reader.at = textEnd;
+    }
+  }
+  return { bounds, type: 0, unit: 0 };
+}
+
+/** Reads the labels and the metadata of version 2.0. */
+function readReferences(reader: WireReader, end: number, symbols: readonly number[]): Described | string {
+  const described: Described = { bounds: [], type: 0, unit: 0 };
+  const { bounds } = described;
+  while (reader.at < end) {
+    const tag = reader.varint(end);
+    if (tag === FIELD_1 || tag === tagOf(1, VARINT)) {
+      // The numbers may be packed into one field, or each have their own.
+      const packedEnd = tag === FIELD_1 ? reader.endOfField(end) : reader.at + 1;
+      while (reader.at < packedEnd) {
+        const symbol = readSymbol(reader, tag === FIELD_1 ? packedEnd : end, symbols);
+        if (bounds.push(symbols[2 * symbol] ?? 0, symbols[2 * symbol + 1] ?? 0) > BOUNDS_MAX) return TOO_MANY_LABELS;
+      }
+    } else if (tag === FIELD_5) {
+      for (const metadataEnd = reader.endOfField(end); reader.at < metadataEnd; ) {
+        const part = reader.varint(metadataEnd);
+        if (part === tagOf(1, VARINT)) described.type = reader.varint(metadataEnd);
+        else if (part === tagOf(4, VARINT)) described.unit = readSymbol(reader, metadataEnd, symbols);
+        else reader.skip(part, metadataEnd);
+      }
+    } else reader.skip(tag, end);
+  }
+  return bounds.length % 4 === 0 ? described : 'a series has an odd number of labels_refs; each label needs a value';
+}
+
+function readSymbol(reader: WireReader, end: number, symbols: readonly number[]): number {
+  const symbol = reader.varint(end);
+  if (2 * symbol < symbols.length) return symbol;
+  throw new MalformedMessage(`a series refers to symbol ${symbol}, but there are only ${symbols.length / 2}`);
 }

@@ -1,10 +1,11 @@
 // Decides which hosts are alive, from the samples that other programs report for them.
 //
 // Prometheus also reports for a target that it cannot reach: `up` is 0 then. So if a host has series called `up`, at least one of them must
-// be non-zero.
+// be non-zero. NaN and stale markers show nothing.
+import { cached } from '../cached.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import type { ReportedSeries } from './reported-series.ts';
+import type { SampleBatch } from './sample-batch.ts';
 
 interface Reported {
   readonly at: Millis;
@@ -22,14 +23,10 @@ export class ReportingHosts {
   readonly #hosts = new Map<HostId, { at: Millis; readonly jobs: Map<string, Reported> }>();
 
   /** @param now a monotonic time. */
-  note(series: readonly ReportedSeries[], now: Millis): void {
-    for (const { host, definition, values } of series) {
-      const entry = this.#hosts.get(host) ?? { at: now, jobs: new Map<string, Reported>() };
-      this.#hosts.set(host, entry);
-      entry.at = now;
-      if (definition.metric === 'up')
-        entry.jobs.set(definition.labels['job'] ?? '', { at: now, isUp: values.at(-1) !== 0 });
-    }
+  note({ hosts, ups }: Pick<SampleBatch, 'hosts' | 'ups'>, now: Millis): void {
+    for (const host of hosts) cached(this.#hosts, host, () => ({ at: now, jobs: new Map() })).at = now;
+    for (const [{ block, upOfJob }, value] of ups)
+      this.#hosts.get(block.host)?.jobs.set(upOfJob ?? '', { at: now, isUp: value !== 0 });
   }
 
   /** Returns the hosts that are alive, and forgets the hosts and jobs that have not been reported for a while. */

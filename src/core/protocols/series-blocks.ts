@@ -1,107 +1,200 @@
-// Puts reported series into frames: messages with rows of one host. The list of a frame's series is its schema.
+// The series that other programs have sent lately, and the place of each in a block. A block is a list of series of one host, and becomes the
+// schema of their records.
 //
-// Programs may report the series of a host in parts that are different each time. A frame with just these series would need a new schema each
-// time. So each host's series are divided into blocks once. A frame has a whole block, with NaN for the series that were not reported.
-import type { SeriesDefinition } from '../frame.ts';
-import type { HostId, Millis } from '../ids.ts';
+// Programs send the series of a host in parts that differ each time. A schema for each part would put all labels into the log again and again.
+//
+//   bytes of the labels ─▶ label cache ─▶ series ─▶ block and column
+//
+// Invariants
+//   1. A block only grows, and not after it has its schema. So a block and a column stay valid in a request that has paused, even if the
+//      series has moved to another block or was forgotten.
+//   2. Nothing here must agree between brokers, or survive a restart. The shards join the schemas of a series.
+import type { Schema, SeriesDefinition } from '../frame.ts';
+import type { InternSchema } from '../frame-check.ts';
+import type { HostId } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { seriesKey } from '../names.ts';
-import type { vedette } from '../proto.ts';
-import { seriesBytes, seriesToProto } from '../series-codec.ts';
-import type { ReportedSeries } from './reported-series.ts';
+import { labelOf, seriesKey, sortedLabels } from '../names.ts';
+import { definitionBytes } from '../series-codec.ts';
+import type { Work } from '../work.ts';
+import { LabelCache } from './label-cache.ts';
 
-interface Block {
-  readonly series: SeriesDefinition[];
-  readonly keys: string[];
-  /** The size of the definitions of its series. */
-  bytes: number;
-  usedAt: Millis;
+/** Hosts with the same exporter have the same definitions, so they share them. */
+interface SharedDefinition {
+  readonly definition: SeriesDefinition;
+  readonly key: string;
+  /** Its size in the log. */
+  readonly bytes: number;
+  users: number;
 }
 
-interface Place {
-  readonly block: Block;
-  readonly column: number;
+export interface Block {
+  readonly host: HostId;
+  readonly members: KnownSeries[];
+  /** The size of its definitions in the log. */
+  bytes: number;
+  schema: Schema | null;
+}
+
+export interface KnownSeries {
+  readonly shared: SharedDefinition;
+  /** The label `job` if the metric is `up`; otherwise null. */
+  readonly upOfJob: string | null;
+  block: Block;
+  column: number;
+  /** The last round in which it was sent. A round is the time between two sweeps. */
+  round: number;
 }
 
 interface HostBlocks {
+  readonly id: HostId;
+  readonly series: Map<string, KnownSeries>;
   readonly blocks: Set<Block>;
-  readonly places: Map<string, Place>;
+  /** The block that takes new series. */
+  open: Block | null;
 }
 
-const { blockSeries, blockIdleMs } = limits.protocols;
-const { rowsPerFrameMax, seriesBytesMax } = limits.frames;
+const { blockSeries, blockBytes, blockIdleMs, sweepEveryMs, cacheBytesMax } = limits.protocols;
+const IDLE_ROUNDS = Math.ceil(blockIdleMs / sweepEveryMs);
+/** A series, its places in a map and a block, and its key in the schema without the text. */
+const SERIES_BYTES = 160;
+/** A definition takes about this many times its size in the log. */
+const DEFINITION_FACTOR = 4;
+/** Small blocks are joined once a host has this many. Joining fewer would write their labels to the log too often. */
+const SMALL_BLOCKS = 4;
+
+const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSeries / 16 && bytes < blockBytes / 16;
+
+/** After this call, the block takes no more series. */
+export function sealBlock(block: Block, intern: InternSchema): Schema {
+  block.schema ??= intern(block.members.map(({ shared }) => shared.definition));
+  return block.schema;
+}
 
 export class SeriesBlocks {
+  readonly #labels: LabelCache<KnownSeries>;
   readonly #hosts = new Map<HostId, HostBlocks>();
+  readonly #definitions = new Map<string, SharedDefinition>();
+  readonly #bytesMax: number;
+  #bytes = 0;
+  #round = 0;
 
-  /** @param now a monotonic time. */
-  frames(reported: readonly ReportedSeries[], now: Millis): vedette.v1.IHostFrame[] {
-    const byBlock = new Map<Block, { readonly host: HostId; readonly parts: (ReportedSeries & Place)[] }>();
-    for (const series of reported) {
-      const place = this.#placeOf(series, now);
-      const frame = byBlock.get(place.block);
-      const part = { ...series, ...place };
-      if (frame === undefined) byBlock.set(place.block, { host: series.host, parts: [part] });
-      else frame.parts.push(part);
-    }
-    return [...byBlock].flatMap(([block, { host, parts }]) => framesOf(host, block, parts));
+  /** @param seed a random number that senders do not know. */
+  constructor(seed: number, bytesMax: number = cacheBytesMax) {
+    this.#labels = new LabelCache(seed);
+    this.#bytesMax = bytesMax;
   }
 
-  /** Forgets the blocks of which no series has been reported for a while. */
-  forgetIdle(now: Millis): void {
-    for (const [host, { blocks, places }] of this.#hosts) {
-      for (const block of blocks) {
-        if (now - block.usedAt < blockIdleMs) continue;
-        blocks.delete(block);
-        for (const key of block.keys) places.delete(key);
+  /** The approximate memory. */
+  get bytes(): number {
+    return this.#bytes + this.#labels.bytes;
+  }
+
+  get isFull(): boolean {
+    return this.bytes >= this.#bytesMax;
+  }
+
+  findByLabels(view: DataView, from: number, to: number): KnownSeries | undefined {
+    return this.#used(this.#labels.find(view, from, to, this.#round));
+  }
+
+  /** @param series one that `find` or `add` has just returned. */
+  noteLabels(view: DataView, from: number, to: number, series: KnownSeries): void {
+    if (!this.isFull) this.#labels.add(view, from, to, this.#round, series);
+  }
+
+  /** @param key the `seriesKey`. So a series keeps its first unit and kind until it is forgotten. */
+  find(host: HostId, key: string): KnownSeries | undefined {
+    return this.#used(this.#hosts.get(host)?.series.get(key));
+  }
+
+  /** Adds a series that `find` does not know. */
+  add(id: HostId, definition: SeriesDefinition, key = seriesKey(definition)): KnownSeries {
+    const host = this.#hosts.get(id) ?? { id, series: new Map(), blocks: new Set(), open: null };
+    this.#hosts.set(id, host);
+    const shared = this.#share(definition, key);
+    const block = blockWithRoom(host, shared.bytes);
+    const upOfJob = definition.metric === 'up' ? (labelOf(definition.labels, 'job') ?? '') : null;
+    const series = { shared, upOfJob, block, column: 0, round: this.#round };
+    place(series, block);
+    host.series.set(shared.key, series);
+    this.#bytes += SERIES_BYTES + key.length;
+    return series;
+  }
+
+  /** Forgets idle series, and forms small or mostly ended blocks anew. Call it every `sweepEveryMs`, and not while it runs. */
+  *sweep(): Work<void> {
+    const oldest = this.#round++ - IDLE_ROUNDS + 1;
+    // The labels go first, so that none leads to a forgotten series.
+    yield* this.#labels.forgetBefore(oldest);
+    for (const host of this.#hosts.values()) {
+      const [ended, small]: [Block[], Block[]] = [[], []];
+      for (const block of host.blocks) {
+        let live = 0;
+        for (const series of block.members) {
+          if (series.round >= oldest) live++;
+          else this.#forget(host, series);
+        }
+        if (2 * live < block.members.length) ended.push(block);
+        else if (isSmall(block)) small.push(block);
+        yield 10 * block.members.length;
       }
-      if (blocks.size === 0) this.#hosts.delete(host);
+      yield* formAnew(host, small.length < SMALL_BLOCKS ? ended : [...ended, ...small], oldest);
+      if (host.series.size === 0) this.#hosts.delete(host.id);
     }
   }
 
-  #placeOf({ host, definition }: ReportedSeries, now: Millis): Place {
-    let hostBlocks = this.#hosts.get(host);
-    if (hostBlocks === undefined) {
-      hostBlocks = { blocks: new Set(), places: new Map() };
-      this.#hosts.set(host, hostBlocks);
+  #used(series: KnownSeries | undefined): KnownSeries | undefined {
+    if (series !== undefined) series.round = this.#round;
+    return series;
+  }
+
+  #share(given: SeriesDefinition, key: string): SharedDefinition {
+    const known = this.#definitions.get(key);
+    if (known?.definition.unit === given.unit && known.definition.kind === given.kind) {
+      known.users++;
+      return known;
     }
-    const { blocks, places } = hostBlocks;
-    const key = seriesKey(definition);
-    let place = places.get(key);
-    if (place === undefined) {
-      let block = [...blocks].at(-1);
-      const bytes = seriesBytes([definition]);
-      if (block === undefined || block.series.length >= blockSeries || block.bytes + bytes > seriesBytesMax) {
-        block = { series: [], keys: [], bytes: 0, usedAt: now };
-        blocks.add(block);
-      }
-      block.bytes += bytes;
-      place = { block, column: block.series.length };
-      block.series.push(definition);
-      block.keys.push(key);
-      places.set(key, place);
-    }
-    place.block.usedAt = now;
-    return place;
+    // The hash of a schema depends on the order of the labels, and replicas read them sorted.
+    const definition = { ...given, labels: sortedLabels(given.labels) };
+    const shared = { definition, key, bytes: definitionBytes(definition), users: 1 };
+    if (known === undefined) this.#definitions.set(key, shared);
+    this.#bytes += DEFINITION_FACTOR * shared.bytes;
+    return shared;
+  }
+
+  #forget(host: HostBlocks, series: KnownSeries): void {
+    const { shared } = series;
+    // An earlier sweep may have forgotten it.
+    if (host.series.get(shared.key) !== series) return;
+    host.series.delete(shared.key);
+    this.#bytes -= SERIES_BYTES + shared.key.length;
+    if (--shared.users > 0) return;
+    if (this.#definitions.get(shared.key) === shared) this.#definitions.delete(shared.key);
+    this.#bytes -= DEFINITION_FACTOR * shared.bytes;
   }
 }
 
-function framesOf(host: HostId, block: Block, parts: readonly (ReportedSeries & Place)[]): vedette.v1.IHostFrame[] {
-  const times = [...new Set(parts.flatMap((part) => part.times))].sort((a, b) => a - b);
-  const frames = Array.from({ length: Math.ceil(times.length / rowsPerFrameMax) }, (_, at) => {
-    const timestampsMs = times.slice(at * rowsPerFrameMax, (at + 1) * rowsPerFrameMax);
-    const columns = block.series.map((definition) => ({
-      ...seriesToProto(definition),
-      values: new Array<number>(timestampsMs.length).fill(Number.NaN),
-    }));
-    return { hostId: host, timestampsMs, columns };
-  });
-  const placeOf = new Map(times.map((time, row) => [time, row]));
-  for (const { column, times: own, values } of parts)
-    own.forEach((time, at) => {
-      const row = placeOf.get(time) ?? 0;
-      const into = frames[Math.floor(row / rowsPerFrameMax)]?.columns[column]?.values;
-      if (into !== undefined) into[row % rowsPerFrameMax] = values[at] ?? Number.NaN;
-    });
-  return frames;
+function* formAnew(host: HostBlocks, blocks: readonly Block[], oldest: number): Work<void> {
+  host.open = null;
+  for (const block of blocks) {
+    host.blocks.delete(block);
+    for (const series of block.members)
+      if (series.round >= oldest) place(series, blockWithRoom(host, series.shared.bytes));
+    yield 5 * block.members.length;
+  }
+}
+
+function blockWithRoom(host: HostBlocks, bytes: number): Block {
+  const { open } = host;
+  if (open?.schema === null && open.members.length < blockSeries && open.bytes + bytes <= blockBytes) return open;
+  host.open = { host: host.id, members: [], bytes: 0, schema: null };
+  host.blocks.add(host.open);
+  return host.open;
+}
+
+function place(series: KnownSeries, block: Block): void {
+  series.block = block;
+  series.column = block.members.length;
+  block.members.push(series);
+  block.bytes += series.shared.bytes;
 }

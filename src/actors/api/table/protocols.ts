@@ -95,7 +95,7 @@ export const protocols = {
   'GET /prometheus/api/v1/alerts': get('Lists the active alerts.', {}, 'PrometheusAlerts'),
 
   'POST /prometheus/api/v1/write': {
-    summary: 'Stores the samples of a WriteRequest (remote write 1.0), compressed with Snappy.',
+    summary: 'Stores the samples of a remote write, version 1.0 or 2.0, compressed with Snappy.',
     ...write,
     bodyTypes: [PROTOBUF],
     answer: 'Empty',

@@ -97,10 +97,11 @@ export const raftDefinition = {
 };
 
 const otlp = opentelemetry.proto.collector.metrics.v1;
+/** The request stays encoded, because protocols/sample-intake.ts decodes it in parts. */
 export const otlpDefinition = {
   Export: method(
     '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export',
-    otlp.ExportMetricsServiceRequest,
+    bytes,
     otlp.ExportMetricsServiceResponse,
   ),
 };

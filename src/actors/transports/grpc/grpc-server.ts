@@ -20,14 +20,13 @@ import { ReplaySubject, Subject } from 'rxjs';
 import { cannotListen } from '../connection-problem.ts';
 import { unavailable } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
-import type { vedette } from '../../../core/proto.ts';
+import { vedette } from '../../../core/proto.ts';
 import { callerLeft } from '../../../streams/run-work.ts';
 import type { Sink } from '../../../streams/sink.ts';
 import type { AdminService } from '../../api/admin-service.ts';
 import type { Headers } from '../../access/token-header.ts';
 import type { CallContext, MonitorService } from '../../api/monitor-service.ts';
-import { type OtlpRequest, storeOtlp } from '../../protocols/protocol-routes.ts';
-import type { SampleForwarder } from '../../protocols/sample-forwarder.ts';
+import { otlpAnswer } from '../../protocols/protocol-routes.ts';
 import type { Caller } from '../../api/caller.ts';
 import { accessOfCall, type Audit, type Gate, openGate } from '../access.ts';
 import { runTransportWork } from '../transport-work.ts';
@@ -64,8 +63,6 @@ export interface GrpcServerOptions {
   /** host:port */
   readonly address: string;
   readonly service: MonitorService;
-  /** Stores samples that arrive by OTLP. */
-  readonly samples?: SampleForwarder;
   readonly admin: AdminService;
   readonly peers: GrpcPeers;
   /** If it is missing, snapshots are refused with UNIMPLEMENTED. */
@@ -88,7 +85,6 @@ const SERVICE_NAMES = ['', 'vedette.v1.MonitorService', 'vedette.v1.AdminService
 export async function startGrpcServer({
   address,
   service,
-  samples,
   admin,
   peers,
   snapshots,
@@ -110,10 +106,11 @@ export async function startGrpcServer({
     Select: unary((request: Uint8Array, { signal }) => service.select(request, signal)),
   });
   server.addService(historyDefinition, { ReadHistory: unary((request: Uint8Array) => service.readHistory(request)) });
-  if (samples !== undefined)
-    server.addService(otlpDefinition, {
-      Export: unary((request: OtlpRequest, { hosts }) => storeOtlp(samples, request, hosts)),
-    });
+  server.addService(otlpDefinition, {
+    Export: unary(async (body: Uint8Array, context) =>
+      otlpAnswer(await service.write({ format: vedette.v1.WriteFormat.OTLP_PROTOBUF, body }, context)),
+    ),
+  });
   server.addService(adminDefinition, adminHandlers(admin, audit));
   server.addService(raftDefinition, {
     Peer: (stream: PeerServerStream) => peers.accept(stream),

@@ -1,0 +1,141 @@
+// The intake of a broker (sample-intake.ts). Its samples go straight to the leaders of their shards, and the broker sends the heartbeats of
+// their hosts.
+import { unavailable } from '../../core/errors.ts';
+import type { InternSchema } from '../../core/frame-check.ts';
+import type { HostId, Millis, ShardId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
+import { each, type Work } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { HostHeartbeat } from '../../streams/envelope.ts';
+import type { Random } from '../../streams/random.ts';
+import { runWork, whenAborted } from '../../streams/run-work.ts';
+import type { ClusterConfig } from '../control/cluster-config.ts';
+import { acceptedTimes } from '../ingest/batch-check.ts';
+import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
+import type { Router } from '../ingest/router.ts';
+import type { RowQueue } from '../ingest/row-queue.ts';
+import type { Records } from '../shard/rows-codec.ts';
+import { createSampleIntake, type Refusal, type SampleIntake } from './sample-intake.ts';
+
+export interface BrokerIntake extends SampleIntake {
+  /** Returns the heartbeats that are due. Call it every `limits.peers.beatMs`. */
+  takeHeartbeats(): HostHeartbeat[];
+}
+
+export interface BrokerIntakePorts {
+  readonly address: string;
+  readonly router: Router;
+  readonly shardOf: (host: HostId) => ShardId;
+  readonly queue: Pick<RowQueue, 'add'>;
+  readonly intern: InternSchema;
+  /** True once all brokers can read records of samples. */
+  readonly takesRecords: () => boolean;
+  readonly config: () => ClusterConfig;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+type Parts = ReturnType<BatchSplit['finish']>;
+
+const { acknowledgeMs, blockIdleMs, proposalsAtOnce } = limits.protocols;
+
+export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
+  const { router, queue, clock, config, takesRecords } = ports;
+  const hosts = new ReportingHosts();
+  let beatsDueAt: Millis = Number.NEGATIVE_INFINITY;
+
+  function* partsOf({ rows, samples }: Records): Work<Parts> {
+    const split = createBatchSplit(ports.shardOf);
+    yield* each(rows, 100, (some) => split.add(some));
+    yield* each(samples, 100, (record) => split.addSamples(record));
+    return split.finish();
+  }
+
+  /** A large request has time as long as its parts are being acknowledged. Otherwise it could never succeed. */
+  function submit(parts: Parts, signal: AbortSignal): Promise<Refusal> {
+    return new Promise((resolve, reject) => {
+      const cancels = new Set<() => void>();
+      const refusal = { samples: 0, reason: '' };
+      const timeOut = () =>
+        fail(unavailable(`no quorum has acknowledged the samples within ${acknowledgeMs / 1000} s`));
+      let timer = clock.after(acknowledgeMs, timeOut);
+      let [begun, stored] = [0, 0];
+      let isOver = false;
+      let stopListening = () => {};
+
+      function end(): void {
+        isOver = true;
+        timer.cancel();
+        stopListening();
+        for (const cancel of cancels) cancel();
+      }
+
+      function fail(error: unknown): void {
+        end();
+        reject(error);
+      }
+
+      function submitPart({ shard, proposal }: Parts[number]): void {
+        const cancel = router.submit(shard, proposal, (error, refused) => {
+          cancels.delete(cancel);
+          // Whatever the code was, a retry may succeed. Prometheus drops its samples after most other answers.
+          if (error !== null) return fail(unavailable(error.message, error.retryAfterMs));
+          refusal.samples += refused?.samples ?? 0;
+          refusal.reason ||= refused?.message ?? '';
+          if (++stored === parts.length) {
+            end();
+            return resolve(refusal);
+          }
+          timer.cancel();
+          timer = clock.after(acknowledgeMs, timeOut);
+          beginNext();
+        });
+        cancels.add(cancel);
+      }
+
+      function beginNext(): void {
+        const part = parts[begun++];
+        if (part !== undefined) queue.add(0, () => isOver || submitPart(part));
+      }
+
+      stopListening = whenAborted(signal, fail);
+      while (begun < Math.min(parts.length, proposalsAtOnce)) beginNext();
+    });
+  }
+
+  const intake = createSampleIntake({
+    ...ports,
+    hosts,
+    sink: {
+      takesRecords,
+      acceptedTimes: () => acceptedTimes(clock, config()),
+      async store(records, signal) {
+        const parts = await runWork(partsOf(records), clock, signal);
+        return parts.length === 0 ? { samples: 0, reason: '' } : submit(parts, signal);
+      },
+    },
+  });
+
+  return {
+    ...intake,
+    takeHeartbeats() {
+      const now = clock.monotonic();
+      if (now < beatsDueAt) return [];
+      const alive = hosts.alive(now);
+      const intervalMs = config()['agents.heartbeatMs'];
+      // The round before the interval ends is early enough. The one after it may be too late.
+      if (alive.length > 0) beatsDueAt = now + intervalMs - limits.peers.beatMs / 2;
+      // Other programs report at any interval. So their hosts never become stale (alive, but without new rows), only offline.
+      const beat = {
+        agent: '',
+        address: ports.address,
+        clockSkewMs: 0,
+        ageMs: 0,
+        intervalMs,
+        rowsEveryMs: blockIdleMs,
+      };
+      return alive.map((host) => ({ ...beat, host }));
+    },
+  };
+}

@@ -1,0 +1,219 @@
+// Takes the samples of other programs: bodies of remote write and OTLP, and the results of recording rules.
+//
+//   body ─▶ parser ─▶ blocks and columns ─▶ records ─▶ sink ─▶ acknowledged by a quorum ─▶ answer
+//                                              └─▶ rows, while release 0.1.0 must be able to read them
+//
+// Invariant: UNAVAILABLE depends on the brokers and on other requests, never on the request itself. Senders repeat such a request for ever.
+import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
+import type { AcceptedTimes, InternSchema } from '../../core/frame-check.ts';
+import type { HostId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { opentelemetry, vedette } from '../../core/proto.ts';
+import { decodeInParts } from '../../core/proto-parts.ts';
+import { oldRowsOf } from '../../core/protocols/old-rows.ts';
+import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
+import { readRemoteWrite } from '../../core/protocols/remote-write.ts';
+import type { ReportedSeries } from '../../core/protocols/reported-series.ts';
+import type { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
+import { SampleBatch } from '../../core/protocols/sample-batch.ts';
+import { SeriesBlocks } from '../../core/protocols/series-blocks.ts';
+import { snappyHead, uncompressSnappy } from '../../core/protocols/snappy.ts';
+import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
+import { sizeText } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Random } from '../../streams/random.ts';
+import { repeat } from '../../streams/repeat.ts';
+import { runWork, whenAborted } from '../../streams/run-work.ts';
+import { hostCheck } from '../access/tokens.ts';
+import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../api/caller.ts';
+import type { CallContext } from '../api/monitor-service.ts';
+import type { Records } from '../shard/rows-codec.ts';
+import { expandSnappy } from '../stores/native-functions.ts';
+
+/** The samples of a request that were not stored. */
+export interface Refusal {
+  readonly samples: number;
+  /** The reason for the first of them; '' if there is none. */
+  readonly reason: string;
+}
+
+/** Brings samples to the brokers that store them. */
+export interface SampleSink {
+  /** False while some broker can read only rows. */
+  takesRecords(): boolean;
+  acceptedTimes(): AcceptedTimes;
+  /** Resolves when a quorum has the samples, except those that were refused. @throws VedetteError UNAVAILABLE, or the reason of `signal`. */
+  store(records: Records, signal: AbortSignal): Promise<Refusal>;
+}
+
+/** Both methods throw VedetteError UNAVAILABLE if the brokers take too long, or too many samples are waiting. Trying again is harmless. */
+export interface SampleIntake {
+  /** See `Write` in monitor.proto. */
+  write(
+    request: vedette.v1.IWriteRequest,
+    caller: Pick<CallContext, 'hosts' | 'signal'>,
+  ): Promise<vedette.v1.IWriteResponse>;
+  /** Stores the results of recording rules. They do not show that their hosts are alive. */
+  storeComputed(series: readonly ReportedSeries[]): Promise<Refusal>;
+  stop(): void;
+}
+
+export interface SampleIntakePorts {
+  readonly sink: SampleSink;
+  /** Is told which hosts report. */
+  readonly hosts: ReportingHosts;
+  readonly intern: InternSchema;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+interface Request {
+  /** The memory that its body takes. */
+  readonly bytes: number;
+  readonly read: (batch: SampleBatch) => Work<void>;
+  readonly checkHost: (host: HostId) => void;
+  readonly showsLife: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
+const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
+const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs } = limits.protocols;
+
+export function createSampleIntake({ sink, hosts, intern, clock, random }: SampleIntakePorts): SampleIntake {
+  const blocks = new SeriesBlocks(random.integer(0, 0xffff_ffff));
+  const open = new Set<AbortController>();
+  const waiting = { bytes: 0, samples: 0 };
+  let sweep: Promise<void> | null = null;
+
+  const sweeps = repeat(clock, sweepEveryMs, () => {
+    if (sweep !== null || blocks.bytes === 0) return;
+    sweep = runWork(blocks.sweep(), clock).finally(() => {
+      sweep = null;
+    });
+  });
+
+  function* recordsOf({ read, showsLife }: Request, batch: SampleBatch): Work<Records> {
+    yield* read(batch);
+    if (showsLife) hosts.note(batch, clock.monotonic());
+    const samples = yield* batch.records(intern);
+    if (sink.takesRecords()) return { rows: [], samples };
+    const rows = yield* oldRowsOf(samples, intern, (count, reason) => {
+      batch.accepted -= count;
+      batch.reject(count, reason);
+    });
+    return { rows, samples: [] };
+  }
+
+  async function take(request: Request): Promise<Refusal & { readonly stored: number }> {
+    if (waiting.samples >= waitingSamplesMax || waiting.bytes >= waitingBytesMax)
+      throw unavailable(`${open.size} requests with ${waiting.samples} samples are waiting for the brokers`, 1_000);
+    const own = new AbortController();
+    const stopListening = whenAborted(request.signal, (reason) => own.abort(reason));
+    let counted = 0;
+    open.add(own);
+    waiting.bytes += request.bytes;
+    try {
+      const batch = new SampleBatch({ blocks, times: sink.acceptedTimes(), checkHost: request.checkHost });
+      const records = await runWork(recordsOf(request, batch), clock, own.signal);
+      counted = batch.accepted;
+      waiting.samples += counted;
+      const { rejected, reason } = batch;
+      const refused = await sink.store(records, own.signal);
+      const stored = counted - refused.samples;
+      return { stored, samples: rejected + refused.samples, reason: reason || refused.reason };
+    } finally {
+      stopListening();
+      open.delete(own);
+      waiting.bytes -= request.bytes;
+      waiting.samples -= counted;
+    }
+  }
+
+  return {
+    async write({ format, body, hosts: allowed, noHeartbeats }, caller) {
+      const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
+      const { stored, samples, reason } = await take({
+        ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0)),
+        checkHost: (host) => checks.forEach((check) => check(host)),
+        showsLife: noHeartbeats !== true,
+        signal: caller.signal,
+      });
+      return { stored, rejected: samples, reason };
+    },
+    storeComputed: (series) =>
+      take({
+        bytes: 0,
+        read: (batch) => batch.addReport({ series, rejected: 0, reason: '' }),
+        checkHost() {},
+        showsLife: false,
+      }),
+    stop() {
+      sweeps.cancel();
+      for (const request of open) request.abort(unavailable('this process is stopping'));
+    },
+  };
+}
+
+function checkedPatterns(hosts: readonly string[]): readonly string[] {
+  if (hosts.length <= TOKEN_HOSTS_MAX && hosts.every(({ length }) => length <= TOKEN_HOST_LENGTH_MAX)) return hosts;
+  throw invalidArgument(
+    'hosts',
+    `give at most ${TOKEN_HOSTS_MAX} hosts, of at most ${TOKEN_HOST_LENGTH_MAX} characters`,
+  );
+}
+
+function readerOf(format: vedette.v1.WriteFormat, body: Uint8Array): Pick<Request, 'bytes' | 'read'> {
+  if (format === OTLP_PROTOBUF || format === OTLP_JSON)
+    return { bytes: body.length, read: (batch) => readOtlp(body, format === OTLP_JSON, batch) };
+  if (format !== REMOTE_WRITE_1 && format !== REMOTE_WRITE_2)
+    throw invalidArgument('format', `the format ${String(format)} is unknown; use a value of WriteFormat`);
+  const version = format === REMOTE_WRITE_1 ? 1 : 2;
+  const { length } = orInvalid(version, () => snappyHead(body));
+  if (length > requestBytesMax) {
+    const message = `the decompressed body has ${length} bytes; the maximum is ${sizeText(requestBytesMax)}. Send fewer samples in a request`;
+    throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
+  }
+  return { bytes: length, read: (batch) => readCompressed(body, version, batch) };
+}
+
+function notRemoteWrite(version: 1 | 2, error: unknown): VedetteError {
+  const message = version === 1 ? 'a WriteRequest' : 'an io.prometheus.write.v2.Request';
+  return invalidArgument('body', `the body is not ${message} compressed with Snappy: ${describeError(error)}`);
+}
+
+function orInvalid<T>(version: 1 | 2, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw notRemoteWrite(version, error);
+  }
+}
+
+function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
+  const message = orInvalid(version, () => uncompressSnappy(body, expandSnappy));
+  yield message.length / 10;
+  try {
+    yield* readRemoteWrite(message, version, batch);
+  } catch (error) {
+    throw error instanceof MalformedMessage ? notRemoteWrite(version, error) : error;
+  }
+}
+
+function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {
+  const resourceMetrics: opentelemetry.proto.collector.metrics.v1.IResourceMetrics[] = [];
+  const keep = (part: InstanceType<typeof ExportMetricsServiceRequest>): void => {
+    for (const resource of part.resourceMetrics) resourceMetrics.push(resource);
+  };
+  try {
+    if (isJson) {
+      const text = new TextDecoder('utf-8', { fatal: true }).decode(body);
+      keep(ExportMetricsServiceRequest.fromObject(JSON.parse(text) as object));
+    } else yield* decodeInParts(ExportMetricsServiceRequest, body, keep);
+  } catch (error) {
+    throw invalidArgument('body', `the body is not an ExportMetricsServiceRequest: ${describeError(error)}`);
+  }
+  yield body.length;
+  yield* batch.addReport(reportFromOtlp({ resourceMetrics }));
+}

@@ -1,0 +1,214 @@
+// The samples of one request, on their way from a parser to records (`SampleRecord` in frame.ts). It counts those that cannot be stored.
+import { VedetteError } from '../errors.ts';
+import type { SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
+import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../frame-check.ts';
+import type { HostId, Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { seriesKey } from '../names.ts';
+import { isMeasured } from '../series/sample-record.ts';
+import { sizeText } from '../units.ts';
+import { each, mapped, SLICE, sorted, type Work } from '../work.ts';
+import type { Report } from './reported-series.ts';
+import { type Block, type KnownSeries, sealBlock, SeriesBlocks } from './series-blocks.ts';
+
+export interface SampleBatchPorts {
+  readonly blocks: SeriesBlocks;
+  readonly times: AcceptedTimes;
+  /** @throws VedetteError PERMISSION_DENIED if the sender may not report for this host. That ends the request. */
+  readonly checkHost: (host: HostId) => void;
+}
+
+/** The samples of one block, in the order of their arrival. */
+interface Draft {
+  readonly block: Block;
+  readonly times: number[];
+  readonly columns: number[];
+  readonly values: number[];
+  /** True if they ascend by time, and then by column. So no series has a time twice. */
+  isOrdered: boolean;
+  hasMeasured: boolean;
+}
+
+const { recordSamples, labelBytesPerRequestMax } = limits.protocols;
+
+/** The units of work for a series that is not found by the bytes of its labels. */
+export const unitsToLearn = (labelBytes: number): number => 1_000 + 5 * labelBytes;
+
+export class SampleBatch {
+  accepted = 0;
+  rejected = 0;
+  /** The reason why the first rejected sample cannot be stored. */
+  reason = '';
+  /** The last value of each series called `up`. */
+  readonly ups = new Map<KnownSeries, number>();
+  readonly #ports: SampleBatchPorts;
+  readonly #earliest: Millis;
+  readonly #latest: Millis;
+  readonly #drafts = new Map<Block, Draft>();
+  readonly #allowed = new Set<HostId>();
+  #draft: Draft | null = null;
+  /** Holds the new series of this request while the cache is full. */
+  #overflow: SeriesBlocks | null = null;
+  #labelBytes = 0;
+
+  constructor(ports: SampleBatchPorts) {
+    const { now, pastMaxMs, futureMaxMs } = ports.times;
+    this.#ports = ports;
+    this.#earliest = now - pastMaxMs;
+    this.#latest = now + futureMaxMs;
+  }
+
+  /** The hosts of which it has measurements. */
+  get hosts(): HostId[] {
+    return [...this.#drafts.values()].filter(({ hasMeasured }) => hasMeasured).map(({ block }) => block.host);
+  }
+
+  findByLabels(view: DataView, from: number, to: number): KnownSeries | undefined {
+    return this.#ports.blocks.findByLabels(view, from, to);
+  }
+
+  /**
+   * Returns the series, or the reason why it cannot be stored.
+   * @param labels the bytes by which `findByLabels` finds it from now on.
+   */
+  learn(
+    host: HostId,
+    definition: SeriesDefinition,
+    labels?: readonly [view: DataView, from: number, to: number],
+  ): KnownSeries | string {
+    const { blocks } = this.#ports;
+    this.#checkHost(host);
+    const problem = problemWithSeries(definition);
+    if (problem !== '') return problem;
+    const key = seriesKey(definition);
+    const series = blocks.find(host, key) ?? (blocks.isFull ? undefined : blocks.add(host, definition, key));
+    if (series === undefined) {
+      this.#overflow ??= new SeriesBlocks(0);
+      return this.#overflow.find(host, key) ?? this.#overflow.add(host, definition, key);
+    }
+    if (labels !== undefined) blocks.noteLabels(...labels, series);
+    return series;
+  }
+
+  /**
+   * In remote write 2.0 and OTLP, many series can refer to one long text. So a small request can stand for gigabytes of labels.
+   * @throws VedetteError RESOURCE_EXHAUSTED if the request has too many.
+   */
+  countLabels(bytes: number): void {
+    this.#labelBytes += bytes;
+    if (this.#labelBytes <= labelBytesPerRequestMax) return;
+    const message = `the labels of all series are larger than ${sizeText(labelBytesPerRequestMax)}; send fewer series in a request`;
+    throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
+  }
+
+  add(series: KnownSeries, time: Millis, value: number): void {
+    if (!(time >= this.#earliest && time <= this.#latest))
+      return this.reject(1, this.reason || problemWithTime(time, this.#ports.times));
+    const { block, column } = series;
+    const draft = this.#draft?.block === block ? this.#draft : this.#draftOf(block);
+    const { times, columns } = draft;
+    if (times.length > 0) {
+      const before = times[times.length - 1] ?? 0;
+      if (time < before || (time === before && column <= (columns[columns.length - 1] ?? 0))) draft.isOrdered = false;
+    }
+    times.push(time);
+    columns.push(column);
+    draft.values.push(value);
+    this.accepted++;
+    if (!isMeasured(value)) return;
+    draft.hasMeasured = true;
+    if (series.upOfJob !== null) this.ups.set(series, value);
+  }
+
+  reject(samples: number, reason: string): void {
+    if (samples === 0) return;
+    this.rejected += samples;
+    this.reason ||= reason;
+  }
+
+  /** Adds series that are already decoded. */
+  *addReport({ series, rejected, reason }: Report): Work<void> {
+    this.reject(rejected, reason);
+    for (const { host, definition, times, values } of series) {
+      const known = this.learn(host, definition);
+      if (typeof known === 'string') this.reject(times.length, known);
+      else for (let at = 0; at < times.length; at++) this.add(known, times[at] ?? 0, values[at] ?? Number.NaN);
+      const bytes = typeof known === 'string' ? 0 : known.shared.bytes;
+      this.countLabels(bytes);
+      yield unitsToLearn(bytes) + 5 * times.length;
+    }
+  }
+
+  /** If a series has a time twice, the later value counts, as it would in a later request. */
+  *records(intern: InternSchema): Work<SampleRecord[]> {
+    const records: SampleRecord[] = [];
+    let units = 0;
+    for (const arrived of this.#drafts.values()) {
+      const { block } = arrived;
+      if (block.schema === null) units += 5 * block.bytes;
+      const schema = sealBlock(block, intern);
+      const draft = arrived.isOrdered ? arrived : yield* ordered(arrived);
+      for (let from = 0; from < draft.times.length; from += recordSamples) {
+        const record = recordOf(draft, schema, from, Math.min(draft.times.length, from + recordSamples));
+        records.push(record);
+        units += 100 + record.values.length;
+        if (units < SLICE) continue;
+        yield units;
+        units = 0;
+      }
+    }
+    return records;
+  }
+
+  #draftOf(block: Block): Draft {
+    let draft = this.#drafts.get(block);
+    if (draft === undefined) {
+      // The series may have entered the cache with another token.
+      this.#checkHost(block.host);
+      draft = { block, times: [], columns: [], values: [], isOrdered: true, hasMeasured: false };
+      this.#drafts.set(block, draft);
+    }
+    this.#draft = draft;
+    return draft;
+  }
+
+  #checkHost(host: HostId): void {
+    if (this.#allowed.has(host)) return;
+    this.#ports.checkHost(host);
+    this.#allowed.add(host);
+  }
+}
+
+function* ordered(draft: Draft): Work<Draft> {
+  const { times, columns, values } = draft;
+  const compare = (a: number, b: number) => (times[a] ?? 0) - (times[b] ?? 0) || (columns[a] ?? 0) - (columns[b] ?? 0);
+  const order = yield* sorted(yield* mapped(times.keys(), 2, Number), 2, compare);
+  const result: Draft = { ...draft, times: [], columns: [], values: [], isOrdered: true };
+  let before = -1;
+  yield* each(order, 5, (at) => {
+    if (before >= 0 && compare(before, at) === 0) result.values.pop();
+    else {
+      result.times.push(times[at] ?? 0);
+      result.columns.push(columns[at] ?? 0);
+    }
+    result.values.push(values[at] ?? Number.NaN);
+    before = at;
+  });
+  return result;
+}
+
+function recordOf(draft: Draft, schema: Schema, from: number, to: number): SampleRecord {
+  const count = to - from;
+  const timeCount = draft.times[from] === draft.times[to - 1] ? 1 : count;
+  // One buffer, because allocating one costs as much as copying a hundred samples.
+  const buffer = new ArrayBuffer(8 * timeCount + 10 * count);
+  const times = new Float64Array(buffer, 0, timeCount);
+  const values = new Float64Array(buffer, 8 * timeCount, count);
+  const columns = new Uint16Array(buffer, 8 * (timeCount + count), count);
+  for (let at = 0; at < timeCount; at++) times[at] = draft.times[from + at] ?? 0;
+  for (let at = 0; at < count; at++) {
+    values[at] = draft.values[from + at] ?? Number.NaN;
+    columns[at] = draft.columns[from + at] ?? 0;
+  }
+  return { host: draft.block.host, schema, times, columns, values };
+}

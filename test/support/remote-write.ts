@@ -1,0 +1,43 @@
+// Reads a remote write as a broker does, and returns its series in a form that is easy to compare.
+import { schemaOf } from '../../src/actors/shard/schemas.ts';
+import { cached } from '../../src/core/cached.ts';
+import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
+import type { HostId } from '../../src/core/ids.ts';
+import { seriesKey } from '../../src/core/names.ts';
+import { readRemoteWrite } from '../../src/core/protocols/remote-write.ts';
+import type { Report, ReportedSeries } from '../../src/core/protocols/reported-series.ts';
+import { SampleBatch } from '../../src/core/protocols/sample-batch.ts';
+import { SeriesBlocks } from '../../src/core/protocols/series-blocks.ts';
+import { timeAt } from '../../src/core/series/sample-record.ts';
+import { finish } from '../../src/core/work.ts';
+
+const ANY_TIME = { now: 0, pastMaxMs: Number.MAX_SAFE_INTEGER, futureMaxMs: Number.MAX_SAFE_INTEGER };
+
+/** @param message the decompressed body. */
+export function reportFromRemoteWrite(
+  message: Uint8Array,
+  { version = 1, blocks = new SeriesBlocks(1) }: { readonly version?: 1 | 2; readonly blocks?: SeriesBlocks } = {},
+): Report & { readonly records: readonly SampleRecord[] } {
+  const batch = new SampleBatch({ blocks, times: ANY_TIME, checkHost() {} });
+  finish(readRemoteWrite(message, version, batch));
+  const records = finish(batch.records(schemaOf));
+  return { series: seriesOfRecords(records), records, rejected: batch.rejected, reason: batch.reason };
+}
+
+function seriesOfRecords(records: readonly SampleRecord[]): ReportedSeries[] {
+  const all = new Map<string, { host: HostId; definition: SeriesDefinition; times: number[]; values: number[] }>();
+  for (const record of records)
+    record.values.forEach((value, at) => {
+      const { host, schema, columns } = record;
+      const definition = schema.series[columns[at] ?? 0] as SeriesDefinition;
+      const series = cached(all, `${host} ${seriesKey(definition)}`, () => ({
+        host,
+        definition,
+        times: [],
+        values: [],
+      }));
+      series.times.push(timeAt(record, at));
+      series.values.push(value);
+    });
+  return [...all.values()];
+}
