@@ -49,7 +49,7 @@ const groups: Readonly<Record<string, readonly Request[]>> = {
     .filter((query) => /^(?:sort|label|top|histogram|quantile|count_values)| (?:\+|or) /.test(query))
     .map(once),
   'long queries, regular expressions, lists and answers': [
-    once(`1${'+1'.repeat(1_000)}`),
+    once(`1${'+1'.repeat(depthMax - 1)}`),
     once(`${'-'.repeat(depthMax - 1)}bench_gauge_0`),
     once(
       Array(100)

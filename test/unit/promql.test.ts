@@ -76,7 +76,7 @@ test('a query that could not end in time is refused before it starts, but panels
     [`x{a=~"${'(.*a){1000}'.repeat(100)}"}`, /instructions; at most 40000 are allowed: use fewer counts/],
     [`x{${'a=~"(a.){999}",'.repeat(100)}}`, /instructions; at most 40000/],
     [`label_replace(vector(1), "a", "", "", "(?i)${'[B-\\\\x{1e942}]'.repeat(100)}")`, /instructions; at most 8000/],
-    [`${'-'.repeat(2_500)}x`, /more than 1200 levels/],
+    [`${'-'.repeat(2_500)}x`, /more than 600 levels/],
   ] as const;
   for (const [text, message] of table) assert.throws(() => query(text, 10_000_000, 1_000), message);
   const [month, step] = [30 * 86_400_000, 3_600_000];
@@ -85,7 +85,7 @@ test('a query that could not end in time is refused before it starts, but panels
     'quantile_over_time(0.95, vector(time())[1d:1m])',
     'avg_over_time(vector(time())[30d:5m])',
     `absent(x{instance=~"(${hosts}):9100"})`,
-    `${'-'.repeat(1_100)}vector(1)`,
+    `vector(1)${'+1'.repeat(590)}`,
   ])
     assert.is(query(text, month, step).value.type, 'vector');
 });

@@ -168,8 +168,8 @@ export const promql = {
   regexSizesMax: 40_000,
   /** Instructions × characters of one match. At worst, they take about 50 ms. */
   regexStepsMax: 2_000_000,
-  /** Parts of a query inside each other; `a + b + c` has three levels. The stack has room for about twice as many. */
-  depthMax: 1_200,
+  /** Parts of a query inside each other; `a + b + c` has three levels. A chain of 1,000 operators overflows the stack. */
+  depthMax: 600,
   /** How long a selector waits for a broker that is not connected, as a multiple of the timeout of an aggregate. */
   timeoutFactor: 4,
   /** A query that takes longer is ended. Calls for PromQL wait a little longer: `callTimeoutFactor` times the usual timeout. */
