@@ -4,7 +4,7 @@ import { invalidArgument, VedetteError } from './errors.ts';
 import type { HostRows, Schema, SeriesDefinition } from './frame.ts';
 import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
 import { limits } from './limits.ts';
-import { isLabelName, isMetricName, seriesKey } from './names.ts';
+import { isLabelName, isLongerThan, isMetricName, isUnicode, isVerbatim, seriesKey } from './names.ts';
 import { vedette } from './proto.ts';
 import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
 import { sizeText } from './units.ts';
@@ -61,6 +61,7 @@ export interface AnnouncedSchema {
 }
 
 const { rowsPerFrameMax, seriesPerHostMax, seriesBytesMax, labelsMax, labelValueMax } = limits.frames;
+const { hostLabelsMax, hostLabelValueMax } = limits.frames;
 
 class Refusal extends Error {
   readonly code: RejectionCode;
@@ -234,39 +235,68 @@ function checkSeries(series: readonly SeriesDefinition[]): void {
 
 /** @throws Refusal. */
 function checkDefinition({ metric, labels, unit }: SeriesDefinition): void {
-  if (!isMetricName(metric))
+  const isAnyName = isVerbatim(labels);
+  if (isAnyName) checkVerbatimName(metric, 'the name', 'a metric');
+  else if (!isMetricName(metric))
     throw new Refusal(
       'bad_metric_name',
       `${JSON.stringify(metric)} is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _`,
     );
-  checkLabels(labels, metric);
+  checkLabels(labels, metric, labelsMax, labelValueMax, isAnyName);
   checkText(unit, 'the unit', metric);
   if (unit.includes('\0'))
     throw new Refusal('bad_metric_name', `the unit of ${metric} is ${JSON.stringify(unit)}; a unit cannot hold a NUL`);
 }
 
+/** DuckDB ends a statement at a NUL, and labels are kept in objects. @throws Refusal. */
+function checkVerbatimName(name: string, what: string, of: string): void {
+  checkText(name, what, of);
+  if (name === '' || name === '__proto__' || name.includes('\0'))
+    throw new Refusal(
+      'bad_metric_name',
+      `${what} of ${of} is ${JSON.stringify(name)}; a name cannot be empty or __proto__, or hold a NUL`,
+    );
+}
+
 /** UTF-8 cannot hold half of a surrogate pair, so texts that differ in one would become equal in the log. @throws Refusal. */
-function checkText(text: string, what: string, of: string): void {
-  if (text.length > labelValueMax)
-    throw new Refusal('over_limit', `${what} of ${of} is longer than ${labelValueMax} characters`);
-  if (/\p{Surrogate}/u.test(text))
+function checkText(text: string, what: string, of: string, max: number = labelValueMax): void {
+  if (isLongerThan(text, max)) throw new Refusal('over_limit', `${what} of ${of} is longer than ${max} characters`);
+  if (!isUnicode(text))
     throw new Refusal('bad_metric_name', `${what} of ${of} is ${JSON.stringify(text)}, which is not valid Unicode`);
 }
 
 /** @throws Refusal. */
-function checkLabels(labels: Readonly<Record<string, string>>, of: string): void {
+function checkLabels(
+  labels: Readonly<Record<string, string>>,
+  of: string,
+  countMax: number,
+  valueMax: number,
+  isAnyName = false,
+): void {
   const names = Object.keys(labels);
-  if (names.length > labelsMax)
-    throw new Refusal('over_limit', `${of} has ${names.length} labels; the maximum is ${labelsMax}`);
+  if (names.length > countMax)
+    throw new Refusal('over_limit', `${of} has ${names.length} labels; the maximum is ${countMax}`);
   for (const name of names) {
-    if (!isLabelName(name))
+    if (isAnyName) checkVerbatimName(name, 'the name of a label', of);
+    else if (!isLabelName(name))
       throw new Refusal('bad_metric_name', `${of}: ${JSON.stringify(name)} is not a valid label name`);
-    checkText(labels[name] ?? '', `label ${name}`, of);
+    checkText(labels[name] ?? '', `label ${name}`, of, valueMax);
   }
 }
 
 /** Returns the reason why a series cannot be stored, or ''. */
-export const problemWithSeries = (series: SeriesDefinition): string => problemOf(() => checkDefinition(series));
+export const problemWithSeries = (series: SeriesDefinition): string =>
+  problemOf(() => {
+    checkDefinition(series);
+    // Counting bytes is slow, and a unit of UTF-16 has at most three.
+    let length = series.metric.length + series.unit.length;
+    for (const [name, value] of Object.entries(series.labels)) length += name.length + value.length;
+    if (4 * length > seriesBytesMax && seriesBytes([series]) > seriesBytesMax)
+      throw new Refusal('over_limit', `the labels of ${series.metric} are larger than ${sizeText(seriesBytesMax)}`);
+  });
+
+/** Returns the reason why no host can have this name, or ''. */
+export const problemWithInstance = (name: string): string => problemOf(() => checkText(name, 'the name', 'the host'));
 
 function problemOf(act: () => void): string {
   try {
@@ -280,7 +310,7 @@ function problemOf(act: () => void): string {
 
 /** Checks the labels of a host. @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export function checkHostLabels(labels: Readonly<Record<string, string>>, field: string): void {
-  const problem = problemOf(() => checkLabels(labels, 'the host'));
+  const problem = problemOf(() => checkLabels(labels, 'the host', hostLabelsMax, hostLabelValueMax));
   if (problem !== '') throw invalidArgument(field, problem);
 }
 

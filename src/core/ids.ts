@@ -1,6 +1,7 @@
 // Identifiers. They are branded strings: a HostId cannot be passed where a BrokerId is expected. Input from outside becomes one only
 // through the parsers, which check it; values from our own logs are only cast.
 import { invalidArgument } from './errors.ts';
+import { isEscapedId, PLAIN_ID_MAX } from './instances.ts';
 
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
@@ -27,12 +28,11 @@ export type LogIndex = number;
 export type Millis = number;
 
 const NAME = /^[A-Za-z0-9._:\-@/]+$/;
-const NAME_BYTES_MAX = 128;
 
 function parseName(text: string, field: string, what: string): string {
   if (text.length === 0) throw invalidArgument(field, `${what} is empty`);
-  if (text.length > NAME_BYTES_MAX) {
-    throw invalidArgument(field, `${what} has ${text.length} characters; at most ${NAME_BYTES_MAX} are allowed`);
+  if (text.length > PLAIN_ID_MAX) {
+    throw invalidArgument(field, `${what} has ${text.length} characters; at most ${PLAIN_ID_MAX} are allowed`);
   }
   if (!NAME.test(text)) {
     throw invalidArgument(field, `${what} ${JSON.stringify(text)} may hold only letters, digits and . _ : - @ /`);
@@ -40,9 +40,9 @@ function parseName(text: string, field: string, what: string): string {
   return text;
 }
 
-/** @throws VedetteError INVALID_ARGUMENT that names `field`. */
+/** Also accepts the ids with escapes of instances.ts. @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export function parseHostId(text: string, field = 'host_id'): HostId {
-  return parseName(text, field, 'host id') as HostId;
+  return (isEscapedId(text) ? text : parseName(text, field, 'host id')) as HostId;
 }
 
 /**

@@ -239,7 +239,7 @@ export function checkLimits(): void {
   );
   assert(queries.attemptMs < queries.deadlineMs, 'a query must have time for a second attempt');
   // Labels of a host: names and values of up to four bytes a character.
-  const labelBytes = frames.labelsMax * (200 + 4 * frames.labelValueMax);
+  const labelBytes = frames.hostLabelsMax * (200 + 4 * frames.hostLabelValueMax);
   assert(
     shard.batchBytes + ingest.proposalBytes + frames.seriesBytesMax + labelBytes < raft.entryBytesMax,
     'the largest entry of a shard must be within the limit of Raft',

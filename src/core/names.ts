@@ -13,6 +13,20 @@ export const isMetricName = (name: string): boolean => METRIC_NAME.test(name);
 /** Labels are kept in objects, where `__proto__` is not a key like the others. */
 export const isLabelName = (name: string): boolean => LABEL_NAME.test(name) && name !== '__proto__';
 
+/**
+ * Names with dots or other characters are OpenTelemetry's, and PromQL translates them. Prometheus 3 sends such names, too, and expects them
+ * back unchanged. Its series have this label, which PromQL does not show. Their names may be any text. Stored data depends on it.
+ */
+export const VERBATIM = '__utf8__';
+export const isVerbatim = (labels: Readonly<Record<string, string>>): boolean => labels[VERBATIM] === 'true';
+
+/** False if the text has half of a surrogate pair, which UTF-8 cannot hold. */
+export const isUnicode = (text: string): boolean => !/\p{Surrogate}/u.test(text);
+
+/** Counts a surrogate pair as one character. */
+export const isLongerThan = (text: string, max: number): boolean =>
+  text.length > max && (text.length > 2 * max || Array.from(text).length > max);
+
 /** The value of a label; undefined if it is missing. Labels may be called `constructor`, which every object inherits. */
 export const labelOf = (labels: Readonly<Record<string, string>>, name: string): string | undefined =>
   Object.hasOwn(labels, name) ? labels[name] : undefined;
@@ -24,11 +38,14 @@ export const labelOf = (labels: Readonly<Record<string, string>>, name: string):
 export function seriesKey({ metric, labels }: Pick<SeriesDefinition, 'metric' | 'labels'>): string {
   const keys = Object.keys(labels);
   if (keys.length === 0) return metric;
-  return `${metric}{${keys
+  return `${quotedInKey(metric)}{${keys
     .sort()
-    .map((key) => `${key}=${valueInKey(labels[key] ?? '')}`)
+    .map((key) => `${quotedInKey(key)}=${valueInKey(labels[key] ?? '')}`)
     .join(',')}}`;
 }
+
+/** A text with one of `, = { } "` becomes a JSON string. Of names, only verbatim ones can have these. */
+export const quotedInKey = (text: string): string => (/[,={}"]/.test(text) ? JSON.stringify(text) : text);
 
 const valueInKey = (value: string): string =>
   value.startsWith('"') || (value.includes(',') && value.lastIndexOf('=') > value.indexOf(','))

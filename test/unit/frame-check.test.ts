@@ -87,11 +87,11 @@ const wrong: [what: string, code: string, frame: vedette.v1.IHostFrame, host?: s
     { ...good, timestampsMs: Array.from({ length: 10_001 }, (_, at) => NOW - 20_000 + at) },
   ],
   [
-    '33 labels',
+    '81 labels',
     'over_limit',
     {
       ...good,
-      columns: [column('a', [1, 2], Object.fromEntries(Array.from({ length: 33 }, (_, at) => [`l${at}`, '1'])))],
+      columns: [column('a', [1, 2], Object.fromEntries(Array.from({ length: 81 }, (_, at) => [`l${at}`, '1'])))],
     },
   ],
   ['a schema never announced', 'unknown_schema', { timestampsMs: [NOW], schemaId: 9, packed: packed([1, 2]) }],

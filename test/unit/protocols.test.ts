@@ -55,7 +55,7 @@ test('remote write: the instance is the host, and the name of a metric gives its
     ],
     ['vedette/no-host', 'job:load:avg', '', 'gauge', [[1000, 1]]],
     ['vedette/no-host', 'calls_constructor', '', 'gauge', [[1000, 1]]],
-    ['https://a.example/_q_1-cc8d70f6', 'probe', '', 'gauge', [[1000, 1]]],
+    ['https://a.example/~3Fq~3D1', 'probe', '', 'gauge', [[1000, 1]]],
   ]);
 });
 
@@ -68,7 +68,7 @@ test('instances that are not valid host ids stay different hosts', () => {
 test('samples that cannot be stored are counted, with a reason', () => {
   const report = reportFromRemoteWrite(
     writeRequest(
-      timeseries({ __name__: 'a b', instance: 'x' }, [
+      timeseries({ __name__: 'a\0b', instance: 'x' }, [
         [1, 1],
         [2, 1],
       ]),
@@ -77,7 +77,7 @@ test('samples that cannot be stored are counted, with a reason', () => {
   );
   assert.deepEqual(
     [report.series.length, report.rejected, report.reason],
-    [1, 2, '"a b" is not a valid metric name: use 1 to 200 letters, digits and _ . : / -, starting with a letter or _'],
+    [1, 2, 'the name of a metric is "a\\u0000b"; a name cannot be empty or __proto__, or hold a NUL'],
   );
 });
 

@@ -2,6 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { formerHostId, instanceName } from '../../core/instances.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
@@ -64,6 +65,8 @@ export function hostCheck(hosts: readonly string[]): (host: string) => void {
   const isAllowed = matchHosts(hosts);
   return (host) => {
     if (hosts.length === 0 || isAllowed(host)) return;
+    // A token may name a host as its sender does, or as release 0.1.0 did.
+    if (isAllowed(instanceName(host)) || isAllowed(formerHostId(host))) return;
     throw new VedetteError('PERMISSION_DENIED', `this token reports for ${hosts.join(', ')}, not for ${host}`);
   };
 }

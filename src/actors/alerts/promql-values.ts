@@ -3,6 +3,7 @@
 import type { Rule } from '../../core/alerts/rule.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
+import { hostIdFrom } from '../../core/instances.ts';
 import { sortedLabels } from '../../core/names.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { type Labels, labelUnits, presentSteps, sortedByLabels, type StepSeries } from '../../core/promql/samples.ts';
@@ -66,7 +67,7 @@ export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Milli
 }
 
 function subjectOf({ instance, ...others }: Labels): string {
-  if (instance !== undefined) return instance;
+  if (instance !== undefined) return hostIdFrom(instance);
   const labels = Object.entries(others).map(([name, value]) => `${name}=${value}`);
   return labels.length === 0 ? 'cluster' : labels.join(' ');
 }

@@ -6,6 +6,7 @@ import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
+import { formerHostId } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { labelOf, matchNames } from '../../core/names.ts';
 import { isOwnHost, matchHosts, NO_HOST, ownHostOf, shownName } from '../../core/own-hosts.ts';
@@ -208,8 +209,13 @@ export function createReadings(ports: ReadingsPorts): Readings {
 
   function builtInReading(metric: BuiltInMetric, rule: Rule): Reading | Promise<Reading> {
     switch (metric) {
-      case 'vedette.host.offline':
-        return hostReading(rule, (host) => (host.state === 'unseen' ? null : Number(host.state === 'offline')));
+      case 'vedette.host.offline': {
+        // A host that release 0.1.0 named differently goes on under its new id.
+        const renamed = new Set<string>([...hosts.keys()].filter((id) => id.includes('~')).map(formerHostId));
+        return hostReading(rule, ({ hostId, state: now }) =>
+          now === 'unseen' ? null : Number(now === 'offline' && !renamed.has(hostId)),
+        );
+      }
       case 'vedette.host.clock_skew':
         return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
       case 'vedette.host.agents':

@@ -1,28 +1,29 @@
 // The names and descriptions of series in Redis.
 //
 //   system.cpu.time{cpu.mode=user}             labels are sorted by name
-//   disk{mount="a,b",type=ext4}                values with , = { } or " are JSON strings
+//   disk{mount="a,b",type=ext4}                values and names with , = { } or " are JSON strings
 import { cached } from '../../core/cached.ts';
 import type { Schema, SeriesDefinition } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
+import { quotedInKey as quoted } from '../../core/names.ts';
 
 type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
 
 export function seriesName({ metric, labels }: Named): string {
   const keys = Object.keys(labels).sort();
   if (keys.length === 0) return metric;
-  return `${metric}{${keys.map((key) => `${key}=${quoted(labels[key] ?? '')}`).join(',')}}`;
+  return `${quoted(metric)}{${keys.map((key) => `${quoted(key)}=${quoted(labels[key] ?? '')}`).join(',')}}`;
 }
 
-const quoted = (value: string): string => (/[,={}"]/.test(value) ? JSON.stringify(value) : value);
+const METRIC = /^(?:"(?:[^"\\]|\\.)*"|[^{]*)/s;
+const LABEL = /("(?:[^"\\]|\\.)*"|[^=,]+)=("(?:[^"\\]|\\.)*"|[^,]*)/gs;
 
 export function parseSeriesName(name: string): Named {
-  const brace = name.indexOf('{');
-  if (brace < 0) return { metric: name, labels: {} };
+  const [metric = ''] = METRIC.exec(name) ?? [];
   const labels: Record<string, string> = {};
-  for (const [, key = '', value = ''] of name.slice(brace + 1, -1).matchAll(/([^=,]+)=("(?:[^"\\]|\\.)*"|[^,]*)/g))
-    labels[key] = unquoted(value);
-  return { metric: name.slice(0, brace), labels };
+  for (const [, key = '', value = ''] of name.slice(metric.length + 1, -1).matchAll(LABEL))
+    labels[unquoted(key)] = unquoted(value);
+  return { metric: unquoted(metric), labels };
 }
 
 /** Another program may have written the name, so the quotes may be wrong. */

@@ -6,6 +6,7 @@
 //   2. When an alert ends, a receiver is notified if it knows of the alert, or if it should have been told but could not be reached.
 //      Attempts stop after `giveUpAfterMs`.
 import type { LogIndex, Millis } from '../ids.ts';
+import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
 
@@ -56,7 +57,7 @@ export const alertKey = ({ rule, subject }: Pick<Alert, 'rule' | 'subject'>): st
 
 /** The labels by which Prometheus and Alertmanager know an alert. An alert about the cluster has no `instance`. */
 export const alertLabels = ({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>) => ({
-  ...(Object.keys(labels).length > 0 ? labels : subject === 'cluster' ? {} : { instance: subject }),
+  ...(Object.keys(labels).length > 0 ? labels : subject === 'cluster' ? {} : { instance: instanceName(subject) }),
   alertname: rule,
 });
 

@@ -10,8 +10,12 @@ export const frames = {
   seriesPerHostMax: 2_000,
   /** The names, labels and units of all series of a frame. */
   seriesBytesMax: 352 * KIB,
-  labelsMax: 32,
-  labelValueMax: 1_000,
+  /** The labels of a series: 64 of its sender, and room for those that vedette adds, such as `job` and those of an OTLP resource. */
+  labelsMax: 80,
+  labelValueMax: 4_096,
+  /** The labels of a host. They must fit into a log entry beside a frame. */
+  hostLabelsMax: 32,
+  hostLabelValueMax: 1_000,
   /** How far a timestamp may be ahead of the broker's clock. */
   futureMaxMs: 5 * 60 * 1000,
   /** How far a timestamp may be behind the broker's clock. */

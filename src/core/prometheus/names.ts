@@ -6,8 +6,9 @@
 //   http.request.duration_sum  s, counter    ─▶ http_request_duration_seconds_sum      a part of a histogram, with its unit
 //   node_load1                               ─▶ node_load1
 //
-// Invariant: a metric without a dot in its name already has its Prometheus name. So names that came from Prometheus return unchanged,
-// whatever their unit and kind. Whoever stores an OpenTelemetry metric without a dot must store `prometheusName` of it.
+// Invariant: a metric without a dot in its name already has its Prometheus name. So classic names from Prometheus return unchanged,
+// whatever their unit and kind; its other names are marked (`VERBATIM` in core/names.ts). Whoever stores an OpenTelemetry metric without
+// a dot must store `prometheusName` of it.
 import type { SeriesDefinition } from '../frame.ts';
 
 type Metric = Pick<SeriesDefinition, 'metric' | 'unit' | 'kind'>;
@@ -69,7 +70,7 @@ export function prometheusName({ metric, unit, kind }: Metric, part: '' | '_buck
   return /^\d/.test(text) ? `_${text}` : text;
 }
 
-/** The name of a stored metric in PromQL. */
+/** The name of a stored metric in PromQL, unless its series is verbatim. */
 export const promqlName = (series: Metric): string =>
   series.metric.includes('.') ? prometheusName(series) : series.metric.replaceAll(/[^A-Za-z0-9_:]/g, '_');
 

@@ -1,12 +1,13 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
 import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
+import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../instances.ts';
 import { labelOf, seriesKey } from '../names.ts';
 import { instanceOf, toPromqlLabels } from './series.ts';
 import { compileMatchers, type LabelsTest, resolved } from '../promql/matchers.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
-import { finish, SLICE, type Work } from '../work.ts';
+import { finish, mapped, SLICE, type Work } from '../work.ts';
 
 export interface SeriesSelector {
   readonly matchers: readonly Matcher[];
@@ -22,13 +23,34 @@ export interface SeriesSelector {
   learnSchema(schema: Schema): Work<readonly number[]>;
 }
 
-/** The hosts that are named by `instance="…"`. Empty if there is no such matcher: then any host may match. */
-export const hostsOf = (matchers: readonly Matcher[]): readonly string[] =>
-  matchers.flatMap(({ label, op, value }) => (label === 'instance' && op === '=' && value !== '' ? [value] : []));
+const namesHost = ({ label, op, value }: Matcher): boolean =>
+  label === 'instance' && (op === '=' || op === '!=') && value !== '';
+
+/** Release 0.1.0 took `.` and `..` as ids. */
+const dotsOr = (name: string, id: string): string => (name === '.' || name === '..' ? name : id);
+
+/** The ids of the hosts that `instance="…"` may match. Empty if any host may match. */
+export function hostsOf(matchers: readonly Matcher[]): readonly string[] {
+  const name = matchers.find((matcher) => namesHost(matcher) && matcher.op === '=')?.value;
+  if (name === undefined || mayBeFormerId(name)) return [];
+  const id = hostIdFrom(name);
+  return [...new Set([id, formerHostId(id), dotsOr(name, id)])];
+}
+
+/** A name and the one into which release 0.1.0 changed it both find the hosts of both. Each host keeps its own label. */
+function compileHostName({ op, value }: Matcher): (host: string) => boolean {
+  const id = hostIdFrom(value);
+  const [former, dots, isFormer] = [formerHostId(id), dotsOr(value, id), mayBeFormerId(value)];
+  const isNamed = (host: string) =>
+    host === id || host === former || host === dots || (isFormer && formerHostId(host) === value);
+  return (host) => (host !== NO_HOST && isNamed(host)) === (op === '=');
+}
 
 export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector> {
   const ofHosts = matchers.filter(({ label }) => label === 'instance');
-  const matchesHost = yield* compileMatchers(ofHosts);
+  const names = yield* mapped(ofHosts.filter(namesHost), 100, compileHostName);
+  const matchesInstance = yield* compileMatchers(ofHosts.filter((matcher) => !namesHost(matcher)));
+  const matchesHost = (host: string) => names.every((test) => test(host)) && matchesInstance(instanceOf(host));
   const matchesName = yield* compileMatchers(matchers.filter(({ label }) => label === '__name__'));
   const matchesOthers = yield* compileMatchers(
     matchers.filter(({ label }) => label !== 'instance' && label !== '__name__'),
@@ -69,7 +91,7 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
   return {
     matchers,
     hosts(host) {
-      const answer = ofHosts.length === 0 || matchesHost(instanceOf(host));
+      const answer = ofHosts.length === 0 || matchesHost(host);
       return typeof answer === 'boolean' ? answer : finish(answer);
     },
     columnsOf: (schema) => columnsCache.get(schema) ?? finish(learnSchema(schema)),
@@ -80,7 +102,7 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     metric: (name) => resolved(matchesName({ __name__: name })),
     *learnHosts(hosts) {
       if (ofHosts.length === 0) return hosts;
-      const found = new Set(yield* filter(hosts, (host) => matchesHost(instanceOf(host))));
+      const found = new Set(yield* filter(hosts, matchesHost));
       return hosts.filter((_, at) => found.has(at));
     },
     learnSchema,
@@ -117,7 +139,9 @@ export const identityOf = (series: SeriesDefinition): string =>
 export function metricsOf(matchers: readonly Matcher[]): readonly string[] {
   const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
   if (name === undefined) return [];
-  // A name in rows has at most 200 characters.
+  // Only a verbatim name has other characters. Those that mean something in a pattern or end a statement of SQL match any.
+  if (!/^[\w:]+$/.test(name)) return [name.replaceAll(/[{*]|\p{Cc}/gu, '?') || '?'];
+  // A name that is translated has at most 200 characters.
   const words = name.slice(0, 200).split('_');
   return [name, ...words.map((_, at) => words.slice(0, at + 1).join('?'))];
 }

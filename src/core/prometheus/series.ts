@@ -1,24 +1,32 @@
 // Series of hosts as sets of labels, and back. The host is the label `instance`, the metric is `__name__`.
 import type { SeriesDefinition, SeriesKind } from '../frame.ts';
 import { type HostMetric, hostMetrics } from '../host-metrics.ts';
-import { NO_HOST } from '../own-hosts.ts';
+import { instanceName, isInstance, NO_HOST } from '../instances.ts';
+import { isVerbatim, labelOf, VERBATIM } from '../names.ts';
 import { prometheusName, promqlLabel, promqlName } from './names.ts';
 
 export type PromqlLabels = Readonly<Record<string, string>>;
 
-/** A series that has a label `instance` of its own keeps it as `exported_instance`. */
+/**
+ * A series that has a label `instance` or `__name__` of its own keeps it with the prefix `exported_`. If several labels get the same name,
+ * such as `a.b` and `a_b`, their values are joined as Prometheus does for OTLP.
+ */
 export function toPromqlLabels(host: string, series: Omit<SeriesDefinition, 'labels'> & { labels: PromqlLabels }) {
-  const labels: Record<string, string> = { __name__: promqlName(series) };
+  const isKept = isVerbatim(series.labels);
+  const labels: Record<string, string> = { __name__: isKept ? series.metric : promqlName(series) };
   for (const [name, value] of Object.entries(series.labels)) {
-    const label = promqlLabel(name);
-    labels[label === 'instance' ? 'exported_instance' : label] = value;
+    if (isKept && name === VERBATIM) continue;
+    const text = isKept ? name : promqlLabel(name);
+    const label = text === 'instance' || text === '__name__' ? `exported_${text}` : text;
+    const other = labelOf(labels, label);
+    labels[label] = other === undefined ? value : `${other};${value}`;
   }
-  labels['instance'] = host;
+  labels['instance'] = instanceName(host);
   return labels;
 }
 
 /** The label for the host; none for NO_HOST. */
-export const instanceOf = (host: string): PromqlLabels => (host === NO_HOST ? {} : { instance: host });
+export const instanceOf = (host: string): PromqlLabels => (host === NO_HOST ? {} : { instance: instanceName(host) });
 
 /** The type of a metric, as Prometheus and OpenMetrics write it. */
 export type PromqlType = 'counter' | 'gauge' | 'histogram' | 'summary' | 'unknown';
@@ -26,22 +34,30 @@ export type PromqlType = 'counter' | 'gauge' | 'histogram' | 'summary' | 'unknow
 /**
  * The inverse of `toPromqlLabels`. Metrics of our own agents, and of OpenTelemetry's host metrics, get their original names again; others
  * keep those of Prometheus.
- * @returns the series and its host: the label `instance`, or '' if there is none. The host may contain characters that host ids forbid.
+ * @returns the series and the name of its host, for `hostIdFrom`: the label `instance`, or '' if there is none. If no host can have that
+ * name, the series keeps the label, so that `problemWithSeries` refuses it.
  */
 export function fromPromqlLabels(
   labels: PromqlLabels,
   type: PromqlType = 'unknown',
 ): { readonly host: string; readonly series: SeriesDefinition } {
-  const { __name__: name = '', instance, ...others } = labels;
-  const ownMetric = OWN_METRICS.get(name);
-  const own = Object.entries(others)
+  const { __name__: name = '', instance = '', ...others } = labels;
+  const given = Object.entries(others).filter(([, value]) => value !== '');
+  const isClassic = (name === '' || CLASSIC_METRIC.test(name)) && given.every(([label]) => isClassicLabel(label));
+  if (!isClassic) given.push([VERBATIM, 'true']);
+  if (!isInstance(instance)) given.push(['instance', instance]);
+  const ownMetric = isClassic ? OWN_METRICS.get(name) : undefined;
+  const own = given
     .map(([label, value]) => [ownMetric === undefined ? label : (OWN_LABELS.get(label) ?? label), value] as const)
-    .filter(([, value]) => value !== '')
-    .sort(([a], [b]) => (a < b ? -1 : 1));
+    .sort(([a], [b]) => (a === b ? 0 : a < b ? -1 : 1));
   const series = ownMetric === undefined ? foreignSeries(name, type) : { metric: ownMetric, ...hostMetrics[ownMetric] };
   const { metric, unit, kind } = series;
-  return { host: instance ?? '', series: { metric, labels: Object.fromEntries(own), unit, kind } };
+  return { host: instance, series: { metric, labels: Object.fromEntries(own), unit, kind } };
 }
+
+/** The names that any series may have, and that `toPromqlLabels` leaves as they are. */
+const CLASSIC_METRIC = /^[A-Za-z_:][\w:]{0,199}$/;
+const isClassicLabel = (name: string): boolean => /^[A-Za-z_]\w{0,199}$/.test(name) && name !== VERBATIM;
 
 const OWN_METRICS: ReadonlyMap<string, HostMetric> = new Map(
   Object.entries(hostMetrics).map(([metric, { unit, kind }]) => [

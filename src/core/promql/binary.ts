@@ -20,6 +20,7 @@ import {
   stepUnits,
 } from './samples.ts';
 import { type Binary, COMPARISONS, type Matching } from './syntax.ts';
+import { withoutRepeatedInfo } from './target-info.ts';
 
 type Operator = Pick<Binary, 'op' | 'bool'>;
 
@@ -142,6 +143,8 @@ export function* combine(
   const [manySide, oneSide] = isSwapped ? [right, left] : [left, right];
   const matchOf = matchKey(matching);
   const oneGroups = yield* group(oneSide, matchOf);
+  for (const [key, { match, series }] of oneGroups)
+    if (series.length > 1) oneGroups.set(key, { match, series: yield* withoutRepeatedInfo(series, matching.include) });
   yield* checkUnique(oneGroups.values(), isSwapped ? 'left' : 'right');
   const manyGroups = yield* group(manySide, matchOf);
   // As in Prometheus, fill_left applies to the "many" side, even with group_right.

@@ -1,20 +1,25 @@
 // Reads OpenTelemetry's protocol for metrics (OTLP), as programs and collectors send it.
 //
-//   host        host.name of the resource, or else service.instance.id or service.name
-//   labels      the attributes of the data point; `job` is the service, as in Prometheus
-//   histogram   request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
+//   labels        the attributes of the data point, and the labels of its resource (otlp-resources.ts)
+//   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
+//   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../frame.ts';
-import type { HostId } from '../ids.ts';
+import { problemWithInstance, problemWithSeries } from '../frame-check.ts';
+import type { HostId, Millis } from '../ids.ts';
+import { hostIdFrom } from '../instances.ts';
+import { labelOf } from '../names.ts';
 import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto.ts';
-import { hostIdFrom, type Report, ReportDraft } from './reported-series.ts';
+import { STALE } from '../series/sample-record.ts';
+import { type Attributes, attributesOf, type Resource, resourcesOf } from './otlp-resources.ts';
+import { type Report, ReportDraft } from './reported-series.ts';
 
 const { AggregationTemporality } = opentelemetry.proto.collector.metrics.v1;
 type Otlp = typeof opentelemetry.proto.collector.metrics.v1;
 type Metrics = InstanceType<Otlp['ExportMetricsServiceRequest']>;
 type Metric = opentelemetry.proto.collector.metrics.v1.IMetric;
-type Attributes = readonly opentelemetry.proto.collector.metrics.v1.IKeyValue[] | null | undefined;
-type AnyValue = opentelemetry.proto.collector.metrics.v1.IAnyValue;
+type Labels = SeriesDefinition['labels'];
+type Named = Omit<SeriesDefinition, 'labels'>;
 
 interface DataPoint {
   readonly attributes?: Attributes;
@@ -26,38 +31,40 @@ interface Distribution extends DataPoint {
   readonly sum?: number | null;
 }
 
+/** One of the samples that a data point becomes. */
+type Sample = readonly [series: Named, value: number, more?: Labels];
+
 const NO_RECORDED_VALUE = 1;
 const NANOS_PER_MS = 1e6;
+/** `target_info` has one sample in this time. PromQL looks back five times as far. */
+const INFO_EVERY_MS = 60_000;
 
+const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_VALUE) !== 0;
+
+/** `rejected` counts data points. */
 export function reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>): Report {
   const draft = new ReportDraft();
-  for (const { resource, scopeMetrics } of resourceMetrics) {
-    const reader = new ResourceReader(draft, resource?.attributes);
-    for (const { metrics } of scopeMetrics ?? []) for (const metric of metrics ?? []) reader.read(metric);
+  for (const resource of resourcesOf(resourceMetrics)) {
+    const reader = new ResourceReader(draft, resource);
+    for (const metric of resource.metrics) reader.read(metric);
+    reader.addInfo();
   }
   return draft.finish();
 }
 
-/** Reads the metrics of one resource, which is usually a process. */
 class ResourceReader {
   readonly #draft: ReportDraft;
+  readonly #resource: Resource;
   readonly #host: HostId;
-  readonly #labels: Readonly<Record<string, string>>;
+  readonly #problem: string;
+  /** The time of the first point in each interval of `INFO_EVERY_MS`. */
+  readonly #infoTimes = new Map<number, Millis>();
 
-  constructor(draft: ReportDraft, attributes: Attributes) {
-    const resource = attributesOf(attributes);
-    const {
-      'service.name': service = '',
-      'service.namespace': namespace = '',
-      'service.instance.id': instance = '',
-    } = resource;
-    const host = resource['host.name'] || instance || service || 'opentelemetry';
+  constructor(draft: ReportDraft, resource: Resource) {
     this.#draft = draft;
-    this.#host = hostIdFrom(host);
-    this.#labels = {
-      ...(service === '' ? {} : { job: namespace === '' ? service : `${namespace}/${service}` }),
-      ...(instance === '' || instance === host ? {} : { 'service.instance.id': instance }),
-    };
+    this.#resource = resource;
+    this.#host = hostIdFrom(resource.instance);
+    this.#problem = problemWithInstance(resource.instance);
   }
 
   read(metric: Metric): void {
@@ -70,22 +77,30 @@ class ResourceReader {
       const advice = 'set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative in the program that sends it';
       return this.#draft.reject(points.length, `${name} has only the change since the last report; ${advice}`);
     }
-    for (const point of gauge?.dataPoints ?? [])
-      this.#add(plain(metric, 'gauge'), point, point.asDouble ?? point.asInt);
-    for (const point of sum?.dataPoints ?? [])
-      this.#add(plain(metric, sum?.isMonotonic ? 'counter' : 'gauge'), point, point.asDouble ?? point.asInt);
+    const series = plain(metric, sum?.isMonotonic ? 'counter' : 'gauge');
+    for (const point of (gauge ?? sum)?.dataPoints ?? []) {
+      const value = point.asDouble ?? point.asInt ?? (isStale(point) ? STALE : null);
+      if (value === null) this.#draft.reject(1, `a data point of ${name} has no value; set asDouble or asInt`);
+      else this.#add(point, [[series, value]]);
+    }
     for (const point of histogram?.dataPoints ?? []) {
+      const [bucket, bounds, counts] = [part(metric, '_bucket'), point.explicitBounds ?? [], point.bucketCounts ?? []];
+      if (counts.length !== bounds.length + 1 && counts.length > 0) {
+        const found = `${counts.length} bucketCounts and ${bounds.length} explicitBounds`;
+        this.#draft.reject(1, `a data point of ${name} has ${found}; it needs one count more than bounds`);
+        continue;
+      }
       let below = 0;
-      (point.bucketCounts ?? []).forEach((count, at) => {
-        below += count;
-        this.#add(part(metric, '_bucket'), point, below, { le: String(point.explicitBounds?.[at] ?? '+Inf') });
-      });
-      this.#addTotals(metric, point);
+      const buckets = (counts.length > 0 || isStale(point) ? [...bounds, '+Inf'] : []).map(
+        (bound, at): Sample => [bucket, (below += counts[at] ?? 0), { le: String(bound) }],
+      );
+      this.#add(point, [...buckets, ...totals(metric, point)]);
     }
     for (const point of summary?.dataPoints ?? []) {
-      for (const { quantile, value } of point.quantileValues ?? [])
-        this.#add(plain(metric, 'gauge'), point, value, { quantile: String(quantile ?? 0) });
-      this.#addTotals(metric, point);
+      const quantiles = (point.quantileValues ?? []).map(
+        ({ quantile, value }): Sample => [series, value ?? 0, { quantile: String(quantile ?? 0) }],
+      );
+      this.#add(point, [...quantiles, ...totals(metric, point)]);
     }
     this.#draft.reject(
       exponentialHistogram?.dataPoints?.length ?? 0,
@@ -93,48 +108,65 @@ class ResourceReader {
     );
   }
 
-  #addTotals(metric: Metric, point: Distribution): void {
-    this.#add(part(metric, '_count'), point, point.count);
-    if (typeof point.sum === 'number') this.#add(part(metric, '_sum'), point, point.sum);
+  /** As in Prometheus, a resource that has nothing but its name gets none. */
+  addInfo(): void {
+    const { service, info } = this.#resource;
+    if (this.#infoTimes.size === 0 || Object.keys(info).every((name) => name === 'host.name')) return;
+    const definition = { metric: 'target_info', labels: labelsOf(info, service), unit: '', kind: 'gauge' } as const;
+    const times = [...this.#infoTimes.values()].sort((a, b) => a - b);
+    if (problemWithSeries(definition) === '')
+      this.#draft.series.push({ host: this.#host, definition, times, values: times.map(() => 1), isUncounted: true });
   }
 
-  #add(
-    series: Omit<SeriesDefinition, 'labels'>,
-    point: DataPoint,
-    value: number | null | undefined,
-    more: Readonly<Record<string, string>> = {},
-  ): void {
-    if (((point.flags ?? 0) & NO_RECORDED_VALUE) !== 0) return;
-    const all = Object.entries({ ...this.#labels, ...attributesOf(point.attributes), ...more });
-    // In PromQL, an empty label is the same as none.
-    const labels = all.filter(([, text]) => text !== '');
-    this.#draft.add({
+  /** Adds all samples of a point, or none. */
+  #add(point: DataPoint, samples: readonly Sample[]): void {
+    const { service, identity } = this.#resource;
+    const own = attributesOf(point.attributes);
+    // An attribute of the point must not hide the one that keeps its resource apart.
+    const kept = Object.entries(identity).map(([name, text]) => [
+      (labelOf(own, name) ?? text) === text ? name : `resource.${name}`,
+      text,
+    ]);
+    const common: Labels = { ...Object.fromEntries(kept), ...service, ...own };
+    const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
+    const all = samples.map(([series, value, more = {}], at) => ({
       host: this.#host,
-      definition: { ...series, labels: Object.fromEntries(labels.sort(([a], [b]) => (a < b ? -1 : 1))) },
-      times: [Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS)],
-      values: [value ?? 0],
-    });
+      definition: { ...series, labels: labelsOf(common, more) },
+      times: [time],
+      values: [isStale(point) ? STALE : value],
+      isUncounted: at > 0,
+    }));
+    const problem = all.reduce((found, { definition }) => found || problemWithSeries(definition), this.#problem);
+    if (problem !== '') return this.#draft.reject(1, problem);
+    for (const series of all) this.#draft.series.push(series);
+    if (isStale(point)) return;
+    const interval = Math.floor(time / INFO_EVERY_MS);
+    this.#infoTimes.set(interval, Math.min(time, this.#infoTimes.get(interval) ?? time));
   }
+}
+
+/** In PromQL, an empty label is the same as none. */
+const labelsOf = (some: Labels, more: Labels): Labels =>
+  Object.fromEntries(
+    Object.entries({ ...some, ...more })
+      .filter(([, text]) => text !== '')
+      .sort(([a], [b]) => (a < b ? -1 : 1)),
+  );
+
+function totals(metric: Metric, point: Distribution): Sample[] {
+  const count: Sample = [part(metric, '_count'), point.count ?? 0];
+  return typeof point.sum === 'number' || isStale(point) ? [count, [part(metric, '_sum'), point.sum ?? 0]] : [count];
 }
 
 /** A name without a dot is stored as Prometheus writes it (core/prometheus/names.ts). */
-function plain({ name, unit }: Metric, kind: SeriesKind): Omit<SeriesDefinition, 'labels'> {
-  const series = { metric: name ?? '', unit: unit ?? '', kind };
+function plain({ name, unit, gauge }: Metric, kind: SeriesKind): Named {
+  // Sums that may fall and quantiles are stored as gauges. With the unit 1, they would be taken for ratios.
+  const isCount = unit === '1' && kind === 'gauge' && !gauge;
+  const series = { metric: name ?? '', unit: isCount ? '' : (unit ?? ''), kind };
   return series.metric.includes('.') ? series : { ...series, metric: prometheusName(series) };
 }
 
-function part({ name, unit }: Metric, suffix: '_bucket' | '_count' | '_sum'): Omit<SeriesDefinition, 'labels'> {
+function part({ name, unit }: Metric, suffix: '_bucket' | '_count' | '_sum'): Named {
   const metric = prometheusName({ metric: name ?? '', unit: unit ?? '', kind: 'counter' }, suffix);
   return { metric, unit: suffix === '_sum' ? (unit ?? '') : '', kind: 'counter' };
-}
-
-const attributesOf = (attributes: Attributes): Record<string, string> =>
-  Object.fromEntries((attributes ?? []).map(({ key, value }) => [labelName(key ?? ''), textOf(value)]));
-
-const labelName = (key: string): string => key.replaceAll(/[^A-Za-z0-9_.:/-]/g, '_').replace(/^(?=[^A-Za-z_])/, '_');
-
-function textOf(value: AnyValue | null | undefined): string {
-  const { stringValue, boolValue, intValue, doubleValue, arrayValue } = value ?? {};
-  if (arrayValue) return JSON.stringify((arrayValue.values ?? []).map(textOf));
-  return String(stringValue ?? boolValue ?? intValue ?? doubleValue ?? '');
 }

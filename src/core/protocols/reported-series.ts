@@ -1,10 +1,9 @@
 // Samples that another program reports in a protocol of its own, such as Prometheus's remote write.
 import type { SeriesDefinition } from '../frame.ts';
-import { type HostId, parseReportedHostId } from '../ids.ts';
-import { VedetteError } from '../errors.ts';
+import type { HostId } from '../ids.ts';
 import { problemWithSeries } from '../frame-check.ts';
-import { hash32 } from '../hash.ts';
-import { NO_HOST } from '../own-hosts.ts';
+
+export { hostIdFrom } from '../instances.ts';
 
 export interface ReportedSeries {
   readonly host: HostId;
@@ -13,6 +12,8 @@ export interface ReportedSeries {
   readonly times: readonly number[];
   /** One for each time. */
   readonly values: readonly number[];
+  /** True if its samples do not count when they are refused. OTLP counts data points, and one point may become many series. */
+  readonly isUncounted?: boolean;
 }
 
 /** The series of a request, and the number of samples that were rejected. */
@@ -45,20 +46,5 @@ export class ReportDraft {
 
   finish(): Report {
     return { series: this.series, rejected: this.#rejected, reason: this.#reason };
-  }
-}
-
-/**
- * Turns any text into a host id. Characters that are not allowed become `_`, and a hash then keeps different texts apart. An empty text
- * becomes `NO_HOST`.
- */
-export function hostIdFrom(text: string): HostId {
-  if (text === '') return NO_HOST;
-  try {
-    return parseReportedHostId(text);
-  } catch (error) {
-    if (!(error instanceof VedetteError)) throw error;
-    const allowed = text.replace(/[^A-Za-z0-9._:\-@/]/g, '_').slice(0, 119);
-    return parseReportedHostId(`${allowed}-${hash32(text).toString(16)}`);
   }
 }

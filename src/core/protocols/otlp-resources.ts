@@ -1,0 +1,142 @@
+// Gives each resource of an OTLP request its host and labels. A resource is what the metrics are about: a process, a container, a database.
+//
+//   host     host.name, or else service.instance.id or service.name
+//   labels   `job` is the service, as in Prometheus. Attributes that may tell the resource from others of its host are labels, too.
+//
+// Resources may come in separate requests, so the labels must follow from a resource alone. Only if two resources of a request would still
+// share a series, the attributes in which they differ are added.
+import { cached } from '../cached.ts';
+import { hash32 } from '../hash.ts';
+import { isInstance } from '../instances.ts';
+import { limits } from '../limits.ts';
+import { isLabelName, isUnicode, labelOf, sortedLabels } from '../names.ts';
+import type { opentelemetry } from '../proto.ts';
+
+type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;
+type AnyValue = opentelemetry.proto.collector.metrics.v1.IAnyValue;
+type Labels = Readonly<Record<string, string>>;
+export type Attributes = readonly opentelemetry.proto.collector.metrics.v1.IKeyValue[] | null | undefined;
+
+export interface Resource {
+  /** The name of its host. */
+  readonly instance: string;
+  /** `job` and `service.instance.id`. */
+  readonly service: Labels;
+  /** The attributes that all its series have. */
+  readonly identity: Labels;
+  /** The attributes for `target_info`, without those in `service`. */
+  readonly info: Labels;
+  readonly metrics: readonly opentelemetry.proto.collector.metrics.v1.IMetric[];
+}
+
+/** These describe the program. Its processes differ in `process.pid`. */
+const OF_PROGRAM = /^(?:telemetry\.|process\.(?:runtime\.|executable\.|command|owner$))/;
+/** These are the same for everything with one `host.name`. */
+const OF_HOST = /^(?:host|os)\.|^cloud\.(?:provider|platform|region|availability_zone|account\.id)$/;
+
+const { labelsMax, labelValueMax } = limits.frames;
+/** Leaves 64 labels for a data point, beside the two of the service, and `le`. */
+const IDENTITY_MAX = labelsMax - 64 - 3;
+
+export function resourcesOf(request: readonly ResourceMetrics[]): Resource[] {
+  const resources = request.map(resourceOf);
+  const added = new Map<Resource, Set<string>>();
+  for (const rivals of sharingSeries(resources)) {
+    const differing = differingAttributes(rivals);
+    for (const resource of rivals) for (const name of differing) cached(added, resource, () => new Set()).add(name);
+  }
+  return resources.map((resource) => {
+    const more = Object.entries(resource.info).filter(([name]) => added.get(resource)?.has(name));
+    const identity = storable({ ...resource.identity, ...Object.fromEntries(more) });
+    return { ...resource, identity, info: { ...shortened(resource.info), ...identity } };
+  });
+}
+
+function resourceOf({ resource, scopeMetrics }: ResourceMetrics): Resource {
+  const {
+    'service.name': name = '',
+    'service.namespace': namespace = '',
+    'service.instance.id': id = '',
+    ...others
+  } = attributesOf(resource?.attributes);
+  const hostName = others['host.name'] ?? '';
+  const instance = hostName || id || name || 'opentelemetry';
+  const service = {
+    ...(name === '' ? {} : { job: namespace === '' ? name : `${namespace}/${name}` }),
+    ...(id === '' || id === instance ? {} : { 'service.instance.id': id }),
+  };
+  const all = { ...others, ...(name === '' ? { 'service.namespace': namespace } : {}) };
+  const info = sortedLabels(Object.fromEntries(Object.entries(all).filter(([, text]) => text !== '')));
+  // OpenTelemetry demands that the id of an instance is unique in its service.
+  const isUnique = name !== '' && id !== '';
+  const identity = Object.entries(isUnique ? {} : info).filter(
+    ([key]) => !OF_PROGRAM.test(key) && !(hostName !== '' && OF_HOST.test(key)),
+  );
+  const metrics = (scopeMetrics ?? []).flatMap((scope) => scope.metrics ?? []);
+  return { instance, service, identity: Object.fromEntries(identity), info, metrics };
+}
+
+/** The groups of resources that have the same host and labels, and a metric in common. */
+function sharingSeries(resources: readonly Resource[]): Resource[][] {
+  const byLabels = new Map<string, Map<string, Set<Resource>>>();
+  for (const resource of resources) {
+    const { instance, service, identity, metrics } = resource;
+    const byMetric = cached(byLabels, JSON.stringify([instance, service, identity]), () => new Map());
+    for (const { name } of metrics) cached(byMetric, name ?? '', () => new Set()).add(resource);
+  }
+  return [...byLabels.values()].flatMap((byMetric) => {
+    const shared = [...byMetric.values()].filter(({ size }) => size > 1);
+    return shared.length === 0 ? [] : [[...new Set(shared.flatMap((group) => [...group]))]];
+  });
+}
+
+function differingAttributes(resources: readonly Resource[]): Set<string> {
+  const first = resources[0]?.info ?? {};
+  const agreeing = new Map<string, number>();
+  for (const { info } of resources)
+    for (const [name, text] of Object.entries(info))
+      agreeing.set(name, (agreeing.get(name) ?? 0) + Number(labelOf(first, name) === text));
+  return new Set([...agreeing].flatMap(([name, count]) => (count < resources.length ? [name] : [])));
+}
+
+/** Attributes beyond the limits must not cost the samples of their resource. A hash stands for them. */
+function storable(attributes: Labels): Labels {
+  const all = Object.entries(sortedLabels(attributes));
+  const valid = all.filter(([name, text]) => isLabelName(name) && isInstance(text));
+  if (valid.length === all.length && all.length <= IDENTITY_MAX) return attributes;
+  const text = JSON.stringify(all);
+  const hash = [text, `${text.length} ${text}`].map((part) => hash32(part).toString(16).padStart(8, '0')).join('');
+  return { ...Object.fromEntries(valid.slice(0, IDENTITY_MAX - 1)), 'resource.hash': hash };
+}
+
+/** The first 64 attributes that can be labels. A value that is too long, such as the arguments of a Java program, ends with `…`. */
+function shortened(attributes: Labels): Labels {
+  const cut = (text: string) => `${text.slice(0, labelValueMax - 1).replace(/\p{Surrogate}$/u, '')}…`;
+  const valid = Object.entries(attributes).filter(([name, text]) => isLabelName(name) && isUnicode(text));
+  return Object.fromEntries(valid.slice(0, 64).map(([name, text]) => [name, isInstance(text) ? text : cut(text)]));
+}
+
+/** If several keys give the same name, their values are joined in the order of the keys, as Prometheus does. */
+export function attributesOf(attributes: Attributes): Record<string, string> {
+  const byKey = new Map((attributes ?? []).map(({ key, value }) => [key ?? '', textOf(value)]));
+  const byName = new Map<string, string>();
+  for (const key of [...byKey.keys()].sort()) {
+    const [name, text] = [labelName(key), byKey.get(key) ?? ''];
+    byName.set(name, byName.has(name) ? `${byName.get(name)};${text}` : text);
+  }
+  return Object.fromEntries(byName);
+}
+
+/** Attributes do not take the names that mean something else in a stored series. */
+const labelName = (key: string): string =>
+  key
+    .replaceAll(/[^A-Za-z0-9_.:/-]/g, '_')
+    .replace(/^(?=\d)/, 'key_')
+    .replace(/^(?=[^A-Za-z_])/, '_')
+    .replace(/^(?=__(?:name|utf8|proto)__$)/, 'exported_');
+
+function textOf(value: AnyValue | null | undefined): string {
+  const { stringValue, boolValue, intValue, doubleValue, arrayValue } = value ?? {};
+  if (arrayValue) return JSON.stringify((arrayValue.values ?? []).map(textOf));
+  return String(stringValue ?? boolValue ?? intValue ?? doubleValue ?? '');
+}
