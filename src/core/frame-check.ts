@@ -285,15 +285,7 @@ function checkLabels(
 }
 
 /** Returns the reason why a series cannot be stored, or ''. */
-export const problemWithSeries = (series: SeriesDefinition): string =>
-  problemOf(() => {
-    checkDefinition(series);
-    // Counting bytes is slow, and a unit of UTF-16 has at most three.
-    let length = series.metric.length + series.unit.length;
-    for (const [name, value] of Object.entries(series.labels)) length += name.length + value.length;
-    if (4 * length > seriesBytesMax && seriesBytes([series]) > seriesBytesMax)
-      throw new Refusal('over_limit', `the labels of ${series.metric} are larger than ${sizeText(seriesBytesMax)}`);
-  });
+export const problemWithSeries = (series: SeriesDefinition): string => problemOf(() => checkDefinition(series));
 
 /** Returns the reason why no host can have this name, or ''. */
 export const problemWithInstance = (name: string): string => problemOf(() => checkText(name, 'the name', 'the host'));

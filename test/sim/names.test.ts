@@ -133,12 +133,13 @@ test('a series beyond a limit is refused with a reason, and the others are store
     [labelsWith(81, 'v'), /bad has 81 labels; the maximum is 80/],
     [{ a: 'v'.repeat(4_097) }, /label a of bad is longer than 4096 characters/],
     [{ instance: 'v'.repeat(4_097) }, /label instance of bad is longer than 4096 characters/],
-    [labelsWith(64, '数'.repeat(4_096)), /the labels of bad are larger than 352 KiB/],
+    [labelsWith(64, '😀'.repeat(4_096)), /larger than 896 KiB/],
     [{ '': 'v' }, /a name cannot be empty/],
   ];
   const largest = { __name__: 'good', instance: 'h', ...labelsWith(64, 'v'.repeat(4_096)) };
   for (const [labels, reason] of cases) {
-    const { text } = await write(cluster, [{ __name__: 'bad', instance: 'h', ...labels }, largest]);
+    const { status, text } = await write(cluster, [{ __name__: 'bad', instance: 'h', ...labels }, largest]);
+    assert.is(status, 400, text);
     assert.match(text, reason);
     assert.match(text, /1 sample was not stored/);
   }
@@ -242,7 +243,11 @@ test('OTLP has the names that Prometheus gives it', async () => {
     { 'host.name': '数据库 1' },
     { name: 'queue.jobs', unit: '1', sum: points(now, { asInt: 1, attributes }) },
     { name: 'cache.hits', unit: '1', gauge: points(now, { asDouble: 2 }) },
-    { name: 'batch', unit: '1', summary: points(now, { quantileValues: [{ quantile: 0.5, value: 3 }], count: 4, sum: 5 }) },
+    {
+      name: 'batch',
+      unit: '1',
+      summary: points(now, { quantileValues: [{ quantile: 0.5, value: 3 }], count: 4, sum: 5 }),
+    },
   ]);
   const instance = '数据库 1';
   assert.equal(await promql(cluster, `{instance="${instance}", __name__!="target_info"}`), [
@@ -260,6 +265,7 @@ test('OTLP counts refused data points, and stores no value that was not sent', a
   const host = { 'host.name': 'web-1', 'os.type': 'linux' };
   const buckets = { count: 3, sum: 1, bucketCounts: [1, 1, 1], explicitBounds: [1, 2] };
   const cases: [metric: object, reason: RegExp][] = [
+    [{ histogram: points(now - 30 * 3_600_000, buckets) }, /is 30 h old/],
     [{ gauge: points(now, {}) }, /a data point of bad has no value/],
     [{ histogram: points(now, { ...buckets, attributes: attributesOf({ a: 'x'.repeat(5_000) }) }) }, /is longer than/],
     [{ histogram: points(now, { ...buckets, explicitBounds: [1] }) }, /3 bucketCounts and 1 explicitBounds/],

@@ -7,6 +7,7 @@
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import type { AcceptedTimes, InternSchema } from '../../core/frame-check.ts';
 import type { HostId } from '../../core/ids.ts';
+import { formerHostId } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { opentelemetry, vedette } from '../../core/proto.ts';
 import { decodeInParts } from '../../core/proto-parts.ts';
@@ -96,9 +97,10 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
 
   function* recordsOf({ read, showsLife }: Request, batch: SampleBatch): Work<Records> {
     yield* read(batch);
-    if (showsLife) hosts.note(batch, clock.monotonic());
+    const takesRecords = sink.takesRecords();
+    if (showsLife) hosts.note(batch, clock.monotonic(), takesRecords ? undefined : formerHostId);
     const samples = yield* batch.records(intern);
-    if (sink.takesRecords()) return { rows: [], samples };
+    if (takesRecords) return { rows: [], samples };
     const rows = yield* oldRowsOf(samples, intern, (count, reason) => {
       batch.accepted -= count;
       batch.reject(count, reason);

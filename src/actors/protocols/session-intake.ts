@@ -6,7 +6,6 @@ import { unavailable } from '../../core/errors.ts';
 import type { HostRows } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
-import { isOldHostId } from '../../core/protocols/old-rows.ts';
 import { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
 import { seriesToProto, unpack } from '../../core/series-codec.ts';
 import { whenAborted } from '../../streams/run-work.ts';
@@ -46,7 +45,7 @@ export function createSessionIntake(ports: ReporterPorts): SampleIntake {
     name: 'protocols',
     // Other programs report at any interval. So their hosts never become stale (alive, but without new rows), only offline.
     hello: { agentId, version, intervalMs: blockIdleMs },
-    hostsAlive: () => hosts.alive(clock.monotonic()).filter(isOldHostId),
+    hostsAlive: () => hosts.alive(clock.monotonic()),
     rows: { openBatcher, ackThrough, refused },
   });
 

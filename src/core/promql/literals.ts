@@ -80,5 +80,5 @@ export function unquote(text: string): string | null {
     else return null;
     at += 1 + (octal?.length ?? (x === undefined ? (u?.length ?? 1) : 3));
   }
-  return new TextDecoder().decode(Uint8Array.from(bytes));
+  return new TextDecoder('utf-8', { ignoreBOM: true }).decode(Uint8Array.from(bytes));
 }

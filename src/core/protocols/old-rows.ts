@@ -1,9 +1,12 @@
 // Turns records into rows that release 0.1.0 can read, for the time of a rolling upgrade. Series share rows only if they have the same
-// times, so no row is padded. Rows cannot hold NaN or stale markers; these are left out.
+// times, so no row is padded. Rows cannot hold NaN or stale markers; these are left out. Hosts and series get the names that they
+// have in that release, because its brokers still take samples and answer queries.
 import { cached } from '../cached.ts';
 import type { HostRows, SampleRecord, SeriesDefinition } from '../frame.ts';
 import type { InternSchema } from '../frame-check.ts';
 import type { Millis } from '../ids.ts';
+import { formerHostId } from '../instances.ts';
+import { isVerbatim, VERBATIM } from '../names.ts';
 import { pack } from '../series-codec.ts';
 import { isMeasured, timeAt } from '../series/sample-record.ts';
 import type { Work } from '../work.ts';
@@ -15,15 +18,12 @@ interface Column {
 }
 
 // The limits of release 0.1.0. They must not follow ours.
-const HOST_ID = /^[A-Za-z0-9._:\-@/]{1,128}$/;
 const METRIC_NAME = /^[A-Za-z_:][A-Za-z0-9_.:/-]{0,199}$/;
 const LABEL_NAME = /^[A-Za-z_][A-Za-z0-9_.:/-]{0,199}$/;
 const LABELS_MAX = 32;
 const TEXT_MAX = 1_000;
 /** A request ends in the middle of a block. With short runs of columns, most runs are whole, so their schemas repeat. */
 const RUN_COLUMNS = 64;
-
-export const isOldHostId = (host: string): boolean => HOST_ID.test(host);
 
 /** @param reject is called for the samples of each series that release 0.1.0 would refuse. */
 export function* oldRowsOf(
@@ -33,10 +33,10 @@ export function* oldRowsOf(
 ): Work<HostRows[]> {
   const rows: HostRows[] = [];
   for (const record of records) {
-    const { host } = record;
+    const host = formerHostId(record.host);
     const groups = new Map<string, Column[]>();
     for (const [number, column] of columnsOf(record)) {
-      const problem = problemOf(host, column.definition);
+      const problem = problemOf(column.definition);
       if (problem === '')
         cached(groups, `${Math.floor(number / RUN_COLUMNS)} ${column.times.join()}`, () => []).push(column);
       else reject(column.times.length, `${problem}; that needs all brokers to be newer than release 0.1.0`);
@@ -58,16 +58,21 @@ function columnsOf(record: SampleRecord): [number, Column][] {
     const number = record.columns[at] ?? 0;
     const definition = record.schema.series[number];
     if (!isMeasured(value) || definition === undefined) return;
-    const column = cached(columns, number, () => ({ definition, times: [], values: [] }));
+    const column = cached(columns, number, () => ({ definition: unmarked(definition), times: [], values: [] }));
     column.times.push(timeAt(record, at));
     column.values.push(value);
   });
   return [...columns].sort(([a], [b]) => a - b);
 }
 
-function problemOf(host: string, { metric, labels, unit }: SeriesDefinition): string {
+function unmarked(definition: SeriesDefinition): SeriesDefinition {
+  if (!isVerbatim(definition.labels)) return definition;
+  const { [VERBATIM]: _, ...labels } = definition.labels;
+  return { ...definition, labels };
+}
+
+function problemOf({ metric, labels, unit }: SeriesDefinition): string {
   const entries = Object.entries(labels);
-  if (!isOldHostId(host)) return `${metric} has the host ${JSON.stringify(host)}`;
   if (!METRIC_NAME.test(metric)) return `a metric is called ${JSON.stringify(metric)}`;
   if (entries.length > LABELS_MAX) return `${metric} has more than ${LABELS_MAX} labels`;
   if (unit.length > TEXT_MAX) return `the unit of ${metric} is longer than ${TEXT_MAX} characters`;

@@ -129,10 +129,12 @@ export class SampleBatch {
   /** Adds series that are already decoded. */
   *addReport({ series, rejected, reason }: Report): Work<void> {
     this.reject(rejected, reason);
-    for (const { host, definition, times, values } of series) {
+    for (const { host, definition, times, values, isUncounted } of series) {
+      const before = [this.rejected, this.reason] as const;
       const known = this.learn(host, definition);
       if (typeof known === 'string') this.reject(times.length, known);
       else for (let at = 0; at < times.length; at++) this.add(known, times[at] ?? 0, values[at] ?? Number.NaN);
+      if (isUncounted === true) [this.rejected, this.reason] = before;
       const bytes = typeof known === 'string' ? 0 : known.shared.bytes;
       this.countLabels(bytes);
       yield unitsToLearn(bytes) + 5 * times.length;
