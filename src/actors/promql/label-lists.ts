@@ -20,7 +20,7 @@ export const asLabelList = (selection: Selection, name: string | null): Selectio
 export const isLabelList = ({ fn, parameters }: Selection): boolean => fn === 'series' && parameters.length > 0;
 
 /** @throws VedetteError INVALID_ARGUMENT if the list is too long. */
-export async function readLabelList(request: HostSeriesRequest): Promise<FoundSeries> {
+export async function readLabelList(request: HostSeriesRequest, signal?: AbortSignal): Promise<FoundSeries> {
   const { shards, selection, selector, reader, pace } = request;
   const name = selection.parameters[0] === VALUES ? (selection.matchers.at(-1)?.label ?? null) : null;
   const { seriesMax } = limits.promql;
@@ -33,13 +33,12 @@ export async function readLabelList(request: HostSeriesRequest): Promise<FoundSe
   }
   await addHostSeries(request, {
     listsOnly: true,
-    found: [],
     *add(host, labels) {
       add(labelTexts({ ...labels, ...instanceOf(host) }, name));
       yield 100;
     },
   });
-  const listed = await reader.labels(shards, { selector, ...rangeOf(selection) }, name, pace);
+  const listed = await reader.labels(shards, { selector, signal, ...rangeOf(selection) }, name, pace);
   for await (const batch of listed.batches) add(batch);
   const none = { values: new Float64Array(0), has: new Uint8Array(0) };
   const series = Array.from(texts, (text) => ({ labels: name === null ? { [text]: '' } : { [name]: text }, ...none }));

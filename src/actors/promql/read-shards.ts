@@ -15,6 +15,7 @@ import { createPace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
 import { addHostSeries } from './host-series.ts';
 import { isLabelList, readLabelList } from './label-lists.ts';
+import { createPartialAggregates } from './partial-aggregates.ts';
 import { type Computation, computationFor, rangeOf, thinningsFor } from './thinning.ts';
 
 export interface ReadShardsPorts {
@@ -33,8 +34,8 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
-    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace });
-    const query = { selector, ...rangeOf(selection) };
+    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace }, signal);
+    const query = { selector, signal, ...rangeOf(selection) };
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
     function* addAll(batch: readonly (HostSeries | HostSamples)[], computation?: Computation): Work<void> {
       for (const series of batch)
@@ -44,19 +45,18 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
     if (results.listsOnly) {
       const listed = await reader.series(shards, query, pace);
       for await (const batch of listed.batches) await runPaced(addAll(batch), pace);
-      return { series: results.found, missingThroughMs: listed.missingThroughMs(), isThinned: false };
+      return { series: await runPaced(results.series(), pace), missingThroughMs: listed.missingThroughMs(), isThinned: false };
     }
     const read = await reader.samples(shards, { ...query, thinnings: thinningsFor(selection) }, pace);
     const computation = computationFor(selection, read.thinning);
     for await (const batch of read.batches) await runPaced(addAll(batch, computation), pace);
-    return { series: results.found, missingThroughMs: read.missingThroughMs(), isThinned: computation.isThinned };
+    return { series: await runPaced(results.series(), pace), missingThroughMs: read.missingThroughMs(), isThinned: computation.isThinned };
   };
 }
 
 export interface Results {
   /** True if the request needs only labels. */
   readonly listsOnly: boolean;
-  readonly found: readonly SelectedSeries[];
   /** @throws VedetteError INVALID_ARGUMENT at a limit. */
   add(host: HostId, labels: Labels, samples: Samples, computation?: Computation): Work<void>;
 }
@@ -70,19 +70,24 @@ function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostI
   return Number.POSITIVE_INFINITY;
 }
 
-function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): Results {
+function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): Results & { series(): Work<SelectedSeries[]> } {
   const found: SelectedSeries[] = [];
-  let [samples, values] = [0, 0];
+  const { grouping, steps } = selection;
+  const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);
+  const asAsked = computationFor(selection, null);
+  let [series, samples, values] = [0, 0, 0];
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
   return {
     listsOnly: selection.fn === 'series',
-    found,
-    *add(host, labels, all, { fn, rangeMs, scale } = computationFor(selection, null)) {
+    *series() {
+      return groups === null ? found : yield* groups.series();
+    },
+    *add(host, labels, all, { fn, rangeMs, scale } = asAsked) {
       samples += all.times.length;
-      const own = { ...labels, ...instanceOf(host) };
+      const own = () => ({ ...labels, ...instanceOf(host) });
       if (fn === 'samples' || fn === 'series') {
         const { times, values: numbers } = fn === 'series' ? NOTHING : all;
-        found.push({ labels: own, values: numbers, times, has: new Uint8Array(times.length).fill(1) });
+        series = found.push({ labels: own(), values: numbers, times, has: new Uint8Array(times.length).fill(1) });
         values += times.length;
         yield 100 + times.length;
       } else {
@@ -92,10 +97,13 @@ function createResults(selection: Selection, lastRowTime: (host: HostId) => Mill
         const selected = yield* selectSteps(withEnds, isAsked ? selection : { ...selection, fn, rangeMs });
         if (selected === null) return;
         if (scale !== 1) selected.values.set(selected.values.map((value) => value * scale));
-        found.push({ labels: own, values: selected.values, has: selected.has });
-        values += selection.steps.count;
+        if (groups === null) found.push({ labels: own(), values: selected.values, has: selected.has });
+        if (groups === null || groups.add(host, labels, selected)) {
+          series++;
+          values += steps.count;
+        }
       }
-      if (found.length > seriesMax)
+      if (series > seriesMax)
         throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
       if (samples > samplesMax)
         throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');

@@ -1,7 +1,7 @@
 // Warns about names in a query that nobody reports. Such a query is valid, but its empty answer looks like missing data.
 import { nearest } from '../../core/did-you-mean.ts';
 import type { Millis } from '../../core/ids.ts';
-import { matchSeries } from '../../core/names.ts';
+import { matchSeries, parseSelector } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import { toTimestamp } from './timestamps.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
@@ -41,11 +41,17 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
       return unknown
         .slice(0, WARNINGS_MAX)
         .map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
-    const series = await recentSeries(pool, now, hosts);
+    const series = await recentSeries(pool, now, hosts, '*', by.length === 0 ? 'metric' : 'series');
     if (series.length === 0) return [];
+    const selectors = metrics.slice(0, WARNINGS_MAX);
+    // A host may have 200,000 series, so only those of the metrics in question are listed.
+    const named = selectors.map((selector) => parseSelector(selector).name);
+    const wanted = series.filter(({ metric }) => by.length === 0 && named.includes(metric)).map(({ metric }) => metric);
+    const known =
+      wanted.length === 0 ? series : series.filter(({ metric }) => !wanted.includes(metric)).concat(await recentSeries(pool, now, hosts, wanted.join(), 'series'));
     const labels = [...knownHosts, ...series].flatMap((entry) => Object.keys(entry.labels));
     return [
-      ...metrics.slice(0, WARNINGS_MAX).flatMap((selector) => metricWarning(selector, series, hosts)),
+      ...selectors.flatMap((selector) => metricWarning(selector, known, hosts)),
       ...by
         .slice(0, WARNINGS_MAX)
         .filter((label) => !labels.includes(label))
@@ -56,11 +62,11 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
   }
 }
 
-async function recentSeries(pool: QueryPool, now: Millis, hosts: readonly string[]): Promise<KnownSeries[]> {
+async function recentSeries(pool: QueryPool, now: Millis, hosts: readonly string[], selectors: string, by: 'metric' | 'series'): Promise<KnownSeries[]> {
   const request = {
-    metric: '*',
+    metric: selectors,
     hostIds: [...hosts],
-    groupBy: ['series'],
+    groupBy: [by],
     function: 'count',
     startTime: toTimestamp(Math.floor((now - RECENT_MS) / 1000) * 1000),
     consistency: vedette.v1.Consistency.EVENTUAL,

@@ -36,6 +36,8 @@ export interface RowQuery extends TimeRange {
 
 export interface SeriesQuery extends TimeRange {
   readonly selector: SeriesSelector;
+  /** Ends the wait for files. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** A way to leave out samples: one value for each interval. Intervals begin at multiples of their length since 1970. */

@@ -23,11 +23,19 @@ interface Group {
   readonly members: StepSeries[];
 }
 
-type Grouping = Pick<Aggregation, 'op' | 'without' | 'labels'>;
+export type Grouping = Pick<Aggregation, 'op' | 'without' | 'labels'>;
 
-function* groupsOf(series: readonly StepSeries[], { without, labels }: Grouping): Work<Group[]> {
+/** Aggregations that can be computed from their results for parts of a group, and the sizes of these parts. */
+export const IN_PARTS: ReadonlySet<string> = new Set(['sum', 'min', 'max', 'group', 'count', 'avg']);
+
+/** Returns a function that tells whether a label separates groups. */
+export function keptLabels({ without, labels }: Grouping): (name: string) => boolean {
   const names = new Set(labels);
-  const keep = without ? (name: string) => name !== '__name__' && !names.has(name) : (name: string) => names.has(name);
+  return without ? (name) => name !== '__name__' && !names.has(name) : (name) => names.has(name);
+}
+
+function* groupsOf(series: readonly StepSeries[], grouping: Grouping): Work<Group[]> {
+  const keep = keptLabels(grouping);
   const groups = new Map<string, Group>();
   yield* each(series, labelUnits, (member) => {
     const groupLabels = filterLabels(member.labels, keep);
@@ -57,8 +65,26 @@ export function* aggregate(
   const results: StepSeries[] = [];
   for (const group of yield* groupsOf(series, grouping))
     if (SELECTING.has(op)) for (const one of yield* choose(op, group.members, numbers)) results.push(one);
+    else if ((op === 'count' || op === 'avg') && group.members.some(({ counts }) => counts !== undefined))
+      results.push(yield* accumulate('sum', yield* asTerms(op, group, steps), steps, numbers));
     else results.push(yield* accumulate(op, group, steps, numbers));
   return results;
+}
+
+/** Changes the parts of a group so that their sum is its count or average. A series without `counts` is a part by itself. */
+function* asTerms(op: 'count' | 'avg', { labels, members }: Group, steps: number): Work<Group> {
+  const totals = new Float64Array(steps);
+  const sizeAt = ({ counts, has }: StepSeries, step: number): number => (counts ?? has)[step] ?? 0;
+  yield* each(members, stepUnits, (member) => {
+    for (let step = 0; step < steps; step++) totals[step] = (totals[step] ?? 0) + sizeAt(member, step);
+  });
+  const terms = yield* mapped(members, stepUnits, (member) => ({
+    ...member,
+    values: member.values.map((value, step) =>
+      op === 'count' ? sizeAt(member, step) : value * (sizeAt(member, step) / (totals[step] ?? 1)),
+    ),
+  }));
+  return { labels, members: terms };
 }
 
 function* accumulate(op: string, { labels, members }: Group, steps: number, numbers: Float64Array): Work<StepSeries> {

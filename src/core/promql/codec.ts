@@ -7,6 +7,7 @@ import { vedette } from '../proto.ts';
 import { decodeInParts, encodeInParts } from '../proto-parts.ts';
 import { pack, unpack } from '../series-codec.ts';
 import type { Work } from '../work.ts';
+import { IN_PARTS } from './aggregate.ts';
 import type { SelectedSeries } from './evaluate.ts';
 import { seriesUnits } from './samples.ts';
 import type { Selection } from './select.ts';
@@ -21,7 +22,7 @@ export interface FoundSeries {
 }
 
 export function encodeSelection({ request, shards, readFrom }: PartRequest<Selection>): Uint8Array {
-  const { matchers, fn, parameters, rangeMs, offsetMs, atMs, steps } = request;
+  const { matchers, fn, parameters, rangeMs, offsetMs, atMs, steps, grouping } = request;
   return vedette.v1.SelectRequest.encode({
     matchers: [...matchers],
     fn,
@@ -35,6 +36,7 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
     steps: steps.count,
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
+    ...(grouping === undefined ? {} : { aggregation: grouping.op, groupsWithout: grouping.without, groupLabels: [...grouping.labels] }),
   }).finish();
 }
 
@@ -42,6 +44,7 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
 export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
   const message = vedette.v1.SelectRequest.decode(bytes);
   const { fn, parameters, rangeMs, offsetMs, hasAt, atMs, startMs, stepMs, steps, shards, readFrom } = message;
+  const { aggregation: op, groupsWithout: without, groupLabels: labels } = message;
   const { subqueryStepsMax } = limits.promql;
   if (steps > subqueryStepsMax)
     throw invalidArgument('steps', `a selection has ${steps} steps; at most ${subqueryStepsMax} are allowed`);
@@ -57,6 +60,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
       offsetMs,
       atMs: hasAt ? atMs : null,
       steps: { startMs, stepMs, count: steps },
+      ...(IN_PARTS.has(op) ? { grouping: { op, without, labels } } : {}),
     },
     shards,
     readFrom: READ_FROM[readFrom] ?? 'confirmed',
@@ -68,11 +72,12 @@ export function encodeFound({
   missing,
 }: Part<FoundSeries>): Work<Uint8Array> {
   const wrap = (some: readonly SelectedSeries[]): vedette.v1.ISelectedPart => ({
-    series: some.map(({ labels, values, has, times }) => ({
+    series: some.map(({ labels, values, has, times, counts }) => ({
       labels: { ...labels },
       values: pack(values),
       has,
       ...(times === undefined ? {} : { times: pack(times) }),
+      ...(counts === undefined ? {} : { counts: pack(counts) }),
     })),
   });
   return encodeInParts<vedette.v1.ISelectedPart, SelectedSeries>(vedette.v1.SelectedPart, series, seriesUnits, wrap, {
@@ -90,12 +95,13 @@ export function* decodeFound(bytes: Uint8Array): Work<Part<FoundSeries>> {
     vedette.v1.SelectedPart,
     bytes,
     (part) => {
-      for (const { labels, values, has, times } of part.series)
+      for (const { labels, values, has, times, counts } of part.series)
         series.push({
           labels: labels ?? {},
           values: unpack(values ?? none),
           has: has ?? none,
           ...(times?.length ? { times: unpack(times) } : {}),
+          ...(counts?.length ? { counts: unpack(counts) } : {}),
         });
     },
   );

@@ -8,7 +8,7 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { each, mapped } from '../work.ts';
-import { aggregate } from './aggregate.ts';
+import { aggregate, type Grouping, IN_PARTS } from './aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from './binary.ts';
 import { absent, callFunction, checkQuantiles, type AddWarning, onlyValues, timesOf } from './call-function.ts';
 import { typeOf } from './check.ts';
@@ -51,6 +51,8 @@ export interface SelectedSeries {
   readonly has: Uint8Array;
   /** The times of the samples, if the selection asks for all of them. */
   readonly times?: Float64Array;
+  /** Set if this is the aggregate of some series of a group (`Selection.grouping`): how many of them have a value at each step. */
+  readonly counts?: Float64Array;
 }
 
 export type QueryValue =
@@ -106,7 +108,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
 
   function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
     const found = yield selection;
-    return yield* mapped(found, 10, ({ labels, values, has }) => ({ labels, values, has, dropsName }));
+    return yield* mapped(found, 10, ({ labels, values, has, counts }) => counts === undefined ? { labels, values, has, dropsName } : { labels, values, has, dropsName, counts });
   }
 
   /** The samples of a range, for all steps together. */
@@ -166,7 +168,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     return (yield* samplesOf(inner, steps)).filter(({ times }) => times.length > 0);
   }
 
-  function* overRange(call: Call, fn: string, steps: Steps): Evaluation<StepSeries[]> {
+  function* overRange(call: Call, fn: string, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     const range = withoutParens(call.args.find((arg) => typeOf(arg) === 'matrix') ?? call);
     if (range.type !== 'range' && range.type !== 'subquery') throw new Error(`${fn} needs a range`);
     const parameters: Float64Array[] = [];
@@ -176,7 +178,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     const constants = parameters.map(([value = Number.NaN]) => value);
     const isConstant = parameters.every((values, at) => values.every((value) => Object.is(value, constants[at])));
     if (range.type === 'range' && isConstant)
-      return yield* selected(select(range.selector, steps, fn, range.rangeMs, constants), dropsName);
+      return yield* selected({ ...select(range.selector, steps, fn, range.rangeMs, constants), grouping }, dropsName);
     const { rangeMs, offsetMs, at } = range.type === 'range' ? { ...range.selector, rangeMs: range.rangeMs } : range;
     const selection = { matchers: [], fn, parameters: [], rangeMs, offsetMs, atMs: atOf({ offsetMs, at }), steps };
     // If one series would be too much, the subquery need not run.
@@ -211,9 +213,10 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
   /** The size of the intermediate results that are still needed, in values. */
   let heldValues = 0;
 
-  function* vector(expr: Expr, steps: Steps): Evaluation<StepSeries[]> {
+  /** @param grouping the aggregation that takes the result directly. */
+  function* vector(expr: Expr, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     const before = heldValues;
-    const computed = yield* computeVector(expr, steps);
+    const computed = yield* computeVector(expr, steps, grouping);
     const series: StepSeries[] = [];
     heldValues = before;
     yield* each(computed, seriesUnits, (one) => {
@@ -234,12 +237,12 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     return values;
   }
 
-  function* computeVector(expr: Expr, steps: Steps): Evaluation<StepSeries[]> {
+  function* computeVector(expr: Expr, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     switch (expr.type) {
       case 'selector':
-        return yield* selected(select(expr, steps, 'value', LOOKBACK_MS), false);
+        return yield* selected({ ...select(expr, steps, 'value', LOOKBACK_MS), grouping }, false);
       case 'paren':
-        return yield* vector(expr.expr, steps);
+        return yield* vector(expr.expr, steps, grouping);
       case 'unary': {
         const series = yield* vector(expr.expr, steps);
         return expr.op === '+'
@@ -255,18 +258,18 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
       case 'binary':
         return yield* binary(expr, steps);
       case 'call':
-        return yield* call(expr, steps);
+        return yield* call(expr, steps, grouping);
       default:
         throw new Error(`${expr.type} is not a vector`);
     }
   }
 
   function* aggregation(expr: Aggregation, steps: Steps): Evaluation<StepSeries[]> {
-    const { op, param } = expr;
+    const { op, param, without, labels } = expr;
     const text = param !== null && op === 'count_values' ? stringOf(param) : '';
     const numbers = param === null || op === 'count_values' ? NONE : yield* scalar(param, steps);
     if (op === 'quantile' && param !== null) checkQuantiles(numbers, param, note);
-    const series = yield* vector(expr.expr, steps);
+    const series = yield* vector(expr.expr, steps, IN_PARTS.has(op) ? { op, without, labels } : undefined);
     return yield* aggregate(series, expr, steps.count, numbers, text);
   }
 
@@ -317,12 +320,12 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     return first === undefined ? all(Number.NaN) : yield* onlyValues(yield* vector(first, steps), steps.count);
   }
 
-  function* call(expr: Call, steps: Steps): Evaluation<StepSeries[]> {
+  function* call(expr: Call, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     const { fn, args } = expr;
     const [first] = args;
     if (fn === 'absent_over_time' && first !== undefined)
       return yield* absent(yield* overRange(expr, 'present_over_time', steps), first, steps.count);
-    if (Object.hasOwn(RANGE_FUNCTIONS, fn)) return yield* overRange(expr, fn, steps);
+    if (Object.hasOwn(RANGE_FUNCTIONS, fn)) return yield* overRange(expr, fn, steps, grouping);
     const inner = first === undefined ? undefined : withoutParens(first);
     if (fn === 'timestamp' && inner?.type === 'selector')
       return yield* selected(select(inner, steps, 'timestamp', LOOKBACK_MS), true);

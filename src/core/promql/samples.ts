@@ -31,6 +31,8 @@ export interface StepSeries {
   readonly has: Uint8Array;
   /** True if the name of the metric is to be removed at the end of the query. Until then, `by (__name__)` can still use it. */
   readonly dropsName: boolean;
+  /** As in `SelectedSeries` (evaluate.ts). Only the aggregation that asked for it sees such a series. */
+  readonly counts?: Float64Array | undefined;
 }
 
 export const timeOf = ({ startMs, stepMs }: Steps, step: number): Millis => startMs + step * stepMs;

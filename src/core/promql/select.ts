@@ -4,6 +4,7 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { SLICE, type Work } from '../work.ts';
+import type { Grouping } from './aggregate.ts';
 import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
 import { type Samples, type Steps, timeOf } from './samples.ts';
 import type { Matcher } from './syntax.ts';
@@ -22,6 +23,8 @@ export interface Selection {
   /** The time to evaluate at, instead of each step. */
   readonly atMs: Millis | null;
   readonly steps: Steps;
+  /** The aggregation that takes the series. A broker may then answer with one series for each group. */
+  readonly grouping?: Grouping | undefined;
 }
 
 /** True if a selection needs only the newest sample of each step. */

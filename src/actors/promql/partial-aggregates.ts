@@ -1,0 +1,62 @@
+// Aggregates the series of a selection while they are read, so that `count({job="node"})` holds one series and not all. The evaluator then
+// aggregates the parts of all brokers (core/promql/aggregate.ts).
+import { cached } from '../../core/cached.ts';
+import type { HostId } from '../../core/ids.ts';
+import { instanceOf } from '../../core/prometheus/series.ts';
+import { ACCUMULATORS, type Accumulator } from '../../core/promql/accumulators.ts';
+import { type Grouping, keptLabels } from '../../core/promql/aggregate.ts';
+import type { SelectedSeries } from '../../core/promql/evaluate.ts';
+import { filterLabels, labelKey, type Labels } from '../../core/promql/samples.ts';
+import type { Selected } from '../../core/promql/select.ts';
+import { mapped, type Work } from '../../core/work.ts';
+
+export interface PartialAggregates {
+  /** @returns true if the series is the first of its group. */
+  add(host: HostId, labels: Labels, selected: Selected): boolean;
+  series(): Work<SelectedSeries[]>;
+}
+
+interface Group {
+  readonly labels: Labels;
+  readonly accumulator: Accumulator | undefined;
+  readonly counts: Float64Array;
+}
+
+export function createPartialAggregates(grouping: Grouping, steps: number): PartialAggregates {
+  const keep = keptLabels(grouping);
+  const keyOf = (labels: Labels) => labelKey(filterLabels(labels, keep));
+  // Hosts share the labels of their series, so the keys of both are made apart.
+  const [hostKeys, seriesKeys] = [new Map<HostId, string>(), new Map<Labels, string>()];
+  const byHost = new Map<string, Map<string, Group>>();
+  const groups: Group[] = [];
+
+  function addGroup(labels: Labels): Group {
+    const accumulator = ACCUMULATORS[grouping.op]?.(steps, new Float64Array(0));
+    const group = { labels: filterLabels(labels, keep), accumulator, counts: new Float64Array(steps) };
+    groups.push(group);
+    return group;
+  }
+
+  return {
+    add(host, labels, { values, has }) {
+      const before = groups.length;
+      const hostKey = cached(hostKeys, host, () => keyOf(instanceOf(host)));
+      const ofHost = cached(byHost, hostKey, () => new Map());
+      const key = cached(seriesKeys, labels, keyOf);
+      const { accumulator, counts } = cached(ofHost, key, () => addGroup({ ...labels, ...instanceOf(host) }));
+      for (let step = 0; step < steps; step++) {
+        if (has[step] !== 1) continue;
+        counts[step] = (counts[step] ?? 0) + 1;
+        accumulator?.add(step, values[step] ?? 0);
+      }
+      return groups.length > before;
+    },
+    series: () =>
+      mapped(groups, 50 + 5 * steps, ({ labels, accumulator, counts }) => ({
+        labels,
+        values: counts.map((count, step) => (count === 0 ? 0 : (accumulator?.result(step) ?? 0))),
+        has: new Uint8Array(steps).map((_, step) => Math.min(1, counts[step] ?? 0)),
+        counts,
+      })),
+  };
+}
