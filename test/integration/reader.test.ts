@@ -1,4 +1,5 @@
-// A reader whose rows have partly moved to real files must answer like one that has all of them in memory.
+// A reader whose rows have partly moved to real files, and whose newest samples are in the series store, must answer like one that has all of
+// them in the window.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
@@ -27,7 +28,7 @@ import type { Pace } from '../../src/streams/run-work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
-import { emptyStore, hostRows } from '../support/rows.ts';
+import { emptyStore, hostRows, sampleRecord, valuesOf } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('reader');
@@ -38,6 +39,8 @@ const RANGE = { startMs: START + 1_500, endMs: START + 60 * MINUTE };
 const STORED = START + 20 * MINUTE;
 /** Earlier rows have left memory. */
 const EVICTED = START + 32.5 * MINUTE;
+/** The times from which hosts send records instead of rows. */
+const RECORDS_FROM: Readonly<Record<string, number>> = { a: START + 45 * MINUTE, b: EVICTED };
 const HOSTS = ['a', 'b', 'c'];
 
 const series = (
@@ -78,11 +81,16 @@ function open(fromMs: number, files: Files | null) {
   const budget = createWindowBudget(() => Number.POSITIVE_INFINITY);
   const window = createHotWindow(budget);
   if (fromMs > 0) for (const host of HOSTS) window.begin(host as HostId, 0, fromMs - 1);
-  for (const rows of ROWS) if (timeOf(rows) >= fromMs) window.add(rows);
+  const stored = emptyStore();
+  for (const rows of ROWS.filter((one) => timeOf(one) >= fromMs)) {
+    const samples = valuesOf(rows).map((value, column) => [column, timeOf(rows), value] as const);
+    if (fromMs === 0 || timeOf(rows) < (RECORDS_FROM[rows.host] ?? Number.POSITIVE_INFINITY)) window.add(rows);
+    else stored.add(sampleRecord(rows.host, rows.schema, samples));
+  }
   const hosts = new Map(
     HOSTS.map((host) => [host, { host, state: 'online', labels: { zone: host === 'a' ? 'eu' : 'us' } }]),
   );
-  const shard = { id: 0, window, series: emptyStore(), hosts } as unknown as Shard;
+  const shard = { id: 0, window, series: stored, hosts } as unknown as Shard;
   return { reader: createReader({ budget, pool: createInlinePool(reduce), files }), shard, window };
 }
 
@@ -106,6 +114,8 @@ const recent = ROWS.filter((rows) => timeOf(rows) >= STORED);
 const files: Files = {
   reduce: (query) => store.reduce({ ...query, recent }),
   read: (query) => store.read({ ...query, recent: recent.filter(({ host }) => host === query.host) }),
+  samples: (query) => store.samples({ ...query, recent }),
+  series: (query) => store.series({ ...query, recent }),
   storedThroughMs: () => STORED,
 };
 const [whole, split] = [open(0, null), open(EVICTED, files)];
@@ -180,10 +190,9 @@ test('aggregates and top k are the same, and have each group once', async () => 
 });
 
 test('PromQL gets each series once, under the name that it had at the time', async () => {
-  const thinnings = [{ intervalMs: 1_000, keep: 'last', leadMs: 0 }] as const;
   const lines = await assertSame('samples', async (reader, shard) =>
     linesOf(
-      await reader.samples([shard], { ...EVERYTHING, thinnings }, GO_ON),
+      await reader.samples([shard], { ...EVERYTHING, thinnings: [] }, GO_ON),
       ({ host, labels, times, values }) => `${host} ${labels['__name__']} ${times.join()} ${values.join()}`,
     ),
   );

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { vedette } from '../../src/core/proto.ts';
 
@@ -165,19 +166,26 @@ test('a query over hours reads what has left memory from disk', async () => {
     });
     assert.ok(highest.data?.result[0]?.values?.every(([, value]) => value === '6'));
   }
-  // Host a has a sample every 20 s, but the disk gives one for each minute.
-  const askOne = (query: string) => ask(cluster, cluster.ids[0] as BrokerId, 'query_range', { query, ...range });
-  for (const [query, expected] of [
-    ['increase(app_requests_total{instance="a"}[1m])', 60],
-    ['count_over_time(app_load_ratio{instance="a"}[1m])', 3],
-    ['sum_over_time(app_load_ratio{instance="a"}[40s])', 2],
-  ] as const) {
-    const { data } = await askOne(query);
-    const values = new Set(data?.result[0]?.values?.map(([, value]) => Number(value).toFixed(3)));
-    assert.equal([...values], [expected.toFixed(3)], query);
+  const valuesOf = async (query: string) => {
+    const { data, warnings } = await ask(cluster, cluster.ids[0] as BrokerId, 'query_range', { query, ...range });
+    const values = new Set(data?.result[0]?.values?.map(([, value]) => Number(Number(value).toFixed(3))));
+    return { values: [...values], isEstimate: /is an estimate/.test(warnings?.join() ?? '') };
+  };
+  // Host a has a sample every 20 s.
+  assert.equal(await valuesOf('changes(app_requests_total{instance="a"}[10m])'), { values: [29], isEstimate: false });
+  // If the samples are too many, the disk gives one for each minute.
+  const { samplesMax } = limits.history;
+  Object.assign(limits.history, { samplesMax: 100 });
+  try {
+    for (const [query, expected] of [
+      ['increase(app_requests_total{instance="a"}[1m])', 60],
+      ['count_over_time(app_load_ratio{instance="a"}[1m])', 3],
+      ['sum_over_time(app_load_ratio{instance="a"}[40s])', 2],
+    ] as const)
+      assert.equal(await valuesOf(query), { values: [expected], isEstimate: true }, query);
+  } finally {
+    Object.assign(limits.history, { samplesMax });
   }
-  const { warnings } = await askOne('changes(app_requests_total[10m])');
-  assert.match(warnings?.join() ?? '', /changes sees only some of the samples/);
   assert.equal(cluster.failures, []);
 });
 

@@ -136,8 +136,17 @@ function evictedShard(now: number): Shard {
 
 const budget = createWindowBudget(() => 0);
 
+const TOO_MANY_SAMPLES: Pick<Files, 'samples' | 'series'> = {
+  samples: async () => ({ kind: 'tooMany', of: 'samples', count: 1e9 }),
+  series: async () => ({ kind: 'found', series: [], missingThroughMs: null }),
+};
+
 function readShardsWith(reduceFiles: Files['reduce']) {
-  const reader = createReader({ budget, pool: createInlinePool(reduce), files: { reduce: reduceFiles } as Files });
+  const reader = createReader({
+    budget,
+    pool: createInlinePool(reduce),
+    files: { ...TOO_MANY_SAMPLES, reduce: reduceFiles } as Files,
+  });
   return createReadShards({ clock: createVirtualClock(), reader });
 }
 

@@ -41,9 +41,8 @@ export interface PromqlAnswer<Value> {
   readonly warnings: readonly Warning[];
 }
 
-/** Functions whose result changes if samples are left out. */
-const NEED_ALL_SAMPLES =
-  /^(?:changes|resets|idelta|double_exponential_smoothing|(?:quantile|stddev|stdvar|mad|ts_of_m..)_over_time)$/;
+const THINNED =
+  'the result is an estimate: it uses at most one sample per minute, because the samples on disk are too many or have expired; add matchers, or query a shorter or more recent time';
 
 export interface QueryOptions {
   /** Aborted when the caller has left. */
@@ -107,18 +106,13 @@ export function createPromql(ports: PromqlPorts): Promql {
   async function select(selection: Selection, signal: AbortSignal): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
     const { partials, missing, unconfirmed } = await gathering.gather(selection, true, signal);
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
-    const isRough = NEED_ALL_SAMPLES.test(selection.fn) && partials.some(({ isThinned }) => isThinned);
     const gaps = [
       ...(missing.length === 0 ? [] : [missingReason(missing)]),
       ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
       ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
     ];
     const warnings = gaps.map((message): Warning => ({ kind: 'missing', message }));
-    if (isRough)
-      warnings.unshift({
-        kind: 'warning',
-        message: `${selection.fn} sees only some of the samples, because older data is read with at most one sample per minute`,
-      });
+    if (partials.some(({ isThinned }) => isThinned)) warnings.unshift({ kind: 'warning', message: THINNED });
     return { value: partials.flatMap(({ series }) => series), warnings };
   }
 

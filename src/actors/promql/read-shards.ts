@@ -45,12 +45,20 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
     if (results.listsOnly) {
       const listed = await reader.series(shards, query, pace);
       for await (const batch of listed.batches) await runPaced(addAll(batch), pace);
-      return { series: await runPaced(results.series(), pace), missingThroughMs: listed.missingThroughMs(), isThinned: false };
+      return {
+        series: await runPaced(results.series(), pace),
+        missingThroughMs: listed.missingThroughMs(),
+        isThinned: false,
+      };
     }
     const read = await reader.samples(shards, { ...query, thinnings: thinningsFor(selection) }, pace);
     const computation = computationFor(selection, read.thinning);
     for await (const batch of read.batches) await runPaced(addAll(batch, computation), pace);
-    return { series: await runPaced(results.series(), pace), missingThroughMs: read.missingThroughMs(), isThinned: computation.isThinned };
+    return {
+      series: await runPaced(results.series(), pace),
+      missingThroughMs: read.missingThroughMs(),
+      isThinned: computation.isThinned,
+    };
   };
 }
 
@@ -70,7 +78,10 @@ function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostI
   return Number.POSITIVE_INFINITY;
 }
 
-function createResults(selection: Selection, lastRowTime: (host: HostId) => Millis): Results & { series(): Work<SelectedSeries[]> } {
+function createResults(
+  selection: Selection,
+  lastRowTime: (host: HostId) => Millis,
+): Results & { series(): Work<SelectedSeries[]> } {
   const found: SelectedSeries[] = [];
   const { grouping, steps } = selection;
   const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);

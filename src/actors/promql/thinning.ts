@@ -1,7 +1,7 @@
-// How a selection gets along with thinned samples, which the reader gives if some have left memory. There is one value for each interval: the
-// newest sample; or for `max_over_time` the highest, and so on. Intervals are a second long for short queries, and otherwise a minute or
-// more, for which the history has summaries (core/history/rollup.ts). If a function's range, such as `[1m]`, is too short for these samples,
-// it is made longer, and totals are then scaled back to the requested length.
+// How a selection gets along with thinned samples, which the reader gives if the real ones on disk are too many, or have expired. There is one
+// value for each interval: the newest sample; or for `max_over_time` the highest, and so on. Intervals are a minute or more, for which the
+// history has summaries (core/history/rollup.ts). If a function's range, such as `[1m]`, is too short for these samples, it is made longer,
+// and totals are then scaled back to the requested length.
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
@@ -19,8 +19,6 @@ export interface Computation {
   readonly isThinned: boolean;
 }
 
-/** The interval at which agents sample. It counts as reading all samples. */
-const RAW_MS = 1_000;
 const INTERVALS: readonly Millis[] = [1, 2, 5, 30, 120, 1440].map((minutes) => minutes * MINUTE_MS);
 
 /** For each function, the way to reduce an interval, and the function for the results. Other functions need only the newest samples. */
@@ -38,7 +36,7 @@ const TOTALS: ReadonlySet<string> = new Set([...SUMS, 'increase', 'delta']);
 
 /** The range that a function needs for samples at this interval. */
 function rangeFor({ fn, rangeMs }: Selection, interval: Millis): Millis {
-  if (SUMS.has(fn) && interval !== RAW_MS) return Math.max(1, Math.round(rangeMs / interval)) * interval;
+  if (SUMS.has(fn)) return Math.max(1, Math.round(rangeMs / interval)) * interval;
   const needsOneSample = isInstant(fn) || Object.hasOwn(THINNED, fn);
   return Math.max(rangeMs, needsOneSample ? interval : 2 * interval);
 }
@@ -50,10 +48,7 @@ function intervalsFor({ fn, rangeMs, steps }: Selection, lengthMs: Millis): read
     0,
     INTERVALS.findLastIndex((interval) => interval <= enough),
   );
-  const isShort = lengthMs <= 2 * limits.history.minutesFromMs;
-  return [...(isShort ? [RAW_MS] : []), ...INTERVALS.slice(first)].filter(
-    (interval) => lengthMs / interval < limits.compute.stepsMax - 1,
-  );
+  return INTERVALS.slice(first).filter((interval) => lengthMs / interval < limits.compute.stepsMax - 1);
 }
 
 /** The times of the samples that a selection needs. */
@@ -64,19 +59,18 @@ export function rangeOf(selection: Selection): TimeRange {
 
 export function thinningsFor(selection: Selection): readonly Thinning[] {
   const { startMs, endMs } = rangeOf(selection);
-  return intervalsFor(selection, endMs - startMs).map((intervalMs) =>
-    intervalMs === RAW_MS
-      ? { intervalMs, keep: 'last', leadMs: 0 }
-      : { intervalMs, keep: THINNED[selection.fn]?.[0] ?? 'last', leadMs: 2 * intervalMs },
-  );
+  return intervalsFor(selection, endMs - startMs).map((intervalMs) => ({
+    intervalMs,
+    keep: THINNED[selection.fn]?.[0] ?? 'last',
+    leadMs: 2 * intervalMs,
+  }));
 }
 
 /** @param thinning null if all samples were read. */
 export function computationFor(selection: Selection, thinning: Thinning | null): Computation {
   const { fn } = selection;
   if (thinning === null) return { fn, rangeMs: selection.rangeMs, scale: 1, isThinned: false };
-  const isThinned = thinning.intervalMs !== RAW_MS;
   const rangeMs = rangeFor(selection, thinning.intervalMs);
   const scale = TOTALS.has(fn) ? selection.rangeMs / rangeMs : 1;
-  return { fn: (isThinned ? THINNED[fn]?.[1] : undefined) ?? fn, rangeMs, scale, isThinned };
+  return { fn: THINNED[fn]?.[1] ?? fn, rangeMs, scale, isThinned: true };
 }

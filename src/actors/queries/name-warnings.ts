@@ -48,7 +48,11 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
     const named = selectors.map((selector) => parseSelector(selector).name);
     const wanted = series.filter(({ metric }) => by.length === 0 && named.includes(metric)).map(({ metric }) => metric);
     const known =
-      wanted.length === 0 ? series : series.filter(({ metric }) => !wanted.includes(metric)).concat(await recentSeries(pool, now, hosts, wanted.join(), 'series'));
+      wanted.length === 0
+        ? series
+        : series
+            .filter(({ metric }) => !wanted.includes(metric))
+            .concat(await recentSeries(pool, now, hosts, wanted.join(), 'series'));
     const labels = [...knownHosts, ...series].flatMap((entry) => Object.keys(entry.labels));
     return [
       ...selectors.flatMap((selector) => metricWarning(selector, known, hosts)),
@@ -62,7 +66,13 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
   }
 }
 
-async function recentSeries(pool: QueryPool, now: Millis, hosts: readonly string[], selectors: string, by: 'metric' | 'series'): Promise<KnownSeries[]> {
+async function recentSeries(
+  pool: QueryPool,
+  now: Millis,
+  hosts: readonly string[],
+  selectors: string,
+  by: 'metric' | 'series',
+): Promise<KnownSeries[]> {
   const request = {
     metric: selectors,
     hostIds: [...hosts],

@@ -1,5 +1,5 @@
-// Joins the samples that a series has in several places. Of two samples with the same time, the store's counts before a row's, because it was
-// written later.
+// Joins the samples that a series has in several places. Of two samples with the same time, the one that was written later counts: memory
+// wins over files, and the store over rows.
 import type { Samples } from '../../core/promql/samples.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import { isMeasured, STALE } from '../../core/series/sample-record.ts';
@@ -39,19 +39,24 @@ function filtered(samples: TimesAndValues, keep: (value: number) => boolean): Ti
 export const measuredOf = ({ rows, stored }: SeriesParts): TimesAndValues =>
   filtered(mergeByTime(rows, stored), isMeasured);
 
-/** The samples for PromQL, with the times of stale markers as ends. A series that has only rows gets no ends: the caller guesses them. */
-export function promqlSamplesOf({ rows, stored }: SeriesParts): Samples {
-  if (stored === null || stored.times.length === 0) return rows ?? NO_SAMPLES;
-  const all = mergeByTime(rows, stored);
+/**
+ * The samples for PromQL, with the times of stale markers as ends. A series without markers gets no ends: the caller guesses them.
+ * @param isMarked true if the filed samples came from a sender that marks ends, even if they have no marker.
+ */
+export function promqlSamplesOf(
+  { rows, stored }: SeriesParts,
+  filed: TimesAndValues | null,
+  isMarked: boolean,
+): Samples {
+  if (stored === null && filed === null) return rows ?? NO_SAMPLES;
+  const all = mergeByTime(mergeByTime(filed, rows), stored);
+  const storedFromMs = stored?.times[0] ?? Number.POSITIVE_INFINITY;
   const hasMarkers = all.values.includes(STALE);
+  if (!hasMarkers && !isMarked && storedFromMs === Number.POSITIVE_INFINITY) return all === stored ? NO_SAMPLES : all;
   const markers = hasMarkers ? all.times.filter((_, at) => all.values[at] === STALE) : NONE;
-  const { times, values } = hasMarkers
-    ? filtered(all, (value) => value !== STALE)
-    : all === stored
-      ? { times: all.times.slice(), values: all.values.slice() }
-      : all;
+  const kept = hasMarkers ? filtered(all, (value) => value !== STALE) : all;
+  const { times, values } = kept === stored ? { times: kept.times.slice(), values: kept.values.slice() } : kept;
   if (rows === null) return { times, values, ends: markers };
-  const storedFromMs = stored.times[0] ?? 0;
   const guessed = endsOf(rows.times, storedFromMs).filter((end) => end < storedFromMs);
-  return { times, values, ends: Float64Array.from([...guessed, ...markers]) };
+  return { times, values, ends: Float64Array.from([...guessed, ...markers]).sort() };
 }

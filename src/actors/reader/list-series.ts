@@ -1,21 +1,23 @@
 // Lists the series that a PromQL selector matches, or the names or values of their labels. No samples are read from memory: the schemas of
 // the window and the index of the store answer.
 import { VedetteError } from '../../core/errors.ts';
+import type { Schema } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
 import { identityOf, labelsOf, labelTexts } from '../../core/prometheus/selector.ts';
 import { instanceOf } from '../../core/prometheus/series.ts';
 import type { Labels } from '../../core/promql/samples.ts';
-import { each, SLICE, type Work } from '../../core/work.ts';
+import { each, mapped, SLICE, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
+import { byHostAndIdentity, type FiledByHost, leftForMemory, selectFiles } from './filed-series.ts';
 import { candidatesOf, findSelected, type FoundHost, later, missingAt, overlaps, selectHosts } from './find-series.ts';
-import { fromMemory, requestFor, type SeriesByHost, seriesOfGroups } from './read-series.ts';
+import { fromMemory } from './read-series.ts';
 import type { HostSeries, ReadableShard, SeriesQuery, SeriesSet } from './reader.ts';
-import { cutAfter, evictedThrough, filesOrMemory, hasTooManyValues, type Sources, storedHosts } from './sources.ts';
+import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 
 interface Listed {
   /** The series in files. */
-  readonly filed: SeriesByHost;
+  readonly filed: FiledByHost;
   readonly missingThroughMs: Millis | null;
   /** The part of the query that is left for memory. It may be empty. */
   readonly rest: SeriesQuery;
@@ -32,19 +34,20 @@ async function listFiles(
     sources.files,
     evictedThrough(shards, query.selector.hosts, query),
     async (files, evictedMs) => {
-      const request = requestFor(query, null);
-      // Rows go on leaving memory while the files are read, so both sides overlap by a minute.
-      const beforeMs = cutAfter(cutAfter(evictedMs));
+      const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
+      // Pages fill their menus from these lists, so a part is better than an error.
       try {
-        sources.admit(request);
-        const hosts = storedHosts(shards, request.hosts);
-        const stored = await files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next: [] });
-        const filed = await runPaced(seriesOfGroups(stored.groups, query.selector), pace);
-        return { filed, missingThroughMs: stored.missingThroughMs, rest: { ...query, startMs: beforeMs } };
+        sources.admit(query);
+        const found = await files.series(selection, query.signal);
+        if (found.kind === 'tooMany') return nothing;
+        const filed = await runPaced(byHostAndIdentity(found.series), pace);
+        return {
+          filed,
+          missingThroughMs: found.missingThroughMs,
+          rest: { ...query, ...leftForMemory(query, selection) },
+        };
       } catch (error) {
-        // Pages fill their menus from these lists, so a part is better than an error.
-        const isBusy = error instanceof VedetteError && error.code === 'RESOURCE_EXHAUSTED';
-        if (isBusy || hasTooManyValues(error)) return nothing;
+        if (error instanceof VedetteError && error.code === 'RESOURCE_EXHAUSTED') return nothing;
         throw error;
       }
     },
@@ -74,7 +77,11 @@ export async function listSeries(
   const hosts = rest.startMs > rest.endMs ? [] : await runPaced(findSelected(shards, rest), pace);
   const newer = fromMemory(hosts, rest, pace, seriesAt);
   async function* batches(): AsyncIterable<readonly HostSeries[]> {
-    for (const [host, series] of filed) yield Array.from(series.values(), ({ labels }) => ({ host, labels }));
+    for (const [host, series] of filed)
+      yield await runPaced(
+        mapped(series.values(), 20, ({ definition }) => ({ host, labels: labelsOf(definition) })),
+        pace,
+      );
     yield* newer.batches;
   }
   return { batches: batches(), missingThroughMs: () => newer.missingThroughMs() ?? missingThroughMs };
@@ -94,7 +101,7 @@ export async function listLabels(
   function* collect(): Work<void> {
     for (const [host, series] of filed) {
       texts.add(instanceOf(host));
-      yield* each(series.values(), 30, ({ labels }) => texts.add(labels));
+      yield* each(series.values(), 30, ({ definition }) => texts.add(labelsOf(definition)));
     }
     for (const shard of rest.startMs > rest.endMs ? [] : shards) {
       const hosts = yield* selectHosts(shard, rest);
@@ -126,7 +133,7 @@ function* addWindowLabels(
   { selector, startMs, endMs }: SeriesQuery,
   texts: Texts,
 ): Work<void> {
-  const seen = new Set<unknown>();
+  const seen = new Set<Schema>();
   for (const { id, shard } of hosts) {
     for (const schema of shard.window.schemas(id, startMs, endMs)) {
       const columns = selector.columnsOf(schema);

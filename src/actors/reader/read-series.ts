@@ -1,57 +1,57 @@
-// The series that a PromQL selector matches, with or without their samples. Memory gives all samples. Files give one value for each interval,
-// because they are read by a reduction.
-import { CELL, momentOf, valueOf } from '../../core/compute/cells.ts';
-import { parseFunction } from '../../core/compute/functions.ts';
-import { mergeGroups, type PartialGroup } from '../../core/compute/partial.ts';
-import { firstStepOf, type ReduceRequest } from '../../core/compute/request.ts';
-import { decodeSeries } from '../../core/compute/series-group.ts';
-import { cached } from '../../core/cached.ts';
+// The samples of the series that a PromQL selector matches. Files and memory both give all their samples, and each series is joined by time.
 import { invalidArgument } from '../../core/errors.ts';
-import type { SeriesDefinition } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
-import { hostsOf, identityOf, labelsOf, metricsOf, type SeriesSelector } from '../../core/prometheus/selector.ts';
-import { finish, type Work } from '../../core/work.ts';
+import type { FoundSamples } from '../../core/history/found-series.ts';
+import { hostMetrics } from '../../core/host-metrics.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { identityOf, labelsOf } from '../../core/prometheus/selector.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
+import { byHostAndIdentity, type FiledSeries, leftForMemory, selectFiles, withFiledHosts } from './filed-series.ts';
 import { BATCH_SERIES, findSelected, type FoundHost, later, missingAt, partsOf } from './find-series.ts';
+import { type SeriesParts, storedSeriesOf } from './find-series.ts';
 import { promqlSamplesOf } from './join-samples.ts';
-import type { HostSamples, HostSeries, ReadableShard, SampleQuery, SampleSet } from './reader.ts';
-import type { SeriesQuery, SeriesSet, Thinning, TimeRange } from './reader.ts';
-import { reduceWithFiles } from './reduce-files.ts';
-import { evictedThrough, filesOrMemory, hasTooManyValues, type Sources } from './sources.ts';
+import type { HostSamples, ReadableShard, SampleQuery, SampleSet, SeriesQuery, SeriesSet } from './reader.ts';
+import type { TimeRange } from './reader.ts';
+import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
+import { readThinned } from './thinned-series.ts';
 
 /** A batch also ends with this many samples, which take about 2 ms to unpack. */
 const BATCH_SAMPLES = 100_000;
 
-export async function readSamples(
+export function readSamples(
   sources: Sources,
   shards: readonly ReadableShard[],
   query: SampleQuery,
   pace: Pace,
 ): Promise<SampleSet> {
-  return filesOrMemory<SampleSet>(
+  /** @param checked the times for which memory must have all samples. */
+  async function join(found: FoundSamples | null, checked: TimeRange): Promise<SampleSet> {
+    const filed = await runPaced(byHostAndIdentity(found?.series ?? []), pace);
+    const hosts = withFiledHosts(await runPaced(findSelected(shards, query), pace), shards, filed);
+    const read = (host: FoundHost) => samplesAt(host, query, found, filed.get(host.id));
+    const { batches, missingThroughMs } = fromMemory(hosts, checked, pace, read, ({ times }) => times.length);
+    return {
+      batches,
+      thinning: null,
+      missingThroughMs: () => later(missingThroughMs(), found?.missingThroughMs ?? null),
+    };
+  }
+
+  return filesOrMemory(
     sources.files,
     evictedThrough(shards, query.selector.hosts, query),
-    async (files) => {
-      for (const thinning of query.thinnings) {
-        const request = requestFor(query, thinning);
-        sources.admit(request);
-        // More rows may have left memory during the last attempt.
-        const evictedMs = evictedThrough(shards, query.selector.hosts, request) ?? request.startMs;
-        try {
-          const { groups, missingThroughMs } = await reduceWithFiles(
-            { ...sources, files, shards, evictedMs, pace },
-            request,
-          );
-          const found = await runPaced(seriesOfGroups(groups, query.selector), pace);
-          return {
-            batches: thinnedSamples(found, request, thinning),
-            thinning,
-            missingThroughMs: () => missingThroughMs,
-          };
-        } catch (error) {
-          if (!hasTooManyValues(error)) throw error;
-        }
+    async (files, evictedMs) => {
+      sources.admit(query);
+      const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
+      const found = await files.samples({ ...selection, samplesMax: limits.history.samplesMax }, query.signal);
+      const exact = found.kind === 'found' ? found : null;
+      if (exact === null || exact.missingThroughMs !== null) {
+        // Rollups are kept longer than samples. They are no help if a file is damaged.
+        const thinned = await readThinned({ ...sources, files, shards, pace }, query);
+        const lostMs = exact?.missingThroughMs ?? Number.POSITIVE_INFINITY;
+        if (thinned !== null && (thinned.missingThroughMs() ?? Number.NEGATIVE_INFINITY) < lostMs) return thinned;
       }
+      if (exact !== null) return join(exact, leftForMemory(query, selection));
       throw invalidArgument(
         'query',
         query.thinnings.length === 0
@@ -59,17 +59,7 @@ export async function readSamples(
           : 'the query needs too many samples from disk: add matchers, or query a shorter time',
       );
     },
-    async () => {
-      const hosts = await runPaced(findSelected(shards, query), pace);
-      const set = fromMemory(
-        hosts,
-        query,
-        pace,
-        (host) => samplesAt(host, query),
-        ({ times }) => times.length,
-      );
-      return { ...set, thinning: null };
-    },
+    () => join(null, query),
   );
 }
 
@@ -101,77 +91,42 @@ export function fromMemory<Series>(
   return { batches: batches(), missingThroughMs: () => missing };
 }
 
-function* samplesAt(host: FoundHost, query: SeriesQuery): Iterable<HostSamples> {
-  for (const parts of partsOf(host, query, query.selector.columnsOf)) {
-    const { times, values, ends } = promqlSamplesOf(parts);
+/** @param filed the host's series in `found`. Those that memory has, too, are removed from it. */
+function* samplesAt(
+  host: FoundHost,
+  query: SeriesQuery,
+  found: FoundSamples | null,
+  filed: Map<string, FiledSeries> | undefined,
+): Iterable<HostSamples> {
+  function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
+    const [from, to] = inFiles === undefined ? [] : [found?.ends[inFiles.at - 1] ?? 0, found?.ends[inFiles.at]];
+    const older =
+      found === null || to === undefined
+        ? null
+        : { times: found.times.subarray(from, to), values: found.values.subarray(from, to) };
+    const { times, values, ends } = promqlSamplesOf(parts, older, older !== null && hasMarkers(host, parts));
     const labels = labelsOf(parts.definition);
-    if (times.length > 0)
-      yield ends === undefined
-        ? { host: host.id, labels, times, values }
-        : { host: host.id, labels, times, values, ends };
+    return ends === undefined
+      ? { host: host.id, labels, times, values }
+      : { host: host.id, labels, times, values, ends };
+  }
+  for (const parts of partsOf(host, query, query.selector.columnsOf)) {
+    const inFiles = filed?.get(identityOf(parts.definition));
+    filed?.delete(identityOf(parts.definition));
+    const series = joined(parts, inFiles);
+    if (series.times.length > 0) yield series;
+  }
+  for (const inFiles of filed?.values() ?? []) {
+    const series = joined({ definition: inFiles.definition, rows: null, stored: null }, inFiles);
+    if (series.times.length > 0) yield series;
   }
 }
 
-/** @param thinning null counts the samples of the whole range. */
-export function requestFor({ selector, startMs, endMs }: SeriesQuery, thinning: Thinning | null): ReduceRequest {
-  return {
-    fn: parseFunction(thinning?.keep ?? 'count'),
-    metrics: metricsOf(selector.matchers),
-    hosts: hostsOf(selector.matchers),
-    labels: {},
-    by: ['host', 'series'],
-    separatesUnits: true,
-    startMs: startMs - (thinning?.leadMs ?? 0),
-    endMs,
-    stepMs: thinning?.intervalMs ?? null,
-    top: null,
-  };
-}
-
-/** For each host, its series by identity. A series has several groups if its unit or kind has changed, but not its name in PromQL. */
-export type SeriesByHost = ReadonlyMap<
-  HostId,
-  Map<string, Pick<HostSeries, 'labels'> & { readonly groups: PartialGroup[] }>
->;
-
-export function* seriesOfGroups(groups: readonly PartialGroup[], selector: SeriesSelector): Work<SeriesByHost> {
-  const found = new Map<HostId, NonNullable<ReturnType<SeriesByHost['get']>>>();
-  const definitions = new Map<string, SeriesDefinition | null>();
-  const hosts = new Set(yield* selector.learnHosts([...new Set(groups.map(({ key }) => key?.[0] ?? ''))]));
-  for (const group of groups) {
-    yield 200;
-    const [host = '', name = ''] = group.key ?? [];
-    if (!definitions.has(name)) {
-      const decoded = decodeSeries(name);
-      definitions.set(name, (yield* selector.series(labelsOf(decoded))) ? decoded : null);
-    }
-    const series = definitions.get(name) ?? null;
-    if (series === null || !hosts.has(host) || !selector.hosts(host)) continue;
-    const ofHost = cached(found, host as HostId, () => new Map());
-    cached(ofHost, identityOf(series), () => ({ labels: labelsOf(series), groups: [] })).groups.push(group);
-  }
-  return found;
-}
-
-function* thinnedSamples(
-  found: SeriesByHost,
-  request: ReduceRequest,
-  { keep, intervalMs }: Thinning,
-): Iterable<readonly HostSamples[]> {
-  const first = firstStepOf(request);
-  // A sum takes only whole intervals. The other functions also see the last one, which ends with the range.
-  const latestMs = keep === 'sum' || keep === 'count' ? Number.POSITIVE_INFINITY : request.endMs;
-  for (const [host, series] of found)
-    for (const { labels, groups } of series.values()) {
-      const { cells } = finish(mergeGroups(request.fn, groups));
-      const [times, values] = [new Float64Array(cells.length / CELL), new Float64Array(cells.length / CELL)];
-      let count = 0;
-      for (let step = 0; step < times.length; step++) {
-        const at = step * CELL;
-        if (cells[at] === 0) continue;
-        times[count] = keep === 'last' ? momentOf(cells, at) : Math.min(latestMs, first + (step + 1) * intervalMs - 1);
-        values[count++] = valueOf(request.fn, cells, at);
-      }
-      yield [{ host, labels, times: times.subarray(0, count), values: values.subarray(0, count) }];
-    }
+/** True if the sender of a series would mark its end. Files do not say whether samples came as rows, so the host and the metric decide. */
+function hasMarkers(host: FoundHost, { definition, rows }: SeriesParts): boolean {
+  if (rows !== null || host.inStore === undefined) return false;
+  const isForwarded = host.shard.hosts.get(host.id)?.isForwarded === true;
+  return (
+    isForwarded || !Object.hasOwn(hostMetrics, definition.metric) || storedSeriesOf(host, definition) !== undefined
+  );
 }

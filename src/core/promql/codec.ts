@@ -36,7 +36,9 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
     steps: steps.count,
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
-    ...(grouping === undefined ? {} : { aggregation: grouping.op, groupsWithout: grouping.without, groupLabels: [...grouping.labels] }),
+    ...(grouping === undefined
+      ? {}
+      : { aggregation: grouping.op, groupsWithout: grouping.without, groupLabels: [...grouping.labels] }),
   }).finish();
 }
 

@@ -108,7 +108,9 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
 
   function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
     const found = yield selection;
-    return yield* mapped(found, 10, ({ labels, values, has, counts }) => counts === undefined ? { labels, values, has, dropsName } : { labels, values, has, dropsName, counts });
+    return yield* mapped(found, 10, ({ labels, values, has, counts }) =>
+      counts === undefined ? { labels, values, has, dropsName } : { labels, values, has, dropsName, counts },
+    );
   }
 
   /** The samples of a range, for all steps together. */

@@ -1,0 +1,66 @@
+// The part of a PromQL selector that the files answer.
+//
+//   start ────────── files, and the log ──────────┤ floors ── a minute or two ──┤
+//   start ── memory, with whatever it still has ────────────────────────────────────────── end
+import { cached } from '../../core/cached.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
+import type { FoundSeries } from '../../core/history/found-series.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { identityOf } from '../../core/prometheus/selector.ts';
+import { each, type Work } from '../../core/work.ts';
+import type { HistorySeries } from '../history/history-store.ts';
+import { type FoundHost, foundHost } from './find-series.ts';
+import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
+import { cutAfter, storedHosts } from './sources.ts';
+
+export interface FiledSeries {
+  readonly definition: SeriesDefinition;
+  /** Its position in the answer of the files. */
+  readonly at: number;
+}
+
+/** For each host, its series by identity. */
+export type FiledByHost = ReadonlyMap<HostId, Map<string, FiledSeries>>;
+
+export function* selectFiles(
+  shards: readonly ReadableShard[],
+  { selector, startMs, endMs }: SeriesQuery,
+  evictedMs: Millis,
+): Work<Omit<HistorySeries, 'recent'>> {
+  const all = storedHosts(shards, []);
+  const matching = new Set(yield* selector.learnHosts(all.map(({ host }) => host)));
+  return {
+    shards: shards.map(({ id }) => id),
+    hosts: all.filter(({ host }) => matching.has(host) && selector.hosts(host)),
+    matchers: selector.matchers,
+    startMs,
+    // Samples go on leaving memory while the files are read, so both sides overlap.
+    endMs: Math.min(endMs, cutAfter(cutAfter(evictedMs)) - 1),
+    seriesMax: limits.promql.seriesMax,
+  };
+}
+
+/** The times after those of the files. If there are none, the range begins after all floors. */
+export const leftForMemory = ({ endMs }: TimeRange, filed: TimeRange): TimeRange => ({
+  startMs: filed.endMs < endMs ? filed.endMs + 1 : Number.POSITIVE_INFINITY,
+  endMs,
+});
+
+export function* byHostAndIdentity(series: FoundSeries['series']): Work<FiledByHost> {
+  const found = new Map<HostId, Map<string, FiledSeries>>();
+  yield* each(series.entries(), 200, ([at, { host, definition }]) =>
+    cached(found, host, () => new Map()).set(identityOf(definition), { definition, at }),
+  );
+  return found;
+}
+
+/** Adds the hosts that only the files have. */
+export function withFiledHosts(hosts: FoundHost[], shards: readonly ReadableShard[], filed: FiledByHost): FoundHost[] {
+  if (filed.size === 0) return hosts;
+  const known = new Set(hosts.map(({ id }) => id));
+  const others = [...filed.keys()].filter((id) => !known.has(id));
+  return hosts.concat(
+    others.flatMap((id) => shards.filter((shard) => shard.hosts.has(id)).map((shard) => foundHost(shard, id))),
+  );
+}
