@@ -355,6 +355,7 @@ test('the HTTP API of the cluster has the documented fields', async () => {
     'brokers',
     'clusterId',
     'events',
+    'formats',
     'leader',
     'ringVersion',
     'shards',

@@ -266,7 +266,7 @@ test('series with very long labels go into several entries, and only one that fi
     ),
   );
   assert.equal(Object.values(valuesAt(cluster, ONE)), [[0], [1], [2], [3], [4]]);
-  assert.match(refused[0]?.message ?? '', /"m" at "h" was refused: its labels take .* the limit is 896/);
+  assert.match(refused[0]?.message ?? '', /"m" at "h" was refused: its labels take .* the limit is 832/);
 });
 
 test('status/tsdb counts the active series of all shards, also of those on other brokers', async () => {

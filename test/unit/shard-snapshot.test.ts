@@ -156,7 +156,7 @@ test('a chunk with an unknown format is refused', () => {
   assert.ok(first);
   const other = first.slice();
   other[0] = 9;
-  assert.throws(() => createShardDecoder(window(), schemaOf).take(other), /format 9; this version supports 2/);
+  assert.throws(() => createShardDecoder(window(), schemaOf).take(other), /format 9; this version supports 3 at most/);
 });
 
 test('a snapshot includes the schemas of its rows, even if they are no longer in the log', () => {

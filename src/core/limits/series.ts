@@ -10,7 +10,7 @@ export const series = {
   /** Few series with very long labels must not fill the heap. So all series together may take this much for each one that is allowed. */
   labelBytesEach: 2 * KIB,
   /** The names and labels of one series. The rest of a log entry is for its samples and its host. The samples of a larger one are refused. */
-  definitionBytesMax: 896 * KIB,
+  definitionBytesMax: 832 * KIB,
   /** A series without samples for this time is no longer active. Prometheus looks back five minutes, and a sample may be five ahead. */
   idleMs: 10 * 60_000,
   /** A series that has ended stays in memory for this time, so that queries of the last hour need no files. */
