@@ -4,8 +4,7 @@ import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { createAgent } from '../actors/agent/agent.ts';
 import { crc32c } from '../actors/stores/native-functions.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { openQueue } from '../actors/stores/queue.ts';
-import { fetchText } from '../actors/transports/fetch-text.ts';
+import { hasRecords, openQueue } from '../actors/stores/queue.ts';
 import { countFailedUnits } from '../actors/transports/systemd.ts';
 import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { invalidArgument } from '../core/errors.ts';
@@ -63,21 +62,43 @@ async function runAgent(values: Values): Promise<number> {
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const disk = createNodeDisk();
   const directory = values.text('data');
+  const scrapes = `${directory}/scrapes`;
+  // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
+  const scraping = targets.length > 0 || hasRecords(disk, scrapes) ? await loadScraping() : null;
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
     const { clock, warn } = ports;
     repeat(clock, COLLECT_EVERY_MS, collectGarbage);
+    const queueIn = (path: string, warnOf = warn) =>
+      openQueue({ disk, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
     return createAgent({
       ...ports,
       hostId,
       labels: { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels },
       intervalMs,
       collector: createProcCollector({ clock, listContainers, countFailedUnits, warn }),
-      ...(targets.length === 0 ? {} : { scrape: { targets, intervalMs: scrapeMs, fetchText } }),
-      queue: openQueue({ disk, directory: `${directory}/queue`, clock, crc32c, warn, limits: limits.agent }),
+      ...(scraping && {
+        startScraper: (broker) =>
+          scraping.startScraper({
+            ...ports,
+            hostId,
+            broker,
+            targets,
+            intervalMs: scrapeMs,
+            fetchPage: scraping.fetchPage,
+            queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
+          }),
+      }),
+      queue: queueIn(`${directory}/queue`),
       schemas: openSchemaTable(disk, directory, warn),
     });
   });
+}
+
+async function loadScraping() {
+  const { startScraper } = await import('../actors/agent/scrape/scraper.ts');
+  const { fetchPage } = await import('../actors/transports/fetch-page.ts');
+  return { startScraper, fetchPage };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

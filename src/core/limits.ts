@@ -8,6 +8,7 @@ import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
+import { scrape } from './limits/scrape.ts';
 import { series } from './limits/series.ts';
 import { KIB, MIB } from './limits/units.ts';
 
@@ -17,6 +18,7 @@ export const limits = {
   snapshots,
   frames,
   schemas,
+  scrape,
   series,
   shard,
   subscriptions,

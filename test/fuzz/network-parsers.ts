@@ -40,7 +40,8 @@ import { evaluate } from '../../src/core/promql/evaluate.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { parseRecordingRule } from '../../src/core/promql/recording-rule.ts';
 import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
-import { reportFromExposition } from '../../src/core/protocols/exposition.ts';
+import { KnownSeries } from '../../src/core/protocols/scrape/known-series.ts';
+import { Scrape } from '../../src/core/protocols/scrape/scrape.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
@@ -54,6 +55,7 @@ import { hostRows, sampleRecord } from '../support/rows.ts';
 import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
 import { ofMessages, variantsOf } from './messages.ts';
+import { limits } from '../../src/core/limits.ts';
 import { finish } from '../../src/core/work.ts';
 
 const { v1 } = vedette;
@@ -296,8 +298,16 @@ export const networkParsers: readonly Parser[] = [
   ),
   ofText(
     'expositions of Prometheus',
-    ['# TYPE a counter\na_total{b="c",d="e\\"f"} 1.5e3 1800000000000\nup 1\n'],
-    (lines) => reportFromExposition(lines, { host: 'h' as HostId, at: NOW, labels: {} }),
+    [
+      '# TYPE a counter\na_total{b="c",d="e\\"f"} 1.5e3 1800000000000\nup 1\n',
+      '# TYPE "a.b" histogram\r\n {"a.b_bucket", "c.d"="C:\\temp",job="x",} NaN 1800000000.5 # {e="f"} 1\n# EOF',
+    ],
+    (page) => {
+      const known = new KnownSeries({ instance: 'h', job: 'j' });
+      const scrape = new Scrape({ known, number: 1, at: NOW, limits: limits.scrape });
+      finish(scrape.read(page));
+      finish(scrape.finish(1, (request) => prometheus.v2.Request.decode(request)));
+    },
   ),
   ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], reportFromOtlp),
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),

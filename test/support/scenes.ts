@@ -1,6 +1,6 @@
 // Agents, subscribers and queries for tests with a cluster in memory.
 import * as assert from 'uvu/assert';
-import { type Agent, createAgent } from '../../src/actors/agent/agent.ts';
+import { type Agent, type AgentPorts, createAgent } from '../../src/actors/agent/agent.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -21,7 +21,13 @@ const SERIES: readonly SeriesDefinition[] = [
 ];
 
 /** An agent with a simulated host. */
-export function startAgent(cluster: World, host: string, seed: number, intervalMs = 1_000) {
+export function startAgent(
+  cluster: World,
+  host: string,
+  seed: number,
+  intervalMs = 1_000,
+  more: Partial<AgentPorts> = {},
+) {
   const { clock } = cluster;
   const sampling = { works: true };
   const warnings: string[] = [];
@@ -53,6 +59,7 @@ export function startAgent(cluster: World, host: string, seed: number, intervalM
     schemas: openSchemaTable(createMemoryDisk(clock), '/agent', () => {}),
     say: () => {},
     warn: (message) => warnings.push(message),
+    ...more,
   });
   return { agent, sampling, warnings };
 }

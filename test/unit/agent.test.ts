@@ -2,6 +2,7 @@
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { seriesBytes } from '../../src/core/series-codec.ts';
 import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { createAgent } from '../../src/actors/agent/agent.ts';
@@ -214,6 +215,16 @@ test('a host with too many series reports only the first ones, with one warning'
     assert.equal(Array.from(builder.finish(sample).values), [1, 2]);
   }
   assert.equal(droppedCounts, [2]);
+});
+
+test('hundreds of file systems with long names cost only the last of their own series', () => {
+  const builder = createSampleBuilder(limits.frames.seriesPerHostMax, () => {});
+  for (let n = 0; n < 1_500; n++)
+    builder.add('system.filesystem.usage', { 'system.device': `tank/${'dataset/'.repeat(40)}${n}` }, n);
+  builder.add('system.uptime', {}, 7);
+  const { series, values } = builder.finish(0);
+  assert.ok(series.length > 900 && seriesBytes(series) <= limits.frames.seriesBytesMax, `${series.length} series`);
+  assert.equal([series.at(-1)?.metric, values.at(-1), values.at(-2)], ['system.uptime', 7, series.length - 2]);
 });
 
 test.run();

@@ -10,9 +10,6 @@ import type { Report } from '../../src/core/protocols/reported-series.ts';
 import { WriteRequestDraft } from '../../src/core/protocols/encode-write-request.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { pack } from '../../src/core/series-codec.ts';
-import { startScraper } from '../../src/actors/agent/scraper.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { settlePromises } from '../../scenarios/engine/world/promises.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 
 const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
@@ -198,67 +195,6 @@ test('a series is sent in order of time, even if the other series of its host co
     sent.flatMap(({ times }) => times),
     [0, 1_000, 2_000, 3_000],
   );
-});
-
-test('an agent scrapes the Prometheus metrics of a service, and reports an unreachable service as down', async () => {
-  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
-  const warnings: string[] = [];
-  const rows: Record<string, number>[] = [];
-  let answer: () => Promise<string> = () =>
-    Promise.resolve(
-      [
-        '# HELP http_requests_total Requests.',
-        '# TYPE http_requests_total counter',
-        'http_requests_total{path="/a\\"b",code="200",} 3 1395066363000',
-        'queue { name = "x" } 7 # {trace="1"} 1',
-        'free{ } +Inf',
-        'pool{instance="db-1"} 1',
-        'pool{instance="db-2"} 2',
-        'mails{job="send"} 4',
-        'up 0',
-      ].join('\n'),
-    );
-  const scraper = startScraper({
-    hostId: 'web-1' as HostId,
-    intervalMs: 15_000,
-    clock,
-    warn: (message) => warnings.push(message),
-    targets: [{ job: 'shop', url: 'http://me:secret@127.0.0.1:9/metrics' }],
-    fetchText: () => answer(),
-    record: ({ series, values }) =>
-      rows.push(Object.fromEntries(series.map((definition, at) => [seriesKey(definition), values[at] ?? 0]))),
-  });
-  clock.advance(15_000);
-  await settlePromises();
-  answer = () => Promise.reject(new Error('connection refused'));
-  clock.advance(15_000);
-  await settlePromises();
-  answer = () => Promise.resolve('<html>\n<body>');
-  clock.advance(15_000);
-  await settlePromises();
-  answer = () => Promise.resolve(Array.from({ length: 3_000 }, (_, at) => `big{n="${at}"} 1`).join('\n'));
-  clock.advance(15_000);
-  await settlePromises();
-  scraper.stop();
-  const [first, second, page, big] = rows;
-  assert.equal(page?.['up{job=shop}'], 0, 'a page that is no list of metrics');
-  assert.equal(big?.['up{job=shop}'], 1, 'also beyond the limit');
-  assert.deepEqual(first, {
-    'http_requests_total{code=200,job=shop,path=/a"b}': 3,
-    'queue{job=shop,name=x}': 7,
-    'free{job=shop}': Infinity,
-    'mails{exported_job=send,job=shop}': 4,
-    'pool{exported_instance=db-1,job=shop}': 1,
-    'pool{exported_instance=db-2,job=shop}': 2,
-    'up{job=shop}': 1,
-  });
-  assert.equal(second?.['up{job=shop}'], 0);
-  assert.ok(Number.isNaN(second?.['free{job=shop}']));
-  assert.deepEqual(warnings, [
-    'http://127.0.0.1:9/metrics: connection refused',
-    'http://127.0.0.1:9/metrics: 2 lines cannot be read: "<html>" is not a sample',
-    'http://127.0.0.1:9/metrics: it has 3000 series; the limit is 1999',
-  ]);
 });
 
 test.run();

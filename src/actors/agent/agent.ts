@@ -7,8 +7,7 @@ import { limits } from '../../core/limits.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
-import { addToQueue, startRecorder } from './recorder.ts';
-import { type ScraperPorts, startScraper } from './scraper.ts';
+import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 
@@ -17,8 +16,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly labels: Readonly<Record<string, string>>;
   readonly intervalMs: Millis;
   readonly collector: Collector;
-  /** Services on this host whose metrics are added. */
-  readonly scrape?: Pick<ScraperPorts, 'targets' | 'intervalMs' | 'fetchText'>;
+  /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
+  readonly startScraper?: (broker: () => string | null) => AgentScraper;
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;
@@ -29,6 +28,14 @@ export interface AgentStatus extends BrokerLinkStatus {
   readonly queuedRows: number;
   /** Rows that were deleted because the queue was full, or because their schema is no longer known. */
   readonly droppedRows: number;
+}
+
+type Count = 'sampledRows' | 'queuedRows' | 'droppedRows' | 'ackedRows' | 'rejectedFrames';
+
+export interface AgentScraper {
+  /** A scrape counts as one row, and a request with refused samples as one frame. */
+  readonly counts: Pick<AgentStatus, Count>;
+  stop(): void;
 }
 
 export interface Agent {
@@ -63,29 +70,18 @@ export function createAgent(ports: AgentPorts): Agent {
   });
   const recorder = startRecorder({ ...ports, recorded: () => link.recorded() });
 
-  const scraper =
-    ports.scrape === undefined
-      ? null
-      : startScraper({
-          ...ports.scrape,
-          hostId,
-          clock: ports.clock,
-          warn: ports.warn,
-          record(sample) {
-            if (stopped) return;
-            addToQueue(ports, sample);
-            link.recorded();
-          },
-        });
+  const scraper = ports.startScraper?.(() => link.status.broker);
 
   return {
     get status() {
-      return {
+      const status = {
         ...link.status,
         sampledRows: recorder.rows,
         queuedRows: queue.nextSequence - queue.firstSequence,
         droppedRows: queue.droppedRows + lostRows,
       };
+      for (const [name, count] of Object.entries(scraper?.counts ?? {})) status[name as Count] += count;
+      return status;
     },
     stop() {
       if (stopped) return;

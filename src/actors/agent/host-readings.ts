@@ -68,7 +68,6 @@ export function addReadings(builder: SampleBuilder, readings: HostReadings, befo
     builder.add('container.cpu.usage', container(name), cpus);
     builder.add('container.memory.usage', container(name), memoryBytes);
   }
-  // Added last, because there may be thousands.
   for (const { name, receive, transmit } of readings.interfaces) {
     addNetwork(builder, name, 'receive', receive);
     addNetwork(builder, name, 'transmit', transmit);

@@ -54,7 +54,7 @@ export function createProcCollector({
   const { seriesPerHostMax } = limits.frames;
   const builder = createSampleBuilder(seriesPerHostMax, (more) =>
     warn(
-      `this host has ${more} more series than the limit of ${seriesPerHostMax}; some network interfaces are not reported`,
+      `this host has ${more} more series than fit into a row; some network interfaces or file systems are not reported`,
     ),
   );
   const filesystems = watchFilesystems();

@@ -4,13 +4,15 @@ import { roundTo } from '../../core/decimals.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { type HostMetric, hostMetrics } from '../../core/host-metrics.ts';
 import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
+import { seriesBytes } from '../../core/series-codec.ts';
 import type { Sample } from './collector.ts';
 
 export interface SampleBuilder {
   /** @param labels with sorted keys. */
   add(metric: HostMetric, labels: Readonly<Record<string, string>>, value: number): void;
-  /** A sample with the series added since the last call. If there are more than `seriesMax`, it has the first ones. */
+  /** A sample with the series added since the last call. If they are too many for a row, it has the first ones of each metric. */
   finish(timestamp: Millis): Sample;
 }
 
@@ -20,15 +22,12 @@ export function createSampleBuilder(seriesMax: number, tooMany: (surplus: number
   let current: SeriesDefinition[] = [];
   let values: number[] = [];
   let changed = false;
-  let surplus = 0;
+  /** The series of `previous` that fit into a row, and their positions there; null if all fit. */
+  let fitting: { readonly series: readonly SeriesDefinition[]; readonly positions: readonly number[] } | null = null;
   let hasWarned = false;
 
   return {
     add(metric, labels, value) {
-      if (current.length >= seriesMax) {
-        surplus++;
-        return;
-      }
       const definition = hostMetrics[metric];
       const before = previous[current.length];
       if (before !== undefined && before.metric === metric && sameLabels(before.labels, labels)) {
@@ -40,17 +39,42 @@ export function createSampleBuilder(seriesMax: number, tooMany: (surplus: number
       values.push(roundTo(value, definition.decimals));
     },
     finish(timestamp) {
-      if (changed || current.length !== previous.length) previous = current;
-      const sample = { timestamp, series: previous, values: Float64Array.from(values) };
-      if (surplus > 0 && !hasWarned) tooMany(surplus);
-      hasWarned ||= surplus > 0;
-      surplus = 0;
+      if (changed || current.length !== previous.length) {
+        previous = current;
+        fitting = selectFitting(previous, seriesMax);
+        if (fitting !== null && !hasWarned) tooMany(previous.length - fitting.series.length);
+        hasWarned ||= fitting !== null;
+      }
+      const kept = fitting?.positions.map((position) => values[position] ?? Number.NaN) ?? values;
+      const sample = { timestamp, series: fitting?.series ?? previous, values: Float64Array.from(kept) };
       current = [];
       values = [];
       changed = false;
       return sample;
     },
   };
+}
+
+/**
+ * Brokers refuse a whole row that has too many series, or too long ones. The metrics take turns, so that hundreds of file systems do not push
+ * out the network. Returns null if all series fit.
+ */
+function selectFitting(all: readonly SeriesDefinition[], seriesMax: number) {
+  const { seriesBytesMax } = limits.frames;
+  if (all.length <= seriesMax && seriesBytes(all) <= seriesBytesMax) return null;
+  const counts = new Map<string, number>();
+  const turns = all.map((series, position) => {
+    const turn = counts.get(series.metric) ?? 0;
+    counts.set(series.metric, turn + 1);
+    return { series, position, turn };
+  });
+  let bytes = 0;
+  const kept = turns
+    .sort((a, b) => a.turn - b.turn)
+    .slice(0, seriesMax)
+    .filter(({ series }) => (bytes += seriesBytes([series])) <= seriesBytesMax)
+    .sort((a, b) => a.position - b.position);
+  return { series: kept.map(({ series }) => series), positions: kept.map(({ position }) => position) };
 }
 
 /** Label sets of containers and network interfaces that are gone are never used again, so all are forgotten when there are this many. */

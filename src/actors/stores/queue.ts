@@ -99,13 +99,19 @@ function countedFrom(segments: readonly Segment[]): TrustedTime | null {
   return time;
 }
 
+const isSegmentName = (name: string): boolean => /^\d{16}\.q$/.test(name);
+
+/** False if there is no queue in the directory, or an empty one. A queue that has become empty may need one more `openQueue` for that. */
+export const hasRecords = (disk: Disk, directory: string): boolean =>
+  disk.exists(directory) && disk.list(directory).some(isSegmentName);
+
 /** @throws VedetteError if the directory is in use by another process, or cannot be read or written. */
 export function openQueue(ports: QueuePorts): SampleQueue {
   const { disk, directory, clock, crc32c, warn } = ports;
   disk.makeDirectory(directory);
   const lock = disk.lock(`${directory}/lock`);
   const segments: Segment[] = [];
-  for (const name of disk.list(directory).filter((entry) => /^\d{16}\.q$/.test(entry))) segments.push(load(name));
+  for (const name of disk.list(directory).filter(isSegmentName)) segments.push(load(name));
   const ackedPath = `${directory}/acked`;
   const ackedFile = disk.open(ackedPath, disk.exists(ackedPath) ? 'readWrite' : 'create');
   let acked = readAcked();

@@ -1,6 +1,7 @@
 import { agentMetrics, type ReporterStatus } from '../../actors/agent/agent-metrics.ts';
 import type { ReporterPorts } from '../../actors/agent/broker-link.ts';
 import { metricsText } from '../../actors/api/metrics-text.ts';
+import type { MonitorClient } from '../../actors/api/monitor-client.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import type { HttpServer } from '../../actors/transports/http-server.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -34,7 +35,7 @@ interface Reporter {
 export async function runReporter(
   name: string,
   values: Values,
-  start: (ports: ReporterPorts) => Reporter,
+  start: (ports: Omit<ReporterPorts, 'clients'> & { readonly clients: (address: string) => MonitorClient }) => Reporter,
 ): Promise<number> {
   const brokers = parseAddresses(values.text('brokers'), 'brokers');
   const address = values.optional('http');

@@ -35,9 +35,6 @@ export const protocols = {
   askOldBrokersMs: 10_000,
   /** About how many values one batch for such a broker has, so that each is soon acknowledged. */
   batchValues: 20_000,
-  /** The response of a service that an agent scrapes: its size, and the time for it. */
-  scrapeBytesMax: 16 * MIB,
-  scrapeMs: 10_000,
 } as const;
 
 /** Rows sent to another system by remote write. */

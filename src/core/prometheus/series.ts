@@ -97,6 +97,7 @@ function foreignSeries(metric: string, type: PromqlType): { metric: string; unit
   const isCount = part === '_bucket' || part === '_count';
   const unit = isCount ? '' : (UNIT_SUFFIXES.get(base.split('_').at(-1) ?? '') ?? '');
   const isDistribution = type === 'histogram' || type === 'summary';
-  const isCounter = type === 'counter' || part === '_total' || part === '_bucket' || (isDistribution && part !== '');
+  const isNamedSo = part === '_total' || part === '_bucket' || (isDistribution && part !== '');
+  const isCounter = type === 'counter' || (type !== 'gauge' && isNamedSo);
   return { metric, unit, kind: isCounter ? 'counter' : 'gauge' };
 }

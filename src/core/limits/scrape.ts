@@ -1,0 +1,23 @@
+// Limits of an agent's scraper. Its queue has the limits of the agent's queue of rows, for itself.
+import { KIB, MIB } from './units.ts';
+
+export const scrape = {
+  /** Samples of one page. The later ones are left out, with a warning. */
+  samplesMax: 100_000,
+  /** Characters of one page. The rest is left out, with a warning. 25,000 series of cAdvisor with 2,000 characters each take 48 MiB. */
+  pageSizeMax: 128 * MIB,
+  /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */
+  lineSizeMax: 1 * MIB,
+  /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */
+  waitMs: 10_000,
+  redirectsMax: 20,
+  /** Samples of one request to a broker, and the characters of their labels. The agent compresses a request without a pause. */
+  requestSeries: 1_000,
+  requestLabelsSize: 512 * KIB,
+  requestsInFlight: 4,
+  /** After this time a request is sent again. A broker gives up earlier, after `protocols.acknowledgeMs`. */
+  requestMs: 15_000,
+  /** Backoff after a failed request. */
+  retryBaseMs: 250,
+  retryMaxMs: 5_000,
+} as const;

@@ -1,0 +1,164 @@
+// Encodes the samples of a scrape as requests of remote write 2.0 (proto/prometheus/remote-v2.proto), which has the types of the series.
+// The generated encoder cannot write a stale marker, because that is a NaN with certain bits.
+import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
+import type { PromqlType } from '../../prometheus/series.ts';
+import { prometheus } from '../../proto.ts';
+import { STALE } from '../../series/sample-record.ts';
+import type { Series, Word } from './known-series.ts';
+
+const { requestSeries, requestLabelsSize } = limits.scrape;
+const { COUNTER, GAUGE, HISTOGRAM, SUMMARY, UNSPECIFIED } = prometheus.v2.MetricType;
+const TYPES: Readonly<Record<PromqlType, number>> = {
+  counter: COUNTER,
+  gauge: GAUGE,
+  histogram: HISTOGRAM,
+  summary: SUMMARY,
+  unknown: UNSPECIFIED,
+};
+
+// The first byte of each field: its number × 8 + its wire type.
+const [SYMBOL, TIME_SERIES] = [0x22, 0x2a];
+const [LABELS, SAMPLE, METADATA] = [0x0a, 0x12, 0x2a];
+const [VALUE, TIMESTAMP, METRIC_TYPE] = [0x09, 0x10, 0x08];
+const STALE_MARKER = 0x7ff0000000000002n;
+
+const utf8 = new TextEncoder();
+
+/** Collects samples. A full request is encoded, and given to `send`. */
+export class ScrapeEncoder {
+  readonly #send: (request: Uint8Array) => void;
+  #draft = new Draft();
+
+  constructor(send: (request: Uint8Array) => void) {
+    this.#send = send;
+  }
+
+  /** @param value `STALE` for a stale marker. */
+  add(series: Series, time: Millis, value: number): void {
+    const { samples, size } = this.#draft;
+    if (samples === requestSeries || size + series.size > requestLabelsSize) this.flush();
+    this.#draft.add(series, time, value);
+  }
+
+  flush(): void {
+    if (this.#draft.samples === 0) return;
+    this.#send(this.#draft.finish());
+    this.#draft = new Draft();
+  }
+}
+
+class Draft {
+  samples = 0;
+  size = 0;
+  /** Words refer to this and not to the draft, so that they do not keep its bytes alive. */
+  readonly #id = {};
+  readonly #symbols = new Writer();
+  readonly #series = new Writer();
+  #symbolCount = 1;
+
+  constructor() {
+    this.#symbols.text(SYMBOL, '');
+  }
+
+  add({ words, type, size }: Series, time: Millis, value: number): void {
+    this.samples++;
+    this.size += size;
+    const out = this.#series;
+    out.reserve(64 + 5 * words.length);
+    const series = out.begin(TIME_SERIES);
+    const labels = out.begin(LABELS);
+    for (let at = 0; at < words.length; at++) {
+      const word = words[at] as Word;
+      if (word.request !== this.#id) this.#addSymbol(word);
+      out.varint(word.position);
+    }
+    out.end(labels);
+    const sample = out.begin(SAMPLE);
+    out.varint(VALUE);
+    out.double(value);
+    out.varint(TIMESTAMP);
+    out.varint(time);
+    out.end(sample);
+    const metadata = out.begin(METADATA);
+    out.varint(METRIC_TYPE);
+    out.varint(TYPES[type]);
+    out.end(metadata);
+    out.end(series);
+  }
+
+  #addSymbol(word: Word): void {
+    word.request = this.#id;
+    word.position = this.#symbolCount++;
+    this.#symbols.text(SYMBOL, word.text);
+  }
+
+  finish(): Uint8Array {
+    this.#symbols.append(this.#series.bytes);
+    return this.#symbols.bytes;
+  }
+}
+
+/** Writes protobuf. Call `reserve` before `begin`, `varint` and `double`. */
+class Writer {
+  #buffer = new Uint8Array(32 * 1024);
+  #view = new DataView(this.#buffer.buffer);
+  #at = 0;
+
+  get bytes(): Uint8Array {
+    return this.#buffer.subarray(0, this.#at);
+  }
+
+  reserve(bytes: number): void {
+    if (this.#at + bytes <= this.#buffer.length) return;
+    const grown = new Uint8Array(2 * (this.#at + bytes));
+    grown.set(this.bytes);
+    this.#buffer = grown;
+    this.#view = new DataView(grown.buffer);
+  }
+
+  /** Begins a field with a length, and leaves one byte for that. Pass the result to `end`. */
+  begin(field: number): number {
+    this.#buffer[this.#at] = field;
+    this.#at += 2;
+    return this.#at;
+  }
+
+  end(start: number): void {
+    const length = this.#at - start;
+    if (length < 0x80) {
+      this.#buffer[start - 1] = length;
+      return;
+    }
+    const more = Math.floor((31 - Math.clz32(length)) / 7);
+    this.#buffer.copyWithin(start + more, start, this.#at);
+    this.#at = start - 1;
+    this.varint(length);
+    this.#at += length;
+  }
+
+  varint(number: number): void {
+    let left = number;
+    for (; left >= 0x80; left = Math.floor(left / 0x80)) this.#buffer[this.#at++] = (left & 0x7f) | 0x80;
+    this.#buffer[this.#at++] = left;
+  }
+
+  double(value: number): void {
+    if (value === STALE) this.#view.setBigUint64(this.#at, STALE_MARKER, true);
+    else this.#view.setFloat64(this.#at, value, true);
+    this.#at += 8;
+  }
+
+  text(field: number, text: string): void {
+    this.reserve(8 + 3 * text.length);
+    const start = this.begin(field);
+    this.#at += utf8.encodeInto(text, this.#buffer.subarray(start)).written;
+    this.end(start);
+  }
+
+  append(bytes: Uint8Array): void {
+    this.reserve(bytes.length);
+    this.#buffer.set(bytes, this.#at);
+    this.#at += bytes.length;
+  }
+}

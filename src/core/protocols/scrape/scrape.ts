@@ -1,0 +1,196 @@
+// One scrape of a service: turns the pieces of its page into requests of remote write, as Prometheus would store the page.
+//
+// Invariants
+//   1. A line that is wrong, repeated or beyond a limit costs only itself, and `problems` says so.
+//   2. A scrape that fails has no samples of the page, even if a part of it was read.
+//   3. A series that the last scrape had and this one lacks gets one stale marker, unless the page gave it a timestamp.
+//   4. `up` is the first sample, so it is the last that a limit of the brokers refuses.
+import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
+import type { PromqlType } from '../../prometheus/series.ts';
+import { STALE } from '../../series/sample-record.ts';
+import { sizeText } from '../../units.ts';
+import { each, type Work } from '../../work.ts';
+import { ScrapeEncoder } from './encode-scrape.ts';
+import { readSample, readTypes } from './exposition.ts';
+import type { KnownSeries, Series } from './known-series.ts';
+
+const { futureMaxMs, pastMaxMs } = limits.frames;
+const SHOWN = 100;
+
+/** Units of work (core/work.ts) in an agent, which runs without optimized code. */
+const LINE_UNITS = 500;
+const SAMPLE_UNITS = 1_000;
+
+/** The lines with one kind of problem. */
+class Tally {
+  count = 0;
+  #example = '';
+
+  add(line: string, reason = ''): void {
+    if (this.count++ === 0) this.#example = `${JSON.stringify(line.slice(0, SHOWN))}${reason && `: ${reason}`}`;
+  }
+
+  problem(what: string): string[] {
+    return this.count === 0 ? [] : [`${this.count} ${this.count === 1 ? 'line' : 'lines'} ${what}: ${this.#example}`];
+  }
+}
+
+export interface ScrapeOptions {
+  /** The series of the service's earlier scrapes. Only one scrape may use them at a time. */
+  readonly known: KnownSeries;
+  /** Counts the scrapes of the service, from 1. */
+  readonly number: number;
+  /** The time of the samples without a timestamp. */
+  readonly at: Millis;
+  readonly limits: { readonly [Name in 'samplesMax' | 'pageSizeMax' | 'lineSizeMax']: number };
+}
+
+export class Scrape {
+  readonly #options: ScrapeOptions;
+  readonly #types = new Map<string, PromqlType>();
+  readonly #series: Series[] = [];
+  /** Null for a sample without a timestamp. */
+  readonly #times: (Millis | null)[] = [];
+  readonly #values: number[] = [];
+  readonly #wrong = new Tally();
+  readonly #repeated = new Tally();
+  readonly #wrongTime = new Tally();
+  /** The lines with a sample, including those that are left out. */
+  #samples = 0;
+  #surplus = 0;
+  #size = 0;
+  /** The beginning of a line that continues in the next piece. */
+  #rest = '';
+  #failure = '';
+
+  constructor(options: ScrapeOptions) {
+    this.#options = options;
+  }
+
+  /** True if the page is larger than the limit. Its remaining pieces are not needed. */
+  get isCut(): boolean {
+    return this.#size > this.#options.limits.pageSizeMax;
+  }
+
+  *read(piece: string): Work<void> {
+    const { pageSizeMax, lineSizeMax } = this.#options.limits;
+    const lines = piece.slice(0, Math.max(0, pageSizeMax - this.#size)).split('\n');
+    this.#size += piece.length;
+    // A line that is too long needs no more of its text to be refused.
+    lines[0] = this.#rest.length > lineSizeMax ? this.#rest : this.#rest + lines[0];
+    this.#rest = lines.pop() ?? '';
+    yield* each(lines, LINE_UNITS, (line) => this.#readLine(line));
+  }
+
+  fail(reason: string): void {
+    this.#failure = reason;
+  }
+
+  /** Call it once, after the last piece or after `fail`. @param send gets each request, not compressed. */
+  *finish(durationMs: Millis, send: (request: Uint8Array) => void): Work<void> {
+    const { known, number, at } = this.#options;
+    if (this.#failure === '' && !this.isCut) this.#readLine(this.#rest);
+    // A page on which no line can be read is not a page of metrics.
+    const isUp = this.#failure === '' && (this.#samples > 0 || this.#wrong.count === 0);
+    const encoder = new ScrapeEncoder(send);
+    const own = {
+      up: Number(isUp),
+      scrape_duration_seconds: durationMs / 1000,
+      scrape_samples_scraped: isUp ? this.#samples : 0,
+    };
+    const written = new Set<Series>();
+    for (const [name, value] of Object.entries(own)) {
+      const series = known.known(name) ?? (known.add(name) as Series);
+      // The page may have a series of this name. It is kept, unless it is `up`.
+      if (isUp && series.scrape === number && name !== 'up') continue;
+      series.type = 'gauge';
+      written.add(series);
+      encoder.add(series, at, value);
+    }
+    yield* each(isUp ? this.#series.keys() : [], SAMPLE_UNITS, (index) => {
+      const series = this.#series[index] as Series;
+      const time = this.#times[index] ?? null;
+      // A page repeats a sample with a timestamp until there is a newer one.
+      if (written.has(series) || (time !== null && time === series.recordedAt)) return;
+      series.isMarked = time === null;
+      series.recordedAt = time;
+      encoder.add(series, time ?? at, this.#values[index] ?? Number.NaN);
+    });
+    const isGone = (series: Series) => !(isUp && series.scrape === number) && !written.has(series);
+    yield* each(
+      known.all(),
+      (series) => (isGone(series) ? SAMPLE_UNITS : SAMPLE_UNITS / 50),
+      (series) => {
+        if (!isGone(series)) return;
+        if (series.isMarked) encoder.add(series, at, STALE);
+        known.forget(series);
+      },
+    );
+    encoder.flush();
+  }
+
+  /** Complete after `finish`. */
+  get problems(): string[] {
+    if (this.#failure !== '') return [this.#failure];
+    const { samplesMax, pageSizeMax } = this.#options.limits;
+    return [
+      ...this.#wrong.problem('cannot be read'),
+      ...this.#repeated.problem('left out, because an earlier one has the same series'),
+      ...this.#wrongTime.problem(
+        `stored with the time of the scrape, because the timestamp is over ${pastMaxMs / 3_600_000} h old or ${futureMaxMs / 60_000} min ahead`,
+      ),
+      ...(this.#surplus > 0 ? [`it has ${this.#samples} samples; all after the first ${samplesMax} are left out`] : []),
+      ...(this.isCut ? [`it is larger than ${sizeText(pageSizeMax)}; the rest is left out`] : []),
+      ...(this.#samples + this.#wrong.count === 0 ? ['it has no samples'] : []),
+    ];
+  }
+
+  #readLine(whole: string): void {
+    const { known, limits: bounds } = this.#options;
+    // `trim` also removes a carriage return and a byte order mark.
+    const line = whole.trim();
+    if (whole.length > bounds.lineSizeMax)
+      return this.#wrong.add(line, `it is longer than ${sizeText(bounds.lineSizeMax)}`);
+    if (line === '') return;
+    if (line[0] === '#') return this.#readComment(line);
+    const sample = readSample(line);
+    if (typeof sample === 'string') return this.#wrong.add(line, sample);
+    if (this.#series.length === bounds.samplesMax) {
+      this.#samples++;
+      this.#surplus++;
+      return;
+    }
+    const series = known.known(sample.series) ?? known.add(sample.series);
+    if (typeof series === 'string') return this.#wrong.add(line, series);
+    this.#samples++;
+    this.#add(series, this.#timeOf(series, sample.time, line), sample.value, line);
+  }
+
+  #readComment(line: string): void {
+    // The series of a family follow its type, so the earlier types can go if there are too many.
+    if (this.#types.size >= this.#options.limits.samplesMax) this.#types.clear();
+    for (const [name, type] of readTypes(line)) this.#types.set(name, type);
+  }
+
+  /** Returns null for a timestamp that the brokers would refuse. */
+  #timeOf(series: Series, time: Millis | null, line: string): Millis | null {
+    const { at } = this.#options;
+    if (time === null || time === series.recordedAt) return time;
+    if (time >= Math.max(0, at - pastMaxMs) && time <= at + futureMaxMs) return time;
+    this.#wrongTime.add(line);
+    return null;
+  }
+
+  #add(series: Series, time: Millis | null, value: number, line: string): void {
+    const { number, at } = this.#options;
+    // OpenMetrics allows several samples of a series, if their timestamps ascend.
+    if (series.scrape === number && (time ?? at) <= series.readAt) return this.#repeated.add(line);
+    series.scrape = number;
+    series.readAt = time ?? at;
+    series.type = this.#types.get(series.name) ?? 'unknown';
+    this.#series.push(series);
+    this.#times.push(time);
+    this.#values.push(value);
+  }
+}

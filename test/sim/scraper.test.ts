@@ -1,0 +1,101 @@
+// An agent that scrapes a service, and whole brokers, on virtual time.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import { type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
+import { openQueue } from '../../src/actors/stores/queue.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import { unavailable, VedetteError } from '../../src/core/errors.ts';
+import type { AgentId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
+
+const test = suite('scraper');
+
+/** A host whose agent can be started several times, with the same disk. */
+function hostOf(cluster: World, page: string) {
+  const { clock } = cluster;
+  const disk = createMemoryDisk(clock);
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
+  const service = { page };
+  const start = (more: Partial<ScraperPorts> = {}) =>
+    startAgent(cluster, 'web-1', 1, 1_000, {
+      warn,
+      startScraper: (broker) =>
+        startScraper({
+          ...{ clock, warn, broker, clients: cluster.client, random: createRandom('scraper') },
+          ...{ hostId: 'web-1' as HostId, agentId: 'agent-web-1-1' as AgentId, version: 'test', intervalMs: 5_000 },
+          targets: [{ job: 'shop', url: 'http://me:secret@shop/metrics' }],
+          async *fetchPage() {
+            if (service.page === '') throw new Error('connection refused');
+            yield await Promise.resolve(service.page);
+          },
+          queue: openQueue({ disk, directory: '/scrapes', clock, crc32c, warn, limits: limits.agent }),
+          ...more,
+        }),
+    }).agent;
+  const failingWith = (error: Error): Partial<ScraperPorts> => ({
+    clients: (address) => ({ ...cluster.client(address), write: () => Promise.reject(error) }),
+  });
+  return { start, failingWith, service, warnings };
+}
+
+async function valuesOf(cluster: World, query: string): Promise<string[]> {
+  const path = `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`;
+  const { body } = await answerOf(cluster, query, cluster.fetchJson(`http-${cluster.ids[0]}:1`, path));
+  const json: unknown = body instanceof Uint8Array ? JSON.parse(new TextDecoder().decode(body)) : body;
+  return (json as { data: { result: { value: [number, string] }[] } }).data.result.map(({ value }) => value[1]);
+}
+
+const states = async (cluster: World) => (await listHosts(cluster)).map(({ hostId, state }) => `${hostId} ${state}`);
+
+test('a large page is stored whole, its series end with the service, and the host ends with its agent', async () => {
+  const cluster = await started(1, 1, 1);
+  const line = (n: number) => `container_tasks{id="/pods/${String(n).padStart(200, 'c')}"} ${n}\n`;
+  const host = hostOf(cluster, `${Array.from({ length: 2_100 }, (_, n) => line(n)).join('')}idle NaN\n`);
+  const agent = host.start();
+  await cluster.advance(7_000);
+  assert.equal(await valuesOf(cluster, 'sum(container_tasks{instance="web-1",job="shop"})'), ['2203950']);
+  assert.equal(await valuesOf(cluster, 'idle'), ['NaN']);
+  host.service.page = '';
+  await cluster.advance(5_000);
+  assert.equal(await valuesOf(cluster, 'up{job="shop"}'), ['0']);
+  assert.equal(await valuesOf(cluster, 'container_tasks or idle'), []);
+  assert.equal(host.warnings, ['http://shop/metrics: connection refused']);
+  agent.stop();
+  await cluster.advance(30_000);
+  assert.equal(await states(cluster), ['web-1 offline']);
+});
+
+test('scrapes wait on disk while the brokers do not store them, also over a restart without services', async () => {
+  const cluster = await started(2, 1, 1);
+  const host = hostOf(cluster, 'orders_total 3\n');
+  const first = host.start(host.failingWith(unavailable('no quorum')));
+  await cluster.advance(21_000);
+  assert.equal((await readRows(cluster, 'web-1', 0)).length >= 19, true, 'the rows of the host do not wait for them');
+  assert.match(host.warnings.join(), /sending scraped samples: they wait in the queue .*no quorum/);
+  first.stop();
+  const second = host.start({ targets: [] });
+  await cluster.advance(2_000);
+  assert.is((await readRows(cluster, 'web-1', 0, 'orders_total')).length, 4);
+  await cluster.until('nothing waits', () => second.status.queuedRows === 0);
+});
+
+test('a broker without the method Write gets rows, with all that release 0.1.0 can store', async () => {
+  const cluster = await started(3, 1, 1);
+  const host = hostOf(cluster, `# TYPE orders counter\norders 3\nlong{a="${'x'.repeat(1_001)}"} 1\nidle NaN\n`);
+  const agent = host.start(host.failingWith(new VedetteError('UNIMPLEMENTED', 'no such method')));
+  await cluster.advance(12_000);
+  assert.equal(await valuesOf(cluster, 'count_over_time(orders{instance="web-1",job="shop"}[1m])'), ['2']);
+  assert.equal(await valuesOf(cluster, 'up{job="shop"}'), ['1']);
+  assert.is(host.warnings.length, 1, host.warnings.join('\n'));
+  assert.match(host.warnings.join(), /refused 1 of them: release 0.1.0 cannot store .*long/);
+  agent.stop();
+  await cluster.advance(30_000);
+  assert.equal(await states(cluster), ['web-1 offline']);
+});
+
+test.run();
