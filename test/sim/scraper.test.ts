@@ -92,7 +92,7 @@ test('a broker without the method Write gets rows, with all that release 0.1.0 c
   assert.equal(await valuesOf(cluster, 'count_over_time(orders{instance="web-1",job="shop"}[1m])'), ['2']);
   assert.equal(await valuesOf(cluster, 'up{job="shop"}'), ['1']);
   assert.is(host.warnings.length, 1, host.warnings.join('\n'));
-  assert.match(host.warnings.join(), /refused 1 of them: release 0.1.0 cannot store .*long/);
+  assert.match(host.warnings.join(), /refused 1 of them: label a of long is longer than 1000 .* release 0.1.0/);
   agent.stop();
   await cluster.advance(30_000);
   assert.equal(await states(cluster), ['web-1 offline']);

@@ -65,13 +65,15 @@ function columnsOf(record: SampleRecord): [number, Column][] {
   return [...columns].sort(([a], [b]) => a - b);
 }
 
-function unmarked(definition: SeriesDefinition): SeriesDefinition {
+/** The series as release 0.1.0 names it. */
+export function unmarked(definition: SeriesDefinition): SeriesDefinition {
   if (!isVerbatim(definition.labels)) return definition;
   const { [VERBATIM]: _, ...labels } = definition.labels;
   return { ...definition, labels };
 }
 
-function problemOf({ metric, labels, unit }: SeriesDefinition): string {
+/** Returns the reason why release 0.1.0 would refuse the series, or ''. */
+export function problemOf({ metric, labels, unit }: SeriesDefinition): string {
   const entries = Object.entries(labels);
   if (!METRIC_NAME.test(metric)) return `a metric is called ${JSON.stringify(metric)}`;
   if (entries.length > LABELS_MAX) return `${metric} has more than ${LABELS_MAX} labels`;

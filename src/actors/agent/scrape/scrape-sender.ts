@@ -6,7 +6,7 @@
 //   3. The first request of a scrape, which has `up`, is stored before the others are sent.
 import { cached } from '../../../core/cached.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
-import type { Millis } from '../../../core/ids.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
 import { backoffDelay } from '../../../streams/backoff.ts';
@@ -18,6 +18,7 @@ import { createProblemLog } from './problem-log.ts';
 import { type Refusal, writeAsRows } from './write-as-rows.ts';
 
 export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'version' | 'clock' | 'random' | 'warn'> {
+  readonly hostId: HostId;
   readonly queue: SampleQueue;
   /** The address of the broker that has the agent's session; null while there is none. */
   readonly broker: () => string | null;
@@ -57,11 +58,11 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     }
   }
 
-  async function sendScrape(sequence: number, { job, bodies }: vedette.v1.QueuedScrape): Promise<void> {
+  async function sendScrape(sequence: number, { hostId, job, bodies }: vedette.v1.QueuedScrape): Promise<void> {
     const refusals: Refusal[] = [];
     const waiting = [...bodies];
     const sendNext = async (count: number) => {
-      for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, body));
+      for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, hostId, body));
     };
     await sendNext(1);
     await Promise.all(Array.from({ length: requestsInFlight }, () => sendNext(Infinity)));
@@ -77,7 +78,7 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
   }
 
   /** Also returns when the agent stops, or a limit of the queue has removed the scrape. */
-  async function sendUntilAnswered(sequence: number, body: Uint8Array): Promise<Refusal> {
+  async function sendUntilAnswered(sequence: number, hostId: string, body: Uint8Array): Promise<Refusal> {
     for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
       const address = ports.broker();
       if (address === null) {
@@ -88,12 +89,19 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
         return await write(ports.clients(address), body);
       } catch (error) {
         const reason = describeError(error);
-        if (error instanceof VedetteError && error.code === 'INVALID_ARGUMENT') return { rejected: 0, reason };
+        if (isFinal(error, hostId)) return { rejected: 0, reason };
         if (++failures >= ATTEMPTS_BEFORE_WARNING) reportFailure(`they wait in the queue (${address}: ${reason})`);
         await pause(backoffDelay(failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, ports.random));
       }
     }
     return { rejected: 0, reason: '' };
+  }
+
+  function isFinal(error: unknown, hostId: string): boolean {
+    if (!(error instanceof VedetteError)) return false;
+    // The agent may have had another --host-id when it scraped. If its token does not allow that host, the scrape would block the queue.
+    if (error.code === 'PERMISSION_DENIED') return hostId !== ports.hostId;
+    return error.code === 'INVALID_ARGUMENT' || (error.code === 'RESOURCE_EXHAUSTED' && error.field === 'body');
   }
 
   async function write(client: ReturnType<ScrapeSenderPorts['clients']>, body: Uint8Array): Promise<Refusal> {

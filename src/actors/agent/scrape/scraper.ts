@@ -6,7 +6,8 @@
 // is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
 import SnappyJS from 'snappyjs';
 import { describeError } from '../../../core/errors.ts';
-import type { HostId, Millis } from '../../../core/ids.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { instanceName } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
 import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
@@ -24,7 +25,6 @@ export interface ScrapeTarget {
 }
 
 export interface ScraperPorts extends Omit<ScrapeSenderPorts, 'signal'> {
-  readonly hostId: HostId;
   readonly targets: readonly ScrapeTarget[];
   readonly intervalMs: Millis;
   /** Gives the pieces of a page. Throws if the service does not respond in time. */
@@ -39,7 +39,7 @@ export function startScraper(ports: ScraperPorts): AgentScraper {
   const services = ports.targets.map(({ job, url }) => ({
     job,
     url,
-    known: new KnownSeries({ instance: ports.hostId, job }),
+    known: new KnownSeries({ instance: instanceName(ports.hostId), job }),
     report: createProblemLog(withoutLogin(url), ports),
     // Node warns of a leak if one signal has more than ten listeners.
     stopping: new AbortController(),
@@ -66,7 +66,7 @@ export function startScraper(ports: ScraperPorts): AgentScraper {
     const compress = (request: Uint8Array) => bodies.push(SnappyJS.compress(request));
     await runPaced(scrape.finish(clock.monotonic() - began, compress), pace);
     if (signal.aborted) return;
-    queue.append(vedette.v1.QueuedScrape.encode({ job, bodies }).finish(), 1, at);
+    queue.append(vedette.v1.QueuedScrape.encode({ hostId: ports.hostId, job, bodies }).finish(), 1, at);
     sampledRows++;
     sender.recorded();
     service.report(scrape.problems.join('; '));

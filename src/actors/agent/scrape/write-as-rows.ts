@@ -1,12 +1,12 @@
 // Stores a request of a scrape at a broker of release 0.1.0, which lacks the method Write. The samples go as rows, in a short session of their
 // own. Its Hello names no host, and it sends no heartbeats, so the broker does not take it for the host's agent.
 import { unavailable } from '../../../core/errors.ts';
-import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { Millis } from '../../../core/ids.ts';
+import { formerHostId, hostIdFrom } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
-import { seriesKey } from '../../../core/names.ts';
 import { fromPromqlLabels, type PromqlType } from '../../../core/prometheus/series.ts';
 import { prometheus, type vedette } from '../../../core/proto.ts';
+import { problemOf, unmarked } from '../../../core/protocols/old-rows.ts';
 import { uncompressSnappy } from '../../../core/protocols/snappy.ts';
 import { seriesBytes, seriesToProto } from '../../../core/series-codec.ts';
 import { each, type Work } from '../../../core/work.ts';
@@ -23,11 +23,7 @@ export interface Refusal {
 
 type Ports = Pick<ReporterPorts, 'agentId' | 'version' | 'clock'> & { readonly signal: AbortSignal };
 
-// What release 0.1.0 accepts. It refuses a whole frame for one series that it does not.
-const METRIC_NAME = /^[A-Za-z_:][\w.:/-]{0,199}$/;
-const LABEL_NAME = /^[A-Za-z_][\w.:/-]{0,199}$/;
-const LABELS_MAX = 32;
-const LABEL_VALUE_MAX = 1_000;
+/** The limit of release 0.1.0 for the series of a frame. */
 const SERIES_BYTES_MAX = 352 * 1024;
 
 const TYPES: readonly PromqlType[] = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary'];
@@ -80,10 +76,12 @@ function* framesOf(body: Uint8Array): Work<{ frames: vedette.v1.IHostFrame[]; re
     if (Number.isNaN(value)) return;
     const texts = (labelsRefs ?? []).map((ref) => symbols[ref] ?? '');
     const labels = texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? ''] as const] : []));
-    const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[metadata?.type ?? 0]);
-    if (!isAccepted(series)) {
-      const reason = `release 0.1.0 cannot store the name or the labels of ${JSON.stringify(seriesKey(series).slice(0, 100))}; upgrade the brokers`;
-      refusals.push({ rejected: 1, reason });
+    const read = fromPromqlLabels(Object.fromEntries(labels), TYPES[metadata?.type ?? 0]);
+    const series = unmarked(read.series);
+    // The broker would refuse a whole frame for this series.
+    const problem = problemOf(series);
+    if (problem !== '') {
+      refusals.push({ rejected: 1, reason: `${problem}; that needs a broker newer than release 0.1.0` });
       return;
     }
     const time = timestamp ?? 0;
@@ -92,19 +90,10 @@ function* framesOf(body: Uint8Array): Work<{ frames: vedette.v1.IHostFrame[]; re
     if (frame === undefined || frame.bytes + bytes > SERIES_BYTES_MAX) {
       frame = { columns: [], bytes: 0 };
       lastFrames.set(time, frame);
-      frames.push({ hostId: host, timestampsMs: [time], columns: frame.columns });
+      frames.push({ hostId: formerHostId(hostIdFrom(read.host)), timestampsMs: [time], columns: frame.columns });
     }
     frame.bytes += bytes;
     frame.columns.push({ ...seriesToProto(series), values: [value ?? 0] });
   });
   return { frames, refusals };
-}
-
-function isAccepted({ metric, labels }: SeriesDefinition): boolean {
-  const entries = Object.entries(labels);
-  return (
-    METRIC_NAME.test(metric) &&
-    entries.length <= LABELS_MAX &&
-    entries.every(([name, value]) => LABEL_NAME.test(name) && value.length <= LABEL_VALUE_MAX)
-  );
 }
