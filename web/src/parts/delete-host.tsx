@@ -3,6 +3,7 @@ import { createSignal, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { messageOf, request } from './api.ts';
 import { onlyAdmin } from '../store/session.ts';
+import { hostName } from '../store/host.ts';
 
 interface DeleteHostProps {
   readonly hostId: string;
@@ -51,7 +52,7 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
 
   return (
     <dialog ref={dialog} onClose={() => props.onClose()}>
-      <h2>Delete {props.hostId}?</h2>
+      <h2>Delete {hostName(props.hostId)}?</h2>
       <p>This also deletes its rows. If the host reports again, it reappears.</p>
       <Show when={problem()}>
         <p class="notice" role="alert">

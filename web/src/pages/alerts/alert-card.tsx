@@ -6,6 +6,7 @@ import { request } from '../../parts/api.ts';
 import { spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
+import { hostName } from '../../store/host.ts';
 
 const CHAIN = ['pending', 'firing', 'recovering'] as const;
 const SECONDS = 900;
@@ -95,7 +96,7 @@ async function queryPoints(query: string, hostId: string) {
   const { data } = await request('GET /prometheus/api/v1/query_range', { query: range }).catch(() => ({
     data: { result: [] },
   }));
-  const ofHost = data.result.find(({ metric }) => metric['instance'] === hostId);
+  const ofHost = data.result.find(({ metric }) => metric['instance'] === hostName(hostId));
   const { values } = ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { values: [] };
   return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
 }

@@ -14,7 +14,7 @@ import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { type Retention, retention } from '../../store/cluster.ts';
 import type { Gap } from '../../store/gaps.ts';
-import { brokerOf } from '../../store/host.ts';
+import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, newest, withValues } from '../../store/points.ts';
 import { serverNow } from '../../stream/connection.ts';
@@ -111,7 +111,7 @@ function HostView(props: { id: string }) {
           {broker === '' ? 'Hosts' : 'Cluster'}
         </a>
         <span class="muted">/</span>
-        <h1>{broker || props.id}</h1>
+        <h1>{broker || hostName(props.id)}</h1>
         <Show when={source.host()}>
           {(host) => (
             <>

@@ -1,5 +1,6 @@
 // Filters and sorts the hosts.
 import type { Host } from '../../store/host.ts';
+import { hostName } from '../../store/host.ts';
 import type { Figures } from './figures.ts';
 
 export type SortKey = 'name' | keyof Figures;
@@ -11,7 +12,7 @@ export type SortKey = 'name' | keyof Figures;
 export function matchesSearch(host: Pick<Host, 'hostId' | 'labels'>, search: string): boolean {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const labels = Object.entries(host.labels).map(([key, value]) => [key.toLowerCase(), value.toLowerCase()] as const);
-  const name = host.hostId.toLowerCase();
+  const name = hostName(host.hostId).toLowerCase();
   const isLabel = (text: string) => labels.some(([key, value]) => `${key}=${value}` === text);
   if (isLabel(search.trim().toLowerCase())) return true;
   return words.every(

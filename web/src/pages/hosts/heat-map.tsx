@@ -12,6 +12,7 @@ import { Segmented } from '../../parts/segmented.tsx';
 import type { Host } from '../../store/host.ts';
 import { metricOf } from '../../store/metrics.ts';
 import { serverNow } from '../../stream/connection.ts';
+import { hostName } from '../../store/host.ts';
 import { createHeatCells, HEAT_WINDOWS, type HeatTerms } from './heat-cells.ts';
 import { type HeatPlace, placeHosts } from './heat-groups.ts';
 
@@ -140,7 +141,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
               class="tip"
               style={{ transform: `translate(min(${cell().x + 14}px, 100vw - 100% - 8px), ${cell().y + 16}px)` }}
             >
-              {cell().host.hostId} · {timeOfDay(cell().time * 1000)} ·{' '}
+              {hostName(cell().host.hostId)} · {timeOfDay(cell().time * 1000)} ·{' '}
               {value() === null ? 'no rows' : cells().scale.format(value())}
             </div>
           );

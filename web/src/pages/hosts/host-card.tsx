@@ -6,6 +6,7 @@ import { bytesPerSecond, percent } from '../../parts/format.ts';
 import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx';
 import { type Fleet, FLEET_SECONDS } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
+import { hostName } from '../../store/host.ts';
 import { useLiveHost } from './live-host.ts';
 
 export function HostCard(props: { fleet: Fleet; host: Host }) {
@@ -23,7 +24,7 @@ export function HostCard(props: { fleet: Fleet; host: Host }) {
     >
       <header>
         <StateMark state={stateOf(props.host)} />
-        <a href={hostPath(props.host.hostId)}>{props.host.hostId}</a>
+        <a href={hostPath(props.host.hostId)}>{hostName(props.host.hostId)}</a>
         <span class="notes">
           <HostNotes host={props.host} newestRowMs={live.newestRow()} />
         </span>

@@ -7,6 +7,7 @@ import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx
 import { browserNow } from '../../parts/now.ts';
 import type { Fleet } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
+import { hostName } from '../../store/host.ts';
 import { type SortKey, sortHosts } from './choose-hosts.ts';
 import { figuresOf } from './figures.ts';
 import { useLiveHost } from './live-host.ts';
@@ -138,7 +139,7 @@ function Row(props: { fleet: Fleet; host: Host }) {
       <th scope="row">
         <a href={hostPath(props.host.hostId)}>
           <StateMark state={stateOf(props.host)} />
-          {props.host.hostId}
+          {hostName(props.host.hostId)}
         </a>
       </th>
       <td class="number figure">{percent(live.figures().cpu)}</td>

@@ -14,6 +14,7 @@ import { metricOf, metricScale } from '../../store/metrics.ts';
 import { useSeries } from '../../store/series-names.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { Page } from '../page.ts';
+import { hostName } from '../../store/host.ts';
 import { createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
 
 const FUNCTIONS = [
@@ -195,7 +196,7 @@ function Top() {
                     href={`${hostPath(hostId)}${location.search.includes('window=') ? `?window=${terms().window}` : ''}`}
                   >
                     <span class="rank">{at() + 1}</span>
-                    <b>{hostId}</b>
+                    <b>{hostName(hostId)}</b>
                     <span class="track">
                       <i
                         style={{
