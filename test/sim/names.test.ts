@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { HostId } from '../../src/core/ids.ts';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { opentelemetry, prometheus } from '../../src/core/proto.ts';
 import { pack } from '../../src/core/series-codec.ts';
 import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
@@ -81,10 +81,7 @@ const SERIES: Labels[] = [
 ];
 
 async function findsAll(cluster: World, atMs: number): Promise<void> {
-  assert.equal(
-    await promql(cluster, '{__name__=~".+", __name__!="target_info", instance!~"vedette/b.*"}', atMs),
-    SERIES,
-  );
+  assert.equal(await promql(cluster, '{__name__=~".+", __name__!="target_info"}', atMs), SERIES);
   for (const labels of SERIES.filter(({ instance }) => instance !== undefined))
     assert.equal(await promql(cluster, selectorOf(labels), atMs), [labels]);
   assert.equal(await promql(cluster, 'load{instance=~".*库 1"}', atMs), SERIES.slice(4, 6));
@@ -120,9 +117,17 @@ test('any name is found in memory and in files, and is sent on unchanged', async
     assert.is((await call(cluster, `/api/v1/hosts/${encodeURIComponent(hostId ?? '')}`)).status, 200);
   }
   const sorted = (all: Labels[]) => all.map((labels) => JSON.stringify(Object.entries(labels).sort())).sort();
-  const others = () => received.filter(({ instance }) => !instance?.startsWith('vedette/b'));
-  await cluster.until('all are sent on', () => others().length >= SERIES.length);
-  assert.equal(sorted(others()), sorted(SERIES));
+  await cluster.until('all are sent on', () => received.length >= SERIES.length);
+  assert.equal(sorted(received), sorted(SERIES));
+
+  const [broker] = cluster.ids as [BrokerId];
+  await cluster.until('the files are written', () => cluster.parts(broker).length >= 2, 600_000);
+  for (const { series } of cluster.broker(broker).shards.values()) {
+    // The series have been silent for a day, so they leave memory.
+    for (const days of [1, 2]) series.sweep(days * 86_400_000, Number.POSITIVE_INFINITY);
+    assert.ok([...series.hosts.values()].every((host) => host.series.size === 0));
+  }
+  await findsAll(cluster, atMs);
 });
 
 test('a series beyond a limit is refused with a reason, and the others are stored', async () => {
@@ -196,6 +201,7 @@ test('resources that differ stay apart, in one request or in several', async () 
     { instance: 'dock-1', container_name: 'db', os_type: 'linux' },
     { instance: 'dock-1', container_name: 'web', os_type: 'linux' },
   ]);
+  assert.is((await promql(cluster, 'target_info{instance="dock-1"}')).length, 2);
 
   const server = { 'service.name': 'postgres', 'service.instance.id': 'db-1:5432', team: 'data' };
   await send(

@@ -2,6 +2,7 @@
 //
 //   target_info   1, with the labels of the host, as Prometheus has for OpenTelemetry's resources. Queries join it:
 //                 x * on (instance) group_left (zone) target_info. It has the current labels, even for old samples.
+//                 A host without labels has it only while no other program reports one for it.
 //   up            0 while the host is offline, and otherwise 1. Hosts without labels do not have it: their samples come from other
 //                 programs, and Prometheus sends an `up` of its own.
 //
@@ -33,7 +34,10 @@ const { staleAfterMs } = limits.shard;
 /** For functions over a range, samples are this far apart; or a multiple of it, to stay within SAMPLES_MAX. */
 const EVERY_MS = 15_000;
 const SAMPLES_MAX = 20_000;
+/** As far as PromQL looks back for a sample. */
+const INFO_WITHIN_MS = 5 * 60_000;
 const UP = { __name__: 'up' };
+const INFO = { __name__: 'target_info' };
 /** Matches a metric that every agent reports in every row. */
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
@@ -41,7 +45,7 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
   const { selection, selector, pace } = request;
   if (!(await runPaced(matchesEither(selector), pace))) return;
   const times = timesOf(selection);
-  const records = await runPaced(addTargetInfo(request, times, results), pace);
+  const records = await runPaced(addTargetInfo(request, times, await hostsWithInfo(request), results), pace);
   if (!(await runPaced(selector.series(UP), pace))) return;
   const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
   const changed = agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
@@ -54,10 +58,28 @@ function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
   return (yield* metric('target_info')) || (yield* metric('up'));
 }
 
+/** The hosts that have a stored `target_info` at the end of the selection. */
+async function hostsWithInfo({ shards, selection, selector, reader, pace }: HostSeriesRequest): Promise<Set<HostId>> {
+  const found = new Set<HostId>();
+  if (!(await runPaced(selector.series(INFO), pace))) return found;
+  const named = { label: '__name__', op: '=', value: INFO.__name__ } as const;
+  const matchers = [named, ...selection.matchers.filter(({ label }) => label === 'instance')];
+  const { startMs, endMs } = rangeOf(selection);
+  const range = { startMs: Math.max(startMs, endMs - INFO_WITHIN_MS), endMs };
+  const listed = await reader.series(
+    shards,
+    { selector: await runPaced(selectSeries(matchers), pace), ...range },
+    pace,
+  );
+  for await (const batch of listed.batches) for (const { host } of batch) found.add(host);
+  return found;
+}
+
 /** @returns the records of all hosts that match. */
 function* addTargetInfo(
   { shards, selector, reader }: HostSeriesRequest,
   times: Float64Array,
+  withInfo: ReadonlySet<HostId>,
   results: Results,
 ): Work<HostRecord[]> {
   const records: HostRecord[] = [];
@@ -68,8 +90,8 @@ function* addTargetInfo(
       if (record === undefined || record.state === 'retired' || host === NO_HOST) continue;
       const { labels, state, lastSeenMs } = record;
       records.push(record);
-      if (!mayMatch) continue;
-      const info: Record<string, string> = { __name__: 'target_info' };
+      if (!mayMatch || (withInfo.has(host) && Object.keys(labels).length === 0)) continue;
+      const info: Record<string, string> = { ...INFO };
       for (const [name, value] of Object.entries(labels)) info[promqlLabel(name)] = value;
       if (!(yield* selector.series(info))) continue;
       const lastMs =

@@ -64,9 +64,10 @@ const metricPatterns = ({ matchers }: Selection): string[] =>
   metricsOf(matchers).map((pattern) => pattern.replaceAll('{', '?'));
 
 function scanOf(query: Selection, paths: readonly string[]): Scan {
-  // PromQL may have another name for a label, but it has the same value.
+  // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
   const values = query.matchers
     .filter(({ label, op, value }) => op === '=' && value !== '' && label !== '__name__' && label !== 'instance')
+    .filter(({ value }) => !value.includes(';'))
     .map(({ value }) => `contains(labels, ${quoted(`:${JSON.stringify(value)}`)})`);
   return { ...query, paths, where: [metricCondition(metricPatterns(query)), ...values.slice(0, 8)].join(' and ') };
 }
