@@ -309,7 +309,9 @@ export const networkParsers: readonly Parser[] = [
       finish(scrape.finish(1, (request) => prometheus.v2.Request.decode(request)));
     },
   ),
-  ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], reportFromOtlp),
+  ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], (request) =>
+    finish(reportFromOtlp(request)),
+  ),
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),
   ofBytes('compressed remote write', [SnappyJS.compress(remoteWriteRequest)], (bytes) => {

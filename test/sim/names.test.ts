@@ -4,11 +4,9 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
 import { opentelemetry, prometheus } from '../../src/core/proto.ts';
-import { pack } from '../../src/core/series-codec.ts';
-import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
+import { allReady, answerOf, listHosts, started } from '../support/scenes.ts';
 
 const { ExportMetricsServiceRequest, ExportMetricsServiceResponse } = opentelemetry.proto.collector.metrics.v1;
 
@@ -151,21 +149,32 @@ test('a series beyond a limit is refused with a reason, and the others are store
   assert.equal(await promql(cluster, '{__name__=~"good|bad"}'), [largest]);
 });
 
-test('a host that release 0.1.0 renamed is found under both names', async () => {
-  const cluster = await started(1, 1, 4);
+test('until all brokers are newer, names are those of release 0.1.0; then both names find a host', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 4, replicas: 1, seed: 1 });
+  const [broker] = cluster.ids as [BrokerId];
   const [real, changed] = ['https://a.example/?q=1', 'https://a.example/_q_1-cc8d70f6'];
-  const schema = schemaOf([{ metric: 'my.gauge', labels: { 'a.b': '1' }, unit: '', kind: 'gauge' }]);
-  const timestamps = [cluster.clock.now()];
-  await commit(cluster, { host: changed as HostId, schema, timestamps, packed: pack(Float64Array.of(-1)) });
-  await write(cluster, [{ __name__: 'my_gauge', instance: real }]);
-  const both = [
-    { __name__: 'my_gauge', a_b: '1', instance: changed },
-    { __name__: 'my_gauge', instance: real },
-  ];
+  const sent = { __name__: 'my.gauge', 'a.b': '1', instance: real };
+  const old = { __name__: 'my_gauge', a_b: '1', instance: changed };
+  const states = async () => (await listHosts(cluster)).map(({ hostId, state }) => `${hostId} ${state}`);
+  cluster.start(broker, { holdsFormats: true });
+  await cluster.until('the broker is ready', allReady(cluster));
+  await write(cluster, [sent]);
+  await cluster.advance(2_000);
+  assert.equal(await promql(cluster, 'my_gauge'), [old]);
+  assert.equal(await states(), [`${changed} online`]);
+
+  cluster.crash(broker);
+  cluster.start(broker);
+  await cluster.until('the broker is ready again', allReady(cluster));
+  await cluster.advance(5_000);
+  await write(cluster, [{ __name__: 'first' }, sent]);
   for (const instance of [real, changed]) {
-    assert.equal(await promql(cluster, `my_gauge{instance="${instance}"}`), both);
-    assert.equal(await promql(cluster, `my_gauge{instance!="${instance}"}`), []);
+    assert.equal(await promql(cluster, `last_over_time({__name__=~"my.*", instance="${instance}"}[5m])`), [old, sent]);
+    assert.equal(await promql(cluster, `last_over_time({__name__=~"my.*", instance!="${instance}"}[5m])`), []);
   }
+  await cluster.advance(90_000);
+  assert.equal(await states(), [`${changed} offline`, 'https://a.example/~3Fq~3D1 online']);
+  assert.not.match((await call(cluster, '/api/v1/alerts')).text, 'host-offline');
 });
 
 const attributesOf = (labels: Labels) =>
@@ -282,6 +291,19 @@ test('OTLP counts refused data points, and stores no value that was not sent', a
     assert.is(rejected, 1, reason);
   }
   assert.equal(await promql(cluster, '{__name__=~"bad.*"}'), []);
+});
+
+test('a point of OTLP without a recorded value ends its series', async () => {
+  const cluster = await started(1, 1, 1);
+  const metrics = (gauged: object, counted: object) => [
+    { name: 'app.load', gauge: points(cluster.clock.now(), gauged) },
+    { name: 'app.wait', histogram: points(cluster.clock.now(), { explicitBounds: [1], ...counted }) },
+  ];
+  await send(cluster, [{}, ...metrics({ asInt: 1 }, { count: 2, sum: 1, bucketCounts: [1, 1] })]);
+  assert.is((await promql(cluster, '{__name__=~"app.*"}')).length, 5);
+  await cluster.advance(1_000);
+  assert.is((await send(cluster, [{}, ...metrics({ flags: 1 }, { flags: 1 })])).rejected, 0);
+  assert.equal(await promql(cluster, '{__name__=~"app.*"}'), []);
 });
 
 test.run();

@@ -1,9 +1,14 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { hostCheck } from '../../src/actors/access/tokens.ts';
+import { parseSeriesName, seriesName } from '../../src/actors/redis/series-names.ts';
 import type { SeriesKind } from '../../src/core/frame.ts';
 import { hostMetrics } from '../../src/core/host-metrics.ts';
+import { parseReportedHostId } from '../../src/core/ids.ts';
+import { formerHostId, hostIdFrom, instanceName, mayBeFormerId } from '../../src/core/instances.ts';
 import { prometheusName, promqlLabel, promqlName } from '../../src/core/prometheus/names.ts';
 import { fromPromqlLabels, toPromqlLabels } from '../../src/core/prometheus/series.ts';
+import { fc } from '../support/fast-check.ts';
 
 const test = suite('names in Prometheus');
 
@@ -61,6 +66,40 @@ test('series of node_exporter keep their names', () => {
 test('all metrics of the agent can be told apart', () => {
   const names = Object.entries(hostMetrics).map(([metric, definition]) => promqlName({ metric, ...definition }));
   assert.is(new Set(names).size, names.length, names.join(' '));
+});
+
+const texts = fc
+  .array(fc.constantFrom(...'a.~7E%_{}=,"\\ \n数😀', 'x'.repeat(127)), { minLength: 1, maxLength: 6 })
+  .map((parts) => parts.join(''));
+
+test('any instance has an id that brokers accept, and that gives the instance back', () => {
+  fc.assert(
+    fc.property(texts, (name) => {
+      const id = parseReportedHostId(hostIdFrom(name));
+      assert.match(id, /^[\w.:@/~-]+$/);
+      assert.is(instanceName(id), name);
+      assert.ok(id === name || mayBeFormerId(formerHostId(id)));
+    }),
+  );
+  assert.throws(() => parseReportedHostId('~61'), /may hold only/, 'that would be a second id for the host a');
+});
+
+test('a token may name a host as its sender does, or as release 0.1.0 did', () => {
+  for (const allowed of ['https://a.example/?q=1', 'https://a.example/_q_1-cc8d70f6']) {
+    hostCheck([allowed])(hostIdFrom('https://a.example/?q=1'));
+    assert.throws(() => hostCheck([allowed])(hostIdFrom('https://a.example/?q=2')));
+  }
+});
+
+test('any names come back from PromQL labels and from Redis', () => {
+  fc.assert(
+    fc.property(texts, fc.array(fc.tuple(texts, texts), { maxLength: 3 }), (name, pairs) => {
+      const sent = { ...Object.fromEntries(pairs), __name__: name, instance: 'web-1' };
+      const { host, series } = fromPromqlLabels(sent);
+      assert.equal(toPromqlLabels(host, series), sent);
+      assert.equal(parseSeriesName(seriesName(series)), { metric: series.metric, labels: series.labels });
+    }),
+  );
 });
 
 test.run();

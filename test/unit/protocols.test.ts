@@ -9,6 +9,7 @@ import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import type { Report } from '../../src/core/protocols/reported-series.ts';
 import { WriteRequestDraft } from '../../src/core/protocols/encode-write-request.ts';
 import { seriesKey } from '../../src/core/names.ts';
+import { finish } from '../../src/core/work.ts';
 import { pack } from '../../src/core/series-codec.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 
@@ -81,7 +82,7 @@ test('samples that cannot be stored are counted, with a reason', () => {
 test('OTLP: gauges, sums, histograms and summaries; host and service come from the resource', () => {
   const text = (key: string, value: string) => ({ key, value: { stringValue: value } });
   const point = { timeUnixNano: '1700000000123000000', attributes: [text('http.route', '/'), text('empty', '')] };
-  const report = reportFromOtlp(
+  const work = reportFromOtlp(
     ExportMetricsServiceRequest.fromObject({
       resourceMetrics: [
         {
@@ -114,6 +115,7 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
       ],
     }),
   );
+  const report = finish(work);
   const labels = 'http.route=/,job=shop';
   const at = 1_700_000_000_123;
   assert.deepEqual(seriesOf(report), [

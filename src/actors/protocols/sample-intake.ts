@@ -217,5 +217,5 @@ function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<
     throw invalidArgument('body', `the body is not an ExportMetricsServiceRequest: ${describeError(error)}`);
   }
   yield body.length;
-  yield* batch.addReport(reportFromOtlp({ resourceMetrics }));
+  yield* batch.addReport(yield* reportFromOtlp({ resourceMetrics }));
 }

@@ -11,8 +11,9 @@ import { labelOf } from '../names.ts';
 import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto.ts';
 import { STALE } from '../series/sample-record.ts';
-import { type Attributes, attributesOf, type Resource, resourcesOf } from './otlp-resources.ts';
-import { type Report, ReportDraft } from './reported-series.ts';
+import type { Work } from '../work.ts';
+import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
+import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
 
 const { AggregationTemporality } = opentelemetry.proto.collector.metrics.v1;
 type Otlp = typeof opentelemetry.proto.collector.metrics.v1;
@@ -42,12 +43,13 @@ const INFO_EVERY_MS = 60_000;
 const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_VALUE) !== 0;
 
 /** `rejected` counts data points. */
-export function reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>): Report {
+export function* reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>): Work<Report> {
   const draft = new ReportDraft();
-  for (const resource of resourcesOf(resourceMetrics)) {
+  for (const resource of yield* resourcesOf(resourceMetrics)) {
     const reader = new ResourceReader(draft, resource);
-    for (const metric of resource.metrics) reader.read(metric);
+    for (const metric of resource.metrics) yield* reader.read(metric);
     reader.addInfo();
+    yield unitsOf(resource.info);
   }
   return draft.finish();
 }
@@ -67,7 +69,8 @@ class ResourceReader {
     this.#problem = problemWithInstance(resource.instance);
   }
 
-  read(metric: Metric): void {
+  *read(metric: Metric): Work<void> {
+    yield 500;
     const { name, gauge, sum, histogram, exponentialHistogram, summary } = metric;
     const isDelta = [sum, histogram].some(
       (data) => data?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA,
@@ -81,7 +84,7 @@ class ResourceReader {
     for (const point of (gauge ?? sum)?.dataPoints ?? []) {
       const value = point.asDouble ?? point.asInt ?? (isStale(point) ? STALE : null);
       if (value === null) this.#draft.reject(1, `a data point of ${name} has no value; set asDouble or asInt`);
-      else this.#add(point, [[series, value]]);
+      else yield* this.#add(point, [[series, value]]);
     }
     for (const point of histogram?.dataPoints ?? []) {
       const [bucket, bounds, counts] = [part(metric, '_bucket'), point.explicitBounds ?? [], point.bucketCounts ?? []];
@@ -94,13 +97,13 @@ class ResourceReader {
       const buckets = (counts.length > 0 || isStale(point) ? [...bounds, '+Inf'] : []).map(
         (bound, at): Sample => [bucket, (below += counts[at] ?? 0), { le: String(bound) }],
       );
-      this.#add(point, [...buckets, ...totals(metric, point)]);
+      yield* this.#add(point, [...buckets, ...totals(metric, point)]);
     }
     for (const point of summary?.dataPoints ?? []) {
       const quantiles = (point.quantileValues ?? []).map(
         ({ quantile, value }): Sample => [series, value ?? 0, { quantile: String(quantile ?? 0) }],
       );
-      this.#add(point, [...quantiles, ...totals(metric, point)]);
+      yield* this.#add(point, [...quantiles, ...totals(metric, point)]);
     }
     this.#draft.reject(
       exponentialHistogram?.dataPoints?.length ?? 0,
@@ -119,7 +122,7 @@ class ResourceReader {
   }
 
   /** Adds all samples of a point, or none. */
-  #add(point: DataPoint, samples: readonly Sample[]): void {
+  *#add(point: DataPoint, samples: readonly Sample[]): Work<void> {
     const { service, identity } = this.#resource;
     const own = attributesOf(point.attributes);
     // An attribute of the point must not hide the one that keeps its resource apart.
@@ -129,15 +132,16 @@ class ResourceReader {
     ]);
     const common: Labels = { ...Object.fromEntries(kept), ...service, ...own };
     const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
-    const all = samples.map(([series, value, more = {}], at) => ({
-      host: this.#host,
-      definition: { ...series, labels: labelsOf(common, more) },
-      times: [time],
-      values: [isStale(point) ? STALE : value],
-      isUncounted: at > 0,
-    }));
-    const problem = all.reduce((found, { definition }) => found || problemWithSeries(definition), this.#problem);
-    if (problem !== '') return this.#draft.reject(1, problem);
+    const units = unitsOf(common);
+    const all: ReportedSeries[] = [];
+    for (const [series, value, more = {}] of samples) {
+      yield units;
+      const definition = { ...series, labels: labelsOf(common, more) };
+      const problem = this.#problem || problemWithSeries(definition);
+      if (problem !== '') return this.#draft.reject(1, problem);
+      const values = [isStale(point) ? STALE : value];
+      all.push({ host: this.#host, definition, times: [time], values, isUncounted: all.length > 0 });
+    }
     for (const series of all) this.#draft.series.push(series);
     if (isStale(point)) return;
     const interval = Math.floor(time / INFO_EVERY_MS);

@@ -11,6 +11,7 @@ import { isInstance } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { isLabelName, isUnicode, labelOf, sortedLabels } from '../names.ts';
 import type { opentelemetry } from '../proto.ts';
+import { each, mapped, type Work } from '../work.ts';
 
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;
 type AnyValue = opentelemetry.proto.collector.metrics.v1.IAnyValue;
@@ -38,19 +39,29 @@ const { labelsMax, labelValueMax } = limits.frames;
 /** Leaves 64 labels for a data point, beside the two of the service, and `le`. */
 const IDENTITY_MAX = labelsMax - 64 - 3;
 
-export function resourcesOf(request: readonly ResourceMetrics[]): Resource[] {
-  const resources = request.map(resourceOf);
-  const added = new Map<Resource, Set<string>>();
-  for (const rivals of sharingSeries(resources)) {
-    const differing = differingAttributes(rivals);
-    for (const resource of rivals) for (const name of differing) cached(added, resource, () => new Set()).add(name);
+/** The work to copy, sort and check these labels. */
+export const unitsOf = (labels: Labels): number =>
+  Object.values(labels).reduce((sum, text) => sum + 200 + text.length / 4, 500);
+
+export function* resourcesOf(request: readonly ResourceMetrics[]): Work<Resource[]> {
+  const resources = yield* mapped(
+    request,
+    ({ resource }) => 500 * (2 + (resource?.attributes?.length ?? 0)),
+    resourceOf,
+  );
+  const added = new Map<Resource, ReadonlySet<string>>();
+  for (const rivals of yield* sharingSeries(resources)) {
+    const differing = yield* differingAttributes(rivals);
+    for (const resource of rivals) added.set(resource, differing);
   }
-  return resources.map((resource) => {
+  return yield* mapped(resources, infoUnits, (resource) => {
     const more = Object.entries(resource.info).filter(([name]) => added.get(resource)?.has(name));
     const identity = storable({ ...resource.identity, ...Object.fromEntries(more) });
     return { ...resource, identity, info: { ...shortened(resource.info), ...identity } };
   });
 }
+
+const infoUnits = ({ info }: Resource): number => unitsOf(info);
 
 function resourceOf({ resource, scopeMetrics }: ResourceMetrics): Resource {
   const {
@@ -77,12 +88,13 @@ function resourceOf({ resource, scopeMetrics }: ResourceMetrics): Resource {
 }
 
 /** The groups of resources that have the same host and labels, and a metric in common. */
-function sharingSeries(resources: readonly Resource[]): Resource[][] {
+function* sharingSeries(resources: readonly Resource[]): Work<Resource[][]> {
   const byLabels = new Map<string, Map<string, Set<Resource>>>();
   for (const resource of resources) {
     const { instance, service, identity, metrics } = resource;
     const byMetric = cached(byLabels, JSON.stringify([instance, service, identity]), () => new Map());
     for (const { name } of metrics) cached(byMetric, name ?? '', () => new Set()).add(resource);
+    yield infoUnits(resource) + 50 * metrics.length;
   }
   return [...byLabels.values()].flatMap((byMetric) => {
     const shared = [...byMetric.values()].filter(({ size }) => size > 1);
@@ -90,12 +102,13 @@ function sharingSeries(resources: readonly Resource[]): Resource[][] {
   });
 }
 
-function differingAttributes(resources: readonly Resource[]): Set<string> {
+function* differingAttributes(resources: readonly Resource[]): Work<Set<string>> {
   const first = resources[0]?.info ?? {};
   const agreeing = new Map<string, number>();
-  for (const { info } of resources)
+  yield* each(resources, infoUnits, ({ info }) => {
     for (const [name, text] of Object.entries(info))
       agreeing.set(name, (agreeing.get(name) ?? 0) + Number(labelOf(first, name) === text));
+  });
   return new Set([...agreeing].flatMap(([name, count]) => (count < resources.length ? [name] : [])));
 }
 
