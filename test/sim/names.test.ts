@@ -150,7 +150,7 @@ test('a series beyond a limit is refused with a reason, and the others are store
 });
 
 test('until all brokers are newer, names are those of release 0.1.0; then both names find a host', async () => {
-  const cluster = createWorld({ brokers: 1, shards: 4, replicas: 1, seed: 1 });
+  const cluster = createWorld({ brokers: 1, shards: 2, replicas: 1, seed: 1 });
   const [broker] = cluster.ids as [BrokerId];
   const [real, changed] = ['https://a.example/?q=1', 'https://a.example/_q_1-cc8d70f6'];
   const sent = { __name__: 'my.gauge', 'a.b': '1', instance: real };
@@ -172,7 +172,10 @@ test('until all brokers are newer, names are those of release 0.1.0; then both n
     assert.equal(await promql(cluster, `last_over_time({__name__=~"my.*", instance="${instance}"}[5m])`), [old, sent]);
     assert.equal(await promql(cluster, `last_over_time({__name__=~"my.*", instance!="${instance}"}[5m])`), []);
   }
-  await cluster.advance(90_000);
+  for (let round = 0; round < 2; round++) {
+    await cluster.advance(200_000);
+    await write(cluster, [sent]);
+  }
   assert.equal(await states(), [`${changed} offline`, 'https://a.example/~3Fq~3D1 online']);
   assert.not.match((await call(cluster, '/api/v1/alerts')).text, 'host-offline');
 });
