@@ -69,7 +69,7 @@ test('all metrics of the agent can be told apart', () => {
 });
 
 const texts = fc
-  .array(fc.constantFrom(...'a.~7E%_{}=,"\\ \n数😀', 'x'.repeat(127)), { minLength: 1, maxLength: 6 })
+  .array(fc.constantFrom(...Array.from('a.~7E%_{}=,"\\ \n数😀'), 'x'.repeat(127)), { minLength: 1, maxLength: 6 })
   .map((parts) => parts.join(''));
 
 test('any instance has an id that brokers accept, and that gives the instance back', () => {
