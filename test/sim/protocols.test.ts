@@ -116,6 +116,28 @@ test('a token cannot write a series of another host, even one that the broker kn
   assert.is(await send(['h'], ['db-*']), 'PERMISSION_DENIED');
 });
 
+test('a sender over a limit on series is told so by every broker, whether it leads the shard or not', async () => {
+  const cluster = await started(1, 3, 1);
+  const { admin } = cluster.broker(cluster.ids[0] as BrokerId);
+  await answerOf(cluster, 'the limit is set', admin.setConfig(0, { 'series.perHostMax': 1 }));
+  for (const id of cluster.ids) {
+    await cluster.advance(200);
+    const timeseries = ['first', 'second'].map((value) => ({
+      labels: [
+        { name: '__name__', value },
+        { name: 'instance', value: 'h' },
+      ],
+      samples: [{ timestamp: cluster.clock.now(), value: 1 }],
+    }));
+    const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+    const sent = cluster.fetchJson(http(id), '/prometheus/api/v1/write', { method: 'POST', body });
+    const answer = await answerOf(cluster, 'the answer', sent);
+    assert.is(answer.status, 400);
+    assert.match(JSON.stringify(answer.body), /1 sample was not stored: .* may have 1 active .*series.perHostMax=2/);
+  }
+  assert.is((await readRows(cluster, 'h', 0, 'first')).length, 3);
+});
+
 test('samples that an agent writes do not keep its host online', async () => {
   const cluster = await started(1, 1, 1);
   await write(cluster, [[{}, [cluster.clock.now()]]], { noHeartbeats: true });
