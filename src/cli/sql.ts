@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { type DuckDBConnection, StatementType } from '@duckdb/node-api';
 import { openDatabase, pathAsGlob, quoted } from '../actors/history/engine/database.ts';
-import { KEYS, loadRollups, loadSamples } from '../actors/history/engine/load.ts';
+import { loadRuns } from '../actors/history/engine/load.ts';
 import { exactRows } from '../actors/history/engine/short-values.ts';
 import type { Disk } from '../actors/stores/disk.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
@@ -77,11 +77,9 @@ type Row = Readonly<Record<string, unknown>>;
 
 /** Creates a table with the columns of the files. */
 async function createEmpty(connection: DuckDBConnection, table: 'samples' | 'minutes'): Promise<void> {
-  if (table === 'samples') await loadSamples(connection, 'no_samples', []);
-  else await loadRollups(connection, 'no_minutes', [], 60_000);
-  const texts = KEYS.map((key) => `${key}::varchar as ${key}`).join(', ');
+  await loadRuns(connection, { empty: table === 'samples' ? null : 60_000 }, []);
   await connection.run(
-    `create temp table ${table} as select * exclude (decimals) replace (${texts}) from no_${table}; drop table no_${table}`,
+    `create temp table ${table} as select * exclude (decimals) from empty; drop view empty; drop table empty_runs; drop table empty_rows`,
   );
 }
 

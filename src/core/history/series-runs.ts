@@ -2,10 +2,10 @@
 import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
-import { promqlName } from '../prometheus/names.ts';
 import { unpack } from '../series-codec.ts';
-import { isMeasured } from '../series/sample-record.ts';
+import { isMeasured, timeAt } from '../series/sample-record.ts';
 import { type Block, isRecord } from './blocks.ts';
+import { compareNames, compareTexts, labelsText } from './definitions.ts';
 
 export interface RunDefinition {
   readonly series: SeriesDefinition;
@@ -21,114 +21,115 @@ export interface SeriesRun extends RunDefinition {
   readonly values: Float64Array;
 }
 
-/** Gives all definitions of a series the same object. As in memory, another unit or kind makes another series only if it changes the name. */
-export class Definitions {
-  readonly #byMetric = new Map<string, Map<string, RunDefinition[]>>();
-
-  intern(definition: RunDefinition): RunDefinition {
-    const { series, labels } = definition;
-    const byLabels = cached(this.#byMetric, series.metric, () => new Map());
-    const others = byLabels.get(labels) ?? [];
-    const known = others.find(
-      ({ series: other }) =>
-        (other.unit === series.unit && other.kind === series.kind) || promqlName(other) === promqlName(series),
-    );
-    if (known === undefined) byLabels.set(labels, others.concat(definition));
-    return known ?? definition;
-  }
-}
-
-/** A run while it is being filled. */
-interface RunBuilder {
-  readonly definition: RunDefinition;
-  readonly host: HostId;
-  /** The number of values that the blocks have for this series. */
-  capacity: number;
-  /** Its samples are at these positions of the arrays that all runs share. `to` is exclusive. */
-  from: number;
-  to: number;
-}
-
-function labelsText({ labels }: SeriesDefinition): string {
-  const names = Object.keys(labels);
-  const isSorted = names.every((name, at) => at === 0 || name > (names[at - 1] ?? ''));
-  return JSON.stringify(isSorted ? labels : Object.fromEntries(names.sort().map((name) => [name, labels[name]])));
-}
-
 /**
  * The runs have the NaN and `STALE` of records, but not the gaps of rows. If a series has two samples with the same time, the one that comes
- * later in `blocks` wins.
+ * later in `blocks` wins. There may be hundreds of thousands of runs, so each becomes an object only when it is asked for.
  * @param blocks in the order of the log.
  */
-export function seriesRuns(blocks: readonly Block[]): SeriesRun[] {
-  const { all, columnsOf } = findSeries(blocks);
-  let size = 0;
-  for (const run of all) {
-    run.from = run.to = size;
-    size += run.capacity;
+export function eachRun(blocks: readonly Block[]): Iterable<SeriesRun> {
+  const { definitions, texts, numbersOf } = sortDefinitions(new Set(blocks.map(({ schema }) => schema)));
+  const hosts = [...new Set(blocks.map(({ host }) => host))].sort();
+  const { keys, columnsOf } = numberRuns(blocks, hosts, numbersOf);
+  const { starts, ends, times, values } = gather(blocks, columnsOf, keys.length);
+  return (function* () {
+    for (let run = 0; run < keys.length; run++) {
+      const [from, to, key = 0] = [starts[run], ends[run], keys[run]];
+      const number = Math.floor(key / hosts.length);
+      const [series, labels = '{}', host] = [definitions[number], texts[number], hosts[key % hosts.length]];
+      if (from === to || series === undefined || host === undefined) continue;
+      yield ascending({ series, labels, host, times: times.subarray(from, to), values: values.subarray(from, to) });
+    }
+  })();
+}
+
+export const seriesRuns = (blocks: readonly Block[]): SeriesRun[] => [...eachRun(blocks)];
+
+/** Numbers the series of all schemas in sorted order. Definitions of the same series get the number of the first one. */
+function sortDefinitions(schemas: ReadonlySet<Schema>) {
+  const definitions = [...schemas].flatMap(({ series }) => series);
+  const texts = definitions.map(labelsText);
+  const compare = (a: number, b: number): number => {
+    const one = definitions[a] as SeriesDefinition;
+    const other = definitions[b] as SeriesDefinition;
+    return (
+      compareTexts(one.metric, other.metric) || compareTexts(texts[a] ?? '', texts[b] ?? '') || compareNames(one, other)
+    );
+  };
+  const numbers = new Uint32Array(definitions.length);
+  const firsts: number[] = [];
+  for (const at of Array.from(numbers.keys()).sort(compare)) {
+    if (firsts.length === 0 || compare(firsts.at(-1) ?? 0, at) !== 0) firsts.push(at);
+    numbers[at] = firsts.length - 1;
   }
-  const [times, values] = [new Float64Array(size), new Float64Array(size)];
-  blocks.forEach((block, number) => {
-    const runs = columnsOf[number] ?? [];
+  let end = 0;
+  return {
+    definitions: firsts.map((at) => definitions[at]),
+    texts: firsts.map((at) => texts[at]),
+    numbersOf: new Map([...schemas].map((schema) => [schema, numbers.subarray(end, (end += schema.series.length))])),
+  };
+}
+
+/** The key of a run is made of the numbers of its definition and its host. Returns the keys in order, and the run of each column of each block. */
+function numberRuns(blocks: readonly Block[], hosts: readonly HostId[], numbersOf: ReadonlyMap<Schema, Uint32Array>) {
+  const ofHosts = new Map(hosts.map((host, number) => [host, { number, columns: new Map<Schema, Float64Array>() }]));
+  const columnsOf = blocks.map(({ host, schema }) => {
+    const { number = 0, columns = new Map<Schema, Float64Array>() } = ofHosts.get(host) ?? {};
+    return cached(columns, schema, () =>
+      new Float64Array(numbersOf.get(schema) ?? []).map((at) => at * hosts.length + number),
+    );
+  });
+  const distinct = [...new Set(columnsOf)];
+  const sorted = joined(distinct).sort();
+  const keys = sorted.filter((key, at) => key !== sorted[at - 1]);
+  for (const columns of distinct) columns.set(columns.map((key) => firstAtLeast(keys, key)));
+  return { keys, columnsOf };
+}
+
+/** Copies the samples of each run side by side, in the order of the blocks. */
+function gather(blocks: readonly Block[], columnsOf: readonly Float64Array[], runs: number) {
+  const starts = new Uint32Array(runs + 1);
+  const reserve = (run: number, samples: number) => (starts[run + 1] = (starts[run + 1] ?? 0) + samples);
+  columnsOf.forEach((runOf, number) => {
+    const block = blocks[number] as Block;
+    if (isRecord(block)) for (const column of block.columns) reserve(runOf[column] ?? 0, 1);
+    else for (const run of runOf) reserve(run, block.timestamps.length);
+  });
+  for (let run = 0; run < runs; run++) reserve(run, starts[run] ?? 0);
+  const ends = starts.slice();
+  const [times, values] = [new Float64Array(starts[runs] ?? 0), new Float64Array(starts[runs] ?? 0)];
+  const add = (run: number, time: Millis, value: number) => {
+    const at = ends[run] ?? 0;
+    times[at] = time;
+    values[at] = value;
+    ends[run] = at + 1;
+  };
+  columnsOf.forEach((runOf, number) => {
+    const block = blocks[number] as Block;
     if (isRecord(block)) {
-      const step = block.times.length === 1 ? 0 : 1;
-      for (let at = 0; at < block.values.length; at++) {
-        const run = runs[block.columns[at] ?? 0];
-        if (run === undefined) continue;
-        times[run.to] = block.times[at * step] ?? 0;
-        values[run.to++] = block.values[at] ?? Number.NaN;
-      }
+      for (let at = 0; at < block.values.length; at++)
+        add(runOf[block.columns[at] ?? 0] ?? 0, timeAt(block, at), block.values[at] ?? Number.NaN);
       return;
     }
-    const unpacked = unpack(block.packed);
-    const rows = block.timestamps.length;
-    runs.forEach((run, column) => {
+    const [unpacked, rows] = [unpack(block.packed), block.timestamps.length];
+    for (let column = 0; column < runOf.length; column++)
       for (let row = 0; row < rows; row++) {
         const value = unpacked[column * rows + row] ?? Number.NaN;
-        if (Number.isNaN(value)) continue;
-        times[run.to] = block.timestamps[row] ?? 0;
-        values[run.to++] = value;
+        if (!Number.isNaN(value)) add(runOf[column] ?? 0, block.timestamps[row] ?? 0, value);
       }
-    });
   });
-  return all
-    .filter(({ from, to }) => to > from)
-    .sort((a, b) => compareDefinitions(a.definition, b.definition) || compare(a.host, b.host))
-    .map(({ definition: { series, labels }, host, from, to }) =>
-      ascending({ series, labels, host, times: times.subarray(from, to), values: values.subarray(from, to) }),
-    );
+  return { starts, ends, times, values };
 }
 
-/** Returns all series, and for each block the series of its columns. They are looked up once for each host and schema. */
-function findSeries(blocks: readonly Block[]): { all: RunBuilder[]; columnsOf: (readonly RunBuilder[])[] } {
-  const definitions = new Definitions();
-  const ofSchemas = new Map<Schema, readonly RunDefinition[]>();
-  const hosts = new Map<HostId, { runs: Map<RunDefinition, RunBuilder>; columns: Map<Schema, RunBuilder[]> }>();
-  const definitionsOf = ({ series: all }: Schema) =>
-    all.map((series) => definitions.intern({ series, labels: labelsText(series) }));
-  const columnsOf = blocks.map((block) => {
-    const { host } = block;
-    const own = cached(hosts, host, () => ({ runs: new Map(), columns: new Map() }));
-    const runs = cached(own.columns, block.schema, (schema) =>
-      cached(ofSchemas, schema, definitionsOf).map((definition) =>
-        cached(own.runs, definition, () => ({ definition, host, capacity: 0, from: 0, to: 0 })),
-      ),
-    );
-    if (!isRecord(block)) for (const run of runs) run.capacity += block.timestamps.length;
-    else
-      for (const column of block.columns) {
-        const run = runs[column];
-        if (run !== undefined) run.capacity++;
-      }
-    return runs;
-  });
-  return { all: [...hosts.values()].flatMap(({ runs }) => [...runs.values()]), columnsOf };
+/** The position of the first number that is at least `least`, or the length if there is none. */
+export function firstAtLeast(sorted: Float64Array, least: number): number {
+  let low = 0;
+  for (let high = sorted.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] ?? 0) < least) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
-
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-
-const compareDefinitions = (a: RunDefinition, b: RunDefinition): number =>
-  a === b ? 0 : compare(a.series.metric, b.series.metric) || compare(a.labels, b.labels);
 
 /** Sorts the samples by time. Of those with one time, the last one stays. */
 export function ascending(run: SeriesRun): SeriesRun {
@@ -171,24 +172,28 @@ export const measuredRuns = (blocks: readonly Block[]): SeriesRun[] => filterRun
 export function clipRun(run: SeriesRun, fromMs: Millis, toMs: Millis): SeriesRun {
   const { times, values } = run;
   if ((times[0] ?? fromMs) >= fromMs && (times.at(-1) ?? toMs) <= toMs) return run;
-  const from = times.findIndex((time) => time >= fromMs);
-  const after = times.findIndex((time) => time > toMs);
-  const [begin, end] = [from < 0 ? times.length : from, after < 0 ? times.length : after];
+  const [begin, end] = [firstAtLeast(times, fromMs), firstAtLeast(times, Math.floor(toMs) + 1)];
   return { ...run, times: times.subarray(begin, end), values: values.subarray(begin, end) };
 }
 
 /** Groups items by their host and series, and keeps their order. */
 export function bySeries<Item extends RunDefinition & { readonly host: HostId }>(items: Iterable<Item>): Item[][] {
-  const definitions = new Definitions();
-  const hosts = new Map<HostId, Map<RunDefinition, Item[]>>();
+  const groups: Item[][] = [];
+  const byMetric = new Map<string, Map<HostId, Map<string, Item[][]>>>();
   for (const item of items) {
-    const own = cached(hosts, item.host, () => new Map());
-    const definition = definitions.intern(item);
-    const others = own.get(definition);
-    if (others === undefined) own.set(definition, [item]);
-    else others.push(item);
+    const byHost = cached(byMetric, item.series.metric, () => new Map());
+    const byLabels = cached(byHost, item.host, () => new Map());
+    const others = byLabels.get(item.labels) ?? [];
+    const own = others.find(([first = item]) => compareNames(first.series, item.series) === 0);
+    if (own !== undefined) {
+      own.push(item);
+      continue;
+    }
+    const group = [item];
+    groups.push(group);
+    byLabels.set(item.labels, others.concat([group]));
   }
-  return [...hosts.values()].flatMap((own) => [...own.values()]);
+  return groups;
 }
 
 /** Joins the runs of each series. Of samples with the same time, the one in the later run wins. */
@@ -199,15 +204,15 @@ export const joinRuns = (runs: Iterable<SeriesRun>): SeriesRun[] =>
     return ascending({ ...first, times: concatenated(own, 'times'), values: concatenated(own, 'values') });
   });
 
-export function concatenated(runs: readonly SeriesRun[], column: 'times' | 'values'): Float64Array {
-  const all = new Float64Array(sampleCountOf(runs));
+export const concatenated = (runs: readonly SeriesRun[], column: 'times' | 'values'): Float64Array =>
+  joined(runs.map((run) => run[column]));
+
+function joined(pieces: readonly Float64Array[]): Float64Array {
+  const all = new Float64Array(pieces.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
-  for (const run of runs) {
-    all.set(run[column], at);
-    at += run[column].length;
+  for (const piece of pieces) {
+    all.set(piece, at);
+    at += piece.length;
   }
   return all;
 }
-
-export const sampleCountOf = (runs: readonly SeriesRun[]): number =>
-  runs.reduce((sum, { times }) => sum + times.length, 0);

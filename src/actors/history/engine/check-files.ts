@@ -16,15 +16,18 @@ export const forgetChecks = (): void => checked.clear();
 /** @throws VedetteError DATA_LOSS if the file is missing, unreadable, or does not match the checksum in its name. The field is its path. */
 export async function checkFile(path: string): Promise<void> {
   const damaged = (problem: string) => new VedetteError('DATA_LOSS', `${path} ${problem}`, { field: path });
-  let checksum = 0;
-  try {
-    for await (const chunk of createReadStream(path, { highWaterMark: limits.history.copyBytes }))
-      checksum = crc32c(chunk as Buffer, checksum);
-  } catch (error) {
+  const checksum = await checksumOf(path).catch((error: unknown) => {
     const { code } = error as NodeJS.ErrnoException;
     throw code === 'ENOENT' || code === 'EIO' ? damaged(`cannot be read: ${describeError(error)}`) : error;
-  }
-  if (checksum >>> 0 !== parseHistoryFile(basename(path))?.checksum) throw damaged('has the wrong checksum');
+  });
+  if (checksum !== parseHistoryFile(basename(path))?.checksum) throw damaged('has the wrong checksum');
+}
+
+export async function checksumOf(path: string): Promise<number> {
+  let checksum = 0;
+  for await (const chunk of createReadStream(path, { highWaterMark: limits.history.copyBytes }))
+    checksum = crc32c(chunk as Buffer, checksum);
+  return checksum >>> 0;
 }
 
 /** The files that may have samples from `fromMs` to before `beforeMs`. */

@@ -14,7 +14,7 @@ import { assert } from '../../../core/assert.ts';
 /** Rows in one chunk: DuckDB's vector size. */
 const CHUNK_ROWS = 2048;
 
-type Numbers = Float64Array | BigInt64Array | Int32Array | Uint8Array | Uint16Array | Uint32Array;
+type Numbers = Float64Array | BigInt64Array | Int32Array;
 
 /**
  * @param threads the number of threads. Use 1 if equal rows must result in equal files.
@@ -35,7 +35,7 @@ export async function openDatabase(threads: number, memoryBytes: number, tempora
  * Replaces what SQL cannot hold: DuckDB ends a statement at a NUL, and takes only valid Unicode. Labels are JSON, which escapes both. But
  * a query may have them, and so may the units in a log of release 0.1.0.
  */
-export const storable = (text: string): string => text.replaceAll('\0', '\ufffd').replace(/\p{Surrogate}/gu, '\ufffd');
+export const storable = (text: string): string => text.replace(/[\0\p{Surrogate}]/gu, '\ufffd');
 
 export const quoted = (text: string): string => `'${storable(text).replaceAll("'", "''")}'`;
 
@@ -157,23 +157,29 @@ export class TableWriter {
     };
   }
 
-  static async open(connection: DuckDBConnection, table: string, types: readonly DuckDBType[]): Promise<TableWriter> {
+  /** Creates a temporary table. Its columns must have 64 bits. */
+  static async create(
+    connection: DuckDBConnection,
+    table: string,
+    types: Readonly<Record<string, DuckDBType>>,
+  ): Promise<TableWriter> {
+    const columns = Object.entries(types).map(([name, type]) => `${name} ${type.toString()}`);
+    await connection.run(`create or replace temp table ${table} (${columns.join(', ')})`);
     const appender = await connection.createAppender(table, null, 'temp');
-    return new TableWriter(types, {
+    return new TableWriter(Object.values(types), {
       appendDataChunk: (chunk) => appender.appendDataChunk(chunk),
       closeSync: () => appender.closeSync(),
     });
   }
 
-  /** Appends rows. @param codes the values of the first columns, which are equal in all these rows. An enum value is given by its number. */
-  append(codes: readonly number[], columns: readonly ArrayLike<number>[]): void {
+  /** @returns the number of rows. */
+  append(columns: readonly ArrayLike<number>[]): number {
     const rows = columns[0]?.length ?? 0;
     for (let from = 0; from < rows; ) {
       const to = Math.min(rows, from + CHUNK_ROWS - this.#filled);
       const end = this.#filled + to - from;
-      codes.forEach((code, at) => (this.#items[at] as Uint32Array).fill(code, this.#filled, end));
       columns.forEach((column, at) => {
-        const items = this.#items[codes.length + at] as Float64Array | Int32Array;
+        const items = this.#items[at] as Float64Array | Int32Array;
         if (items instanceof Float64Array) copyDoubles(column, from, to, items, this.#filled);
         else copyIntegers(column, from, to, items, this.#filled);
       });
@@ -181,6 +187,7 @@ export class TableWriter {
       from = to;
       if (end === CHUNK_ROWS) this.#flush();
     }
+    return rows;
   }
 
   #flush(): void {

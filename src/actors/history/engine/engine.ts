@@ -1,19 +1,17 @@
 // The history engine over DuckDB.
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api';
 import { unavailable } from '../../../core/errors.ts';
-import { seriesRuns } from '../../../core/history/series-runs.ts';
 import { limits } from '../../../core/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import type { HistoryEngine } from '../history-engine.ts';
 import { blocksOf, type PartChunk } from '../part-chunks.ts';
 import { checkFile } from './check-files.ts';
 import { openDatabase } from './database.ts';
-import { rowsAndMarks } from './late-rows.ts';
 import { mergeFiles } from './merge.ts';
 import { readFiles } from './read.ts';
 import { reduceFiles } from './reduce.ts';
 import { listSeries, selectSamples } from './select.ts';
-import { writeRuns } from './write-part.ts';
+import { writePart } from './write-part.ts';
 
 const { writeMemoryBytes, readMemoryBytes, readThreads } = limits.history;
 
@@ -52,10 +50,7 @@ export function createEngine(temporary: string): HistoryEngine {
       const added = parts.get(name) ?? [];
       parts.delete(name);
       if (added.length !== chunks) throw unavailable('the history process has ended while it received the rows');
-      return withWriter(async (connection) => {
-        const samples = await rowsAndMarks(connection, seriesRuns(blocksOf(added.splice(0))), stored);
-        return samples.rows.length + samples.marks.length === 0 ? null : writeRuns(connection, samples, paths);
-      });
+      return withWriter((connection) => writePart(connection, blocksOf(added.splice(0)), paths, stored));
     },
     async forget(part) {
       parts.delete(part);

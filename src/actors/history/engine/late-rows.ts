@@ -1,7 +1,7 @@
 // A sample may have the time of one in a file: a sender that gets no answer sends again, perhaps much later, and perhaps with another value.
 // Brokers drop the duplicates that they still have in memory. This file finds the others, so that no series has two rows with one time.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { bySeries, filterRuns, joinRuns, type SeriesRun } from '../../../core/history/series-runs.ts';
+import { bySeries, filterRuns, firstAtLeast, joinRuns, type SeriesRun } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { isMeasured } from '../../../core/series/sample-record.ts';
 import { checkedFiles } from './check-files.ts';
@@ -27,9 +27,10 @@ export async function rowsAndMarks(
 ): Promise<{ readonly rows: readonly SeriesRun[]; readonly marks: readonly SeriesRun[] }> {
   const scan = await scanFor(runs, paths);
   const rowAt = lookUp(runs, await rowsBeside(connection, runs, scan));
-  const marks = (await marksIn(connection, scan.paths)).flatMap((packed) =>
-    unpackMarks(packed).filter(({ times }) => (times.at(-1) ?? 0) >= scan.startMs),
-  );
+  const metrics = new Set(runs.map(({ series }) => series.metric));
+  const marks = (await marksIn(connection, scan.paths))
+    .filter(([metric]) => metrics.has(metric))
+    .flatMap((packed) => unpackMarks(packed).filter(({ times }) => (times.at(-1) ?? 0) >= scan.startMs));
   const markAt = lookUp(runs, marks);
   return {
     rows: filterRuns(runs, (value, time, run) => isMeasured(value) && rowAt(run, time) === undefined),
@@ -89,12 +90,7 @@ function lookUp(runs: readonly SeriesRun[], stored: readonly SeriesRun[]) {
   return (run: SeriesRun, time: Millis): number | undefined => {
     const own = storedOf.size === 0 ? undefined : storedOf.get(run);
     if (own === undefined) return undefined;
-    let [low, high] = [0, own.times.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((own.times[middle] ?? 0) < time) low = middle + 1;
-      else high = middle;
-    }
-    return own.times[low] === time ? own.values[low] : undefined;
+    const at = firstAtLeast(own.times, time);
+    return own.times[at] === time ? own.values[at] : undefined;
   };
 }

@@ -1,82 +1,82 @@
-// Loads samples into temporary tables: one row for each sample, or one for each interval.
-import { BIGINT, type DuckDBConnection, DOUBLE, ENUM, TIMESTAMP_MS, UTINYINT } from '@duckdb/node-api';
+// Loads runs into temporary tables. The texts of a run (one series of one host) are loaded once, and a view repeats them for each of its rows.
+//
+//   NAME_runs   | metric, labels, unit, kind, host, decimals, rows |──▶ repeated `rows` times ──┐
+//   NAME_rows   | time, value |, or | time, count, sum, … | ─────────────────────────────────────┴─▶ side by side: the view NAME
+import { BIGINT, type DuckDBAppender, type DuckDBConnection, DOUBLE, TIMESTAMP_MS } from '@duckdb/node-api';
 import { decimalsOf } from '../../../core/decimals.ts';
 import { rollUp } from '../../../core/history/rollup.ts';
 import type { SeriesRun } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
-import { quoted, storable, TableWriter } from './database.ts';
+import { storable, TableWriter } from './database.ts';
 
 /** The columns that identify a series and its host. */
 export const KEYS = ['metric', 'labels', 'unit', 'kind', 'host'] as const;
 
-const ROLLUP_COLUMNS = [
-  ...['time timestamp_ms', 'count bigint', 'sum double', 'squares double', 'min double', 'max double'],
-  ...['first double', 'last double', 'first_time timestamp_ms', 'last_time timestamp_ms', 'increase double'],
-];
-const ROLLUP_TYPES = [
-  ...[TIMESTAMP_MS, BIGINT, DOUBLE, DOUBLE, DOUBLE, DOUBLE],
-  ...[DOUBLE, DOUBLE, TIMESTAMP_MS, TIMESTAMP_MS, DOUBLE],
-];
+const SAMPLE_COLUMNS = { time: TIMESTAMP_MS, value: DOUBLE };
+const ROLLUP_COLUMNS = {
+  ...{ time: TIMESTAMP_MS, count: BIGINT, sum: DOUBLE, squares: DOUBLE, min: DOUBLE, max: DOUBLE },
+  ...{ first: DOUBLE, last: DOUBLE, first_time: TIMESTAMP_MS, last_time: TIMESTAMP_MS, increase: DOUBLE },
+};
 
-/** Stands for null in the column `decimals` (see short-values.ts), because `TableWriter` cannot write nulls. */
-export const NO_DECIMALS = 255;
+/** The name of a view, and the interval of its rollups; null for a row for each sample. */
+type Views = Readonly<Record<string, Millis | null>>;
 
-/**
- * The columns in which all rows of a run (one series of one host) are equal: the keys, as numbers with a dictionary, and the decimals of
- * the values.
- */
-function constantsOf(runs: readonly SeriesRun[]) {
-  const words = runs.map(({ series, labels, host }) => [
-    series.metric,
-    labels,
-    storable(series.unit),
-    series.kind,
-    host,
-  ]);
-  // A dictionary must not be empty.
-  const lists = KEYS.map((_, key) => [...new Set(['', ...words.map((word) => word[key] ?? '')])].sort());
-  const codes = lists.map((list) => new Map(list.map((word, code) => [word, code])));
-  return {
-    codes: runs.map(({ values }, run) => {
-      const keys = (words[run] ?? []).map((text, key) => codes[key]?.get(text) ?? 0);
-      return [...keys, decimalsOf(values) ?? NO_DECIMALS];
-    }),
-    columns: [
-      ...KEYS.map((key, at) => `${key} enum (${(lists[at] ?? []).map(quoted).join(', ')})`),
-      'decimals utinyint',
-    ],
-    types: [...lists.map((list) => ENUM(list)), UTINYINT],
-  };
+/** Creates views of the runs, which keep their order. The column `decimals` is explained in short-values.ts. */
+export async function loadRuns(
+  connection: DuckDBConnection,
+  views: Views,
+  batches: AsyncIterable<readonly SeriesRun[]> | Iterable<readonly SeriesRun[]>,
+): Promise<void> {
+  const names = Object.keys(views);
+  const runsTable = `${names[0]}_runs`;
+  const runColumns = [
+    ...KEYS.map((key) => `${key} varchar`),
+    'decimals utinyint',
+    ...names.map((name) => `${name} integer`),
+  ];
+  await connection.run(`create or replace temp table ${runsTable} (${runColumns.join(', ')})`);
+  const writers: { readonly writer: TableWriter; readonly every: Millis | null }[] = [];
+  for (const [name, every] of Object.entries(views)) {
+    const writer = await TableWriter.create(
+      connection,
+      `${name}_rows`,
+      every === null ? SAMPLE_COLUMNS : ROLLUP_COLUMNS,
+    );
+    writers.push({ writer, every });
+    await connection.run(
+      `create or replace temp view ${name} as select * exclude (repeat) from
+       (select ${KEYS.join(', ')}, decimals, unnest(range(${name})) as repeat from ${runsTable}) positional join ${name}_rows`,
+    );
+  }
+  const appender = await connection.createAppender(runsTable, null, 'temp');
+  for await (const runs of batches) {
+    for (const run of runs) {
+      appendKeys(appender, run);
+      for (const { writer, every } of writers) appender.appendInteger(writer.append(columnsOf(run, every)));
+      appender.endRow();
+    }
+    appender.flushSync();
+  }
+  appender.closeSync();
+  for (const { writer } of writers) writer.close();
 }
 
-export async function loadSamples(
-  connection: DuckDBConnection,
-  table: string,
-  runs: readonly SeriesRun[],
-): Promise<void> {
-  const { codes, columns, types } = constantsOf(runs);
-  await connection.run(
-    `create or replace temp table ${table} (${columns.join(', ')}, time timestamp_ms, value double)`,
+function appendKeys(appender: DuckDBAppender, { series, labels, host, values }: SeriesRun): void {
+  appender.appendVarchar(storable(series.metric));
+  appender.appendVarchar(labels);
+  appender.appendVarchar(storable(series.unit));
+  appender.appendVarchar(series.kind);
+  appender.appendVarchar(storable(host));
+  const decimals = decimalsOf(values);
+  if (decimals === null) appender.appendNull();
+  else appender.appendUTinyInt(decimals);
+}
+
+function columnsOf(run: SeriesRun, every: Millis | null): readonly ArrayLike<number>[] {
+  if (every === null) return [run.times, run.values];
+  const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } = rollUp(
+    run,
+    every,
   );
-  const writer = await TableWriter.open(connection, table, [...types, TIMESTAMP_MS, DOUBLE]);
-  runs.forEach(({ times, values }, at) => writer.append(codes[at] ?? [], [times, values]));
-  writer.close();
-}
-
-export async function loadRollups(
-  connection: DuckDBConnection,
-  table: string,
-  runs: readonly SeriesRun[],
-  intervalMs: Millis,
-): Promise<void> {
-  const { codes, columns, types } = constantsOf(runs);
-  await connection.run(`create or replace temp table ${table} (${[...columns, ...ROLLUP_COLUMNS].join(', ')})`);
-  const writer = await TableWriter.open(connection, table, [...types, ...ROLLUP_TYPES]);
-  runs.forEach((run, at) => {
-    const rollup = rollUp(run, intervalMs);
-    const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } = rollup;
-    const measures = [counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases];
-    writer.append(codes[at] ?? [], [times, ...measures]);
-  });
-  writer.close();
+  return [times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases];
 }

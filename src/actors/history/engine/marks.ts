@@ -2,6 +2,7 @@
 // in the metadata of a file of samples. So no SQL counts them, and they go wherever the file goes. docs/compatibility.md has the format.
 //
 // Invariant: of the samples of a series with one time, a mark wins over a row, and a later mark over an earlier one.
+import { basename } from 'node:path';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { cached } from '../../../core/cached.ts';
@@ -40,23 +41,31 @@ export function unpackMarks([metric, packed]: PackedMarks): SeriesRun[] {
   });
 }
 
-/** The options of COPY that add the marks to a file. A file without marks has no such metadata. */
-export const marksOptions = (marks: readonly PackedMarks[]): string[] =>
-  marks.length === 0 ? [] : [`kv_metadata {${quoted(KEY)}: ${quoted(JSON.stringify(marks))}}`];
+/** A file without marks has no such metadata. */
+export const marksMetadata = (marks: readonly PackedMarks[]): Record<string, string> =>
+  marks.length === 0 ? {} : { [KEY]: JSON.stringify(marks) };
 
 /** The marks of files of samples, in the order of the log. */
-export async function marksIn(connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> {
+export const marksIn = async (connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> =>
+  (await metadataIn(connection, paths, KEY)).flatMap((text) => JSON.parse(text) as PackedMarks[]);
+
+/** The values that files have for a key of their metadata, in the order of the log. */
+export async function metadataIn(
+  connection: DuckDBConnection,
+  paths: readonly string[],
+  key: string,
+): Promise<string[]> {
   if (paths.length === 0) return [];
   const files = `[${paths.map(pathAsGlob).map(quoted).join(', ')}]`;
   const rows = await ask(
     connection,
-    `select file_name, decode(value) from parquet_kv_metadata(${files}) where key = ${quoted(KEY)}::blob`,
+    `select file_name, decode(value) from parquet_kv_metadata(${files}) where key = ${quoted(key)}::blob`,
   );
+  const texts = rows.texts(1);
   // Entries of different shards cannot be compared, but a host is in one shard.
-  const firstEntry = (path: string) => Number.parseInt(path.slice(path.lastIndexOf('/') + 1), 10);
-  const [names, texts] = [rows.texts(0), rows.texts(1)];
-  return names
-    .map((name, at) => ({ first: firstEntry(name), text: texts[at] ?? '[]' }))
+  return rows
+    .texts(0)
+    .map((path, at) => ({ first: Number.parseInt(basename(path), 10), text: texts[at] ?? '' }))
     .sort((a, b) => a.first - b.first)
-    .flatMap(({ text }) => JSON.parse(text) as PackedMarks[]);
+    .map(({ text }) => text);
 }

@@ -1,12 +1,11 @@
 // Merges files into one, and keeps their sort order: by metric, labels and host, then by time.
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { WrittenFile } from '../history-engine.ts';
-import { ask, quoted } from './database.ts';
 import { KEYS } from './load.ts';
-import { marksIn } from './marks.ts';
+import { marksIn, metadataIn } from './marks.ts';
 import { filesOf } from './selection.ts';
 import { storedRows } from './short-values.ts';
-import { copyTo } from './write-part.ts';
+import { copyTo, QUICK_KEY } from './write-part.ts';
 
 /** When this returns, the contents of the file are synced to disk, but its directory is not. */
 export async function mergeFiles(
@@ -15,11 +14,14 @@ export async function mergeFiles(
   path: string,
 ): Promise<WrittenFile> {
   // Sorting by numbers takes less than half the time of sorting by text.
-  const casts: string[] = [];
-  for (const key of KEYS) {
-    const words = (await ask(connection, `select distinct ${key} from ${filesOf(paths)} order by 1`)).texts(0);
-    casts.push(`${key}::enum (${[...new Set(['', ...words])].map(quoted).join(', ')}) as ${key}`);
-  }
-  const rows = `select * replace (${casts.join(', ')}) from ${storedRows(paths)} order by ${KEYS.join(', ')}, time`;
-  return copyTo(connection, rows, path, await marksIn(connection, paths));
+  for (const key of KEYS)
+    await connection.run(
+      `create or replace temp type ${key}_words as enum (select ${key} from ${filesOf(paths)} union select '' order by 1)`,
+    );
+  const cast = (type: (key: string) => string) => KEYS.map((key) => `${key}::${type(key)} as ${key}`).join(', ');
+  const sorted = `select * replace (${cast((key) => `${key}_words`)}) from ${storedRows(paths)} order by ${KEYS.join(', ')}, time`;
+  const isQuick = 2 * (await metadataIn(connection, paths, QUICK_KEY)).length > paths.length;
+  const marks = await marksIn(connection, paths);
+  // Enums are cast to text. Otherwise DuckDB 1.5 gives each row group the bounds of the whole dictionary, and queries cannot skip any group.
+  return copyTo(connection, `select * replace (${cast(() => 'varchar')}) from (${sorted})`, path, { isQuick, marks });
 }

@@ -17,7 +17,7 @@ import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
 import { ask, loadTable, quoted, type Result } from './database.ts';
 import { withoutStored } from './late-rows.ts';
-import { loadRollups, loadSamples } from './load.ts';
+import { loadRuns } from './load.ts';
 import { countBuckets, minuteRollups, sampleRollups, reduceSpans } from './reduce-sql.ts';
 import { filesOf, inCondition, metricCondition } from './selection.ts';
 
@@ -97,7 +97,7 @@ async function reduceGroups(
       joinedKey(seriesGroups.keys[group % seriesGroupCount], hostGroups.keys[Math.floor(group / seriesGroupCount)]),
   };
   if (fn.kind === 'quantile') {
-    if (recent.length > 0) await loadSamples(connection, 'recent', recent);
+    if (recent.length > 0) await loadRuns(connection, { recent: null }, [recent]);
     const source = { paths: await checkedFiles(files.raw, startMs, untilMs), fromMs: startMs, beforeMs: untilMs };
     if (source.paths.length + recent.length === 0) return NOTHING;
     const sql = countBuckets(source, recent.length > 0 ? 'recent' : null, where, step('time'));
@@ -107,12 +107,12 @@ async function reduceGroups(
   const every = usesMinutes(query) ? MINUTE_MS : stepMs;
   const spans = await spansOf(query, where, every);
   if (recent.length > 0) {
-    await loadRollups(connection, 'recent', recent, every ?? Number.MAX_SAFE_INTEGER);
+    await loadRuns(connection, { recent: every ?? Number.MAX_SAFE_INTEGER }, [recent]);
     spans.push(`select ${RECENT_COLUMNS} from recent`);
   }
   if (next.length > 0) {
     const first = next.map((run) => ({ ...run, times: run.times.subarray(0, 1), values: run.values.subarray(0, 1) }));
-    await loadRollups(connection, 'next', first, every ?? Number.MAX_SAFE_INTEGER);
+    await loadRuns(connection, { next: every ?? Number.MAX_SAFE_INTEGER }, [first]);
     spans.push(`select ${RECENT_COLUMNS.replace('count', '0 as count')} from next`);
   }
   if (spans.length === 0) return NOTHING;
@@ -123,7 +123,7 @@ async function reduceGroups(
 const unitKey = ({ unit, kind }: UnitAndKind): string => `${kind} ${unit}`;
 
 const RECENT_COLUMNS =
-  'metric::varchar as metric, labels::varchar as labels, host::varchar as host, count, sum, squares, min, max, first, last, first_time, last_time, increase';
+  'metric, labels, host, count, sum, squares, min, max, first, last, first_time, last_time, increase';
 
 /** The first moment after the requested range. */
 const endOf = ({ request, beforeMs }: ReduceFiles): Millis => Math.min(beforeMs, request.endMs + 1);

@@ -1,6 +1,6 @@
 // SQL fragments that select the metrics, times and files of a query.
 import type { Millis } from '../../../core/ids.ts';
-import { pathAsGlob, quoted } from './database.ts';
+import { pathAsGlob, quoted, storable } from './database.ts';
 
 /** The condition may match more than the selectors do, because it ignores labels. */
 export function metricCondition(selectors: readonly string[]): string {
@@ -19,14 +19,17 @@ export function metricCondition(selectors: readonly string[]): string {
   return `(${tests.join(' or ')})`;
 }
 
-/** With more values than this, a join alone is fast enough. */
+/** Of more values than this, a condition names only the first and the last. */
 const NAMED_MAX = 100;
 
 /** Lets DuckDB skip rows early. The condition may match other values, too. */
 export function inCondition(column: string, values: readonly string[]): string {
   const distinct = [...new Set(values)];
-  const isUseful = distinct.length > 0 && distinct.length <= NAMED_MAX;
-  return isUseful ? `${column} in (${distinct.map(quoted).join(', ')})` : 'true';
+  if (distinct.length === 0) return 'false';
+  if (distinct.length <= NAMED_MAX) return `${column} in (${distinct.map(quoted).join(', ')})`;
+  // DuckDB compares bytes.
+  const sorted = distinct.map((value) => Buffer.from(storable(value))).sort((a, b) => a.compare(b));
+  return `${column} between ${quoted(String(sorted[0]))} and ${quoted(String(sorted.at(-1)))}`;
 }
 
 /** DuckDB refuses times beyond the year 294,000, and a query may have no start or end. */

@@ -3,7 +3,6 @@
 //
 // The column `decimals` has the number of decimals, here 4. It is null if the values are stored as they are. Files of earlier versions do
 // not have this column.
-import { NO_DECIMALS } from './load.ts';
 import { filesOf } from './selection.ts';
 
 /** The columns that have as many decimals as the samples. */
@@ -22,14 +21,14 @@ function replaceClause(
   return changes.map(([column, changed]) => `coalesce(${changed}, ${column}) as ${column}`).join(', ');
 }
 
-/** A query that shortens the samples or rollups in a table that load.ts has filled. */
+/** A query that shortens the samples or rollups in a view of load.ts. */
 export function shortened(table: keyof typeof VALUES): string {
   const values = replaceClause(table, (column, decimals, factor) => {
     // The error is at most 0.5 / scale, which is less than half of the last decimal.
     const scale = `power(2, ceil(${decimals} * log2(10) + log2(${factor})))`;
     return `round(${column} * ${scale}) / ${scale}`;
   });
-  return `select * replace (${values}) from (select * exclude (decimals), nullif(decimals, ${NO_DECIMALS}) as decimals from ${table})`;
+  return `select * exclude (decimals) replace (${values}), decimals from ${table}`;
 }
 
 /** The rows of files, with the column `decimals` even if they lack it. */

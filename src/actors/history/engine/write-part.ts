@@ -1,38 +1,69 @@
 // Writes two Parquet files: one with all samples, and one with a rollup of each minute. Equal samples give equal files.
-import { closeSync, fsyncSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, fsyncSync, openSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
-import type { SeriesRun } from '../../../core/history/series-runs.ts';
+import { type Block, isRecord, valueCountOf } from '../../../core/history/blocks.ts';
+import { eachRun, type SeriesRun } from '../../../core/history/series-runs.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
-import { crc32c } from '../../stores/native-functions.ts';
 import type { WrittenFile, WrittenPart } from '../history-engine.ts';
+import { checksumOf } from './check-files.ts';
 import { quoted } from './database.ts';
-import { KEYS, loadRollups, loadSamples } from './load.ts';
-import { marksOptions, type PackedMarks, packMarks } from './marks.ts';
+import { rowsAndMarks } from './late-rows.ts';
+import { loadRuns } from './load.ts';
+import { marksMetadata, type PackedMarks, packMarks } from './marks.ts';
 import { shortened } from './short-values.ts';
 
 /**
- * When this returns, the contents of both files are synced to disk, but their directories are not.
- * @param rows sorted as `seriesRuns` sorts them. If there are none, there must be marks.
+ * The levels of Zstandard. Agents have few series with many samples, and the high level makes their files a tenth smaller. The files of other
+ * programs have much more text and rollups for each sample, and level 9 makes them only 1 % smaller than level 3.
  */
-export async function writeRuns(
+const ZSTD = { small: 18, quick: 3 } as const;
+/** The key in the metadata of files with the quick level. */
+export const QUICK_KEY = 'vedette.quick';
+
+/** The runs that are objects at the same time. They take about 10 MB. */
+const BATCH_RUNS = 20_000;
+
+/**
+ * When this returns, the contents of both files are synced to disk, but their directories are not. Returns null if there is nothing to write.
+ * @param blocks is emptied, to free its memory early. @param stored see `HistoryEngine.write`.
+ */
+export async function writePart(
   connection: DuckDBConnection,
-  { rows, marks }: { readonly rows: readonly SeriesRun[]; readonly marks: readonly SeriesRun[] },
+  blocks: Block[],
   paths: { readonly raw: string; readonly minute: string },
-): Promise<WrittenPart> {
-  await loadSamples(connection, 'raw', rows);
-  const raw = await copyTo(connection, shortened('raw'), paths.raw, packMarks(marks));
-  await connection.run('drop table raw');
-  await loadRollups(connection, 'minute', rows, MINUTE_MS);
-  const minute = await copyTo(connection, shortened('minute'), paths.minute);
-  await connection.run('drop table minute');
-  const runs = [...rows, ...marks];
-  return {
-    raw,
-    minute,
-    fromMs: runs.reduce((least, { times }) => Math.min(least, times[0] ?? least), Number.POSITIVE_INFINITY),
-    toMs: runs.reduce((most, { times }) => Math.max(most, times.at(-1) ?? most), 0),
-  };
+  stored: readonly string[],
+): Promise<WrittenPart | null> {
+  const isQuick = blocks.reduce((sum, block) => sum + (isRecord(block) ? 1 : -1) * valueCountOf(block), 0) > 0;
+  const marks: PackedMarks[] = [];
+  let [fromMs, toMs] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  async function* newRows(): AsyncIterable<readonly SeriesRun[]> {
+    for (const batch of inBatches(eachRun(blocks.splice(0)))) {
+      const fresh = await rowsAndMarks(connection, batch, stored);
+      for (const packed of packMarks(fresh.marks)) marks.push(packed);
+      for (const { times } of [...fresh.rows, ...fresh.marks]) {
+        fromMs = Math.min(fromMs, times[0] ?? fromMs);
+        toMs = Math.max(toMs, times.at(-1) ?? toMs);
+      }
+      yield fresh.rows;
+    }
+  }
+  await loadRuns(connection, { raw: null, minute: MINUTE_MS }, newRows());
+  if (fromMs > toMs) return null;
+  const raw = await copyTo(connection, shortened('raw'), paths.raw, { isQuick, marks });
+  await connection.run('drop table raw_rows');
+  const minute = await copyTo(connection, shortened('minute'), paths.minute, { isQuick, marks: [] });
+  return { raw, minute, fromMs, toMs };
+}
+
+function* inBatches(runs: Iterable<SeriesRun>): Iterable<readonly SeriesRun[]> {
+  let batch: SeriesRun[] = [];
+  for (const run of runs) {
+    if (batch.push(run) < BATCH_RUNS) continue;
+    yield batch;
+    batch = [];
+  }
+  yield batch;
 }
 
 /** Writes the result of a query, in its order. When this returns, the contents of the file are synced to disk. */
@@ -40,18 +71,23 @@ export async function copyTo(
   connection: DuckDBConnection,
   query: string,
   path: string,
-  marks: readonly PackedMarks[] = [],
+  { isQuick, marks }: { readonly isQuick: boolean; readonly marks: readonly PackedMarks[] },
 ): Promise<WrittenFile> {
-  // Enums are cast to text. Otherwise DuckDB 1.5 gives each row group the bounds of the whole dictionary, and queries cannot skip any group.
-  const casts = KEYS.map((key) => `${key}::varchar as ${key}`).join(', ');
+  const metadata = Object.entries({ ...marksMetadata(marks), ...(isQuick ? { [QUICK_KEY]: '1' } : {}) });
+  const pairs = metadata.map(([key, value]) => `${quoted(key)}: ${quoted(value)}`);
+  const options = [
+    `format parquet, parquet_version v2, compression zstd, compression_level ${isQuick ? ZSTD.quick : ZSTD.small}`,
+    // DuckDB holds a row group in memory, with the labels of each row.
+    `row_group_size 122880, row_group_size_bytes '${isQuick ? 16 : 32}MB'`,
+    'dictionary_size_limit 1000, write_bloom_filter false',
+    ...(pairs.length === 0 ? [] : [`kv_metadata {${pairs.join(', ')}}`]),
+  ];
+  // The limit in bytes needs this setting. A single thread keeps the order anyway.
   await connection.run(
-    `copy (select * replace (${casts}) from (${query})) to ${quoted(resolve(path))}
-     (format parquet, parquet_version v2, compression zstd, compression_level 18, row_group_size 122880,
-      dictionary_size_limit 1000, ${['write_bloom_filter false', ...marksOptions(marks)].join(', ')})`,
+    `set preserve_insertion_order = false; copy (${query}) to ${quoted(resolve(path))} (${options.join(', ')})`,
   );
-  const bytes = readFileSync(path);
   const descriptor = openSync(path, 'r');
   fsyncSync(descriptor);
   closeSync(descriptor);
-  return { checksum: crc32c(bytes), bytes: bytes.length };
+  return { checksum: await checksumOf(path), bytes: statSync(path).size };
 }
