@@ -9,12 +9,21 @@ import { createShardHistory, type ShardHistoryPorts } from '../../src/actors/his
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createShardReaders } from '../../src/actors/shard/shard-readers.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
-import { timesOf } from '../../src/core/history/blocks.ts';
+import { rowsSinceStored } from '../../src/actors/history/rows-in-memory.ts';
+import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
+import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
+import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
+import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
+import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
+import { type SeriesTest, timesOf } from '../../src/core/history/blocks.ts';
+import { seriesRuns } from '../../src/core/history/series-runs.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
+import { finish } from '../../src/core/work.ts';
 import type { HostId, Millis } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 
 const test = suite('rows that are not stored');
 const START = Date.UTC(2026, 11, 10, 6);
@@ -27,12 +36,16 @@ const VALUES = SERIES.series.map(() => 1);
 const TIMES = Array.from({ length: ENTRIES }, (_, at) => START + at);
 
 /** Starts the history of a shard whose log has one entry for each of these times. Each read of the log takes a turn of the event loop. */
-function startHistory(times: readonly Millis[], ports: Partial<ShardHistoryPorts> = {}) {
+function startHistory(
+  times: readonly Millis[],
+  ports: Partial<ShardHistoryPorts> = {},
+  samples: readonly SampleRecord[] = [],
+) {
   const log = times.map((time, at) => ({
     index: at + 1,
     stampMs: START + at,
     hosts: [],
-    samples: [],
+    samples,
     rows: [hostRows('a', SERIES, [time], VALUES)],
   }));
   let entriesRead = 0;
@@ -63,6 +76,11 @@ function startHistory(times: readonly Millis[], ports: Partial<ShardHistoryPorts
     async catchUp(reads = ENTRIES / ENTRIES_PER_READ + 1) {
       for (let read = 0; read < reads; read++) await nextTurn();
     },
+    select: (isWanted: SeriesTest) =>
+      history.recent(
+        { hosts: new Set(['a' as HostId]), startMs: 0, endMs: Number.POSITIVE_INFINITY, isWanted },
+        () => null,
+      ),
     async query(beforeMs: Millis) {
       entriesRead = 0;
       const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: beforeMs - 1, isWanted: () => true };
@@ -95,6 +113,43 @@ test('a late row among newer ones is found without reading the whole log', async
   const { times, entriesRead } = await history.query(START);
   assert.equal(times, [late]);
   assert.ok(entriesRead <= 2 * ENTRIES_PER_READ, `${entriesRead} entries were read`);
+});
+
+test('a shard that has just moved here gives the samples of its series store, unless some have left it', () => {
+  const series = new SeriesStore(new SeriesMemory(() => 1e9));
+  const shard = { series, window: createHotWindow(createWindowBudget(() => 1e9)) };
+  series.add(
+    sampleRecord('a', SERIES, [
+      [0, START, 1],
+      [1, START, 2],
+      [1, START + 1, STALE],
+      [1, START + 9, 3],
+    ]),
+  );
+  const isWanted = ({ metric }: SeriesDefinition) => metric === 'm1';
+  const selection = { hosts: new Set(['a' as HostId]), startMs: 0, endMs: START + 1, isWanted };
+  const runs = seriesRuns(finish(rowsSinceStored(shard, selection, 0)) ?? []);
+  assert.equal(
+    runs.map(({ series: { metric }, values }) => [metric, ...values]),
+    [['m1', 2, STALE]],
+  );
+  series.hostOf('a' as HostId).floor = START - 1;
+  assert.is(finish(rowsSinceStored(shard, selection, START - 2)), null);
+});
+
+test('a query gets only its series from the log', async () => {
+  const record = sampleRecord('a', SERIES, [
+    [0, START, 1],
+    [7, START, Number.NaN],
+    [7, START + 1, 2],
+    [8, START + 2, 3],
+  ]);
+  const history = startHistory([START + 5], {}, [record]);
+  const runs = seriesRuns(await history.select(({ metric }) => metric === 'm7'));
+  assert.equal(
+    runs.map(({ series: { metric }, values }) => `${metric} ${values.join()}`),
+    ['m7 NaN,2,1'],
+  );
 });
 
 test('the log says when files can be written again', async () => {
