@@ -12,7 +12,7 @@ import {
 import { assert } from '../../../core/assert.ts';
 
 /** Rows in one chunk: DuckDB's vector size. */
-const CHUNK_ROWS = 2048;
+export const CHUNK_ROWS = 2048;
 
 type Numbers = Float64Array | BigInt64Array | Int32Array;
 

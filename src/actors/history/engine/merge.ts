@@ -5,7 +5,7 @@ import { KEYS } from './load.ts';
 import { marksIn, metadataIn } from './marks.ts';
 import { filesOf } from './selection.ts';
 import { storedRows } from './short-values.ts';
-import { copyTo, QUICK_KEY } from './write-part.ts';
+import { copyTo, makeRoomForLabels, QUICK_KEY } from './write-part.ts';
 
 /** When this returns, the contents of the file are synced to disk, but its directory is not. */
 export async function mergeFiles(
@@ -13,6 +13,7 @@ export async function mergeFiles(
   paths: readonly string[],
   path: string,
 ): Promise<WrittenFile> {
+  await makeRoomForLabels(connection, filesOf(paths));
   // Sorting by numbers takes less than half the time of sorting by text.
   for (const key of KEYS)
     await connection.run(

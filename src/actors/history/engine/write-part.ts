@@ -4,10 +4,11 @@ import { resolve } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { type Block, isRecord, valueCountOf } from '../../../core/history/blocks.ts';
 import { eachRun, type SeriesRun } from '../../../core/history/series-runs.ts';
+import { limits } from '../../../core/limits.ts';
 import { MINUTE_MS } from '../../../core/units.ts';
 import type { WrittenFile, WrittenPart } from '../history-engine.ts';
 import { checksumOf } from './check-files.ts';
-import { quoted } from './database.ts';
+import { ask, CHUNK_ROWS, quoted } from './database.ts';
 import { rowsAndMarks } from './late-rows.ts';
 import { loadRuns } from './load.ts';
 import { marksMetadata, type PackedMarks, packMarks } from './marks.ts';
@@ -50,6 +51,7 @@ export async function writePart(
   }
   await loadRuns(connection, { raw: null, minute: MINUTE_MS }, newRows());
   if (fromMs > toMs) return null;
+  await makeRoomForLabels(connection, 'raw_runs');
   const raw = await copyTo(connection, shortened('raw'), paths.raw, { isQuick, marks });
   await connection.run('drop table raw_rows');
   const minute = await copyTo(connection, shortened('minute'), paths.minute, { isQuick, marks: [] });
@@ -64,6 +66,17 @@ function* inBatches(runs: Iterable<SeriesRun>): Iterable<readonly SeriesRun[]> {
     batch = [];
   }
   yield batch;
+}
+
+/**
+ * A row group has at least one chunk of rows, and DuckDB may need two copies of their labels at once. With the longest labels that are
+ * allowed, that exceeds its usual memory, and the file could never be written.
+ */
+export async function makeRoomForLabels(connection: DuckDBConnection, table: string): Promise<void> {
+  const [longest = 0] = (
+    await ask(connection, `select coalesce(max(strlen(labels)), 0)::double from ${table}`)
+  ).numbers(0);
+  await connection.run(`set memory_limit = '${limits.history.writeMemoryBytes + 2 * CHUNK_ROWS * longest}B'`);
 }
 
 /** Writes the result of a query, in its order. When this returns, the contents of the file are synced to disk. */
