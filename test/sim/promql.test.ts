@@ -232,6 +232,26 @@ test('a recording rule stores its results as a series, also after the leader has
   assert.ok(samples.length === 2 && samples.every((count) => count >= 4), JSON.stringify(counts));
 });
 
+test('a recorded series ends when it leaves the result, or when its rule is deleted', async () => {
+  const start = 1_700_000_000_000;
+  const cluster = await started({ startMs: start, brokers: 1, shards: 1 });
+  const [broker] = cluster.ids as [BrokerId];
+  const { recordingRules } = cluster.broker(broker);
+  void recordingRules.put('r:early', { promql: `vector(time()) < ${cluster.clock.now() / 1000 + 15}`, every: '5s' });
+  void recordingRules.put('r:deleted', { promql: '1', every: '5s' });
+  const namesAfter = async (ms: number) => {
+    await cluster.advance(ms);
+    const time = String(cluster.clock.now() / 1000);
+    return Object.keys(
+      valuesOf(await ask(cluster, broker, 'query', { query: '{__name__=~"r:.*"}', time }), '__name__'),
+    );
+  };
+  assert.equal((await namesAfter(12_000)).sort(), ['r:deleted', 'r:early']);
+  assert.equal(await namesAfter(10_000), ['r:deleted']);
+  void recordingRules.remove('r:deleted');
+  assert.equal(await namesAfter(3_000), []);
+});
+
 test('rules and alerts have the shapes of Prometheus', async () => {
   const start = 1_700_000_000_000;
   const cluster = await started({ startMs: start, brokers: 1, shards: 1 });

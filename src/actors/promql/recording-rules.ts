@@ -3,15 +3,18 @@
 //   leader of the control group, every interval: query ─▶ a sample for each series of the result ─▶ stored like the samples of other programs
 //
 // The samples have the time at which the query was due. So a new leader that evaluates a rule again adds no second sample for that interval.
+// A series that leaves the result gets a stale marker. A new leader does not know the last result, so such a series then ends after five minutes.
 import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { seriesKey } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { parseRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
+import { STALE } from '../../core/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { durationText } from '../../core/units.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
@@ -55,6 +58,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   const rules = documents.parsed('recording rule', parseRecordingRule);
   /** The last time for which this broker evaluated each rule. */
   const evaluatedAt = new Map<string, Millis>();
+  /** The series that this broker stored last for each rule. */
+  const lastResults = new Map<string, readonly ReportedSeries[]>();
   const runner = createRuleRunner({ ...ports, kind: 'recording rule' });
 
   const evaluate = (rule: RecordingRule, at: Millis): Promise<void> =>
@@ -64,14 +69,26 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       const missing = warnings.find(isMissingData);
       if (missing !== undefined)
         throw unavailable(`the result is not stored, because data is missing: ${missing.message}`);
-      const { reason } = await samples.storeComputed(await runWork(seriesOf(rule, value, at), clock));
+      const series = await runWork(seriesOf(rule, value, at), clock);
+      const markers = await runWork(markersFor(lastResults.get(rule.name) ?? [], series, at), clock);
+      const { reason } = await samples.storeComputed(series.concat(markers));
+      lastResults.set(rule.name, series);
       if (reason !== '') throw new VedetteError('INVALID_ARGUMENT', reason);
     });
 
   const pollTimer = repeat(clock, recordPollMs, () => {
     if (!isLeading()) {
       runner.clear();
+      lastResults.clear();
       return evaluatedAt.clear();
+    }
+    for (const [name, series] of lastResults) {
+      if (rules().has(name)) continue;
+      lastResults.delete(name);
+      // If this fails, the series of the deleted rule end after five minutes.
+      runWork(markersFor(series, [], clock.now()), clock)
+        .then((markers) => samples.storeComputed(markers))
+        .catch(() => {});
     }
     for (const rule of rules().values()) {
       const due = Math.floor(clock.now() / rule.everyMs) * rule.everyMs;
@@ -113,6 +130,20 @@ function* seriesOf({ name, labels: added }: RecordingRule, value: QueryValue, at
     return [{ host: hostIdFrom(host), definition: series, times: [at], values: [sample] }];
   });
   return reported.flat();
+}
+
+/** Stale markers for the series that were in the last result, and are not in this one. */
+function* markersFor(
+  last: readonly ReportedSeries[],
+  result: readonly ReportedSeries[],
+  at: Millis,
+): Work<ReportedSeries[]> {
+  const keyOf = ({ host, definition }: ReportedSeries) => `${host} ${seriesKey(definition)}`;
+  const kept = new Set(yield* mapped(result, 200, keyOf));
+  const markers = yield* mapped(last, 200, (one) =>
+    kept.has(keyOf(one)) ? [] : [{ ...one, times: [at], values: [STALE] }],
+  );
+  return markers.flat();
 }
 
 const ruleJson = ({ promql, everyMs, labels }: RecordingRule) => ({
