@@ -5,7 +5,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import type { vedette } from '../../src/core/proto.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { allReady, answerOf, commit } from '../support/scenes.ts';
 
 const MINUTE = 60_000;
@@ -112,6 +112,15 @@ test('an aggregate comes from Redis until a row arrives in its range', async () 
   assert.deepEqual(await sumAndSource(world), [361, 'computed']);
   await send(world, 'b', [NOW]);
   assert.deepEqual(await sumAndSource(world), [362, 'computed']);
+});
+
+test('samples of other programs are in rows and aggregates, and replace a cached result', async () => {
+  const { world } = await open();
+  assert.deepEqual(await sumAndSource(world), [360, 'computed']);
+  await commit(world, sampleRecord('a', [LOAD], [[0, NOW - 1, 5]]), sampleRecord('a', [LOAD], [[0, NOW, Number.NaN]]));
+  await world.advance(200);
+  assert.deepEqual(await sumAndSource(world), [365, 'computed']);
+  assert.deepEqual(await readRows(world), { times: [...TIMES, NOW - 1], values: [...ALL.values, 5], complete: true });
 });
 
 test('an aggregate is computed again if Redis was flushed, fails, or has something else', async () => {

@@ -297,4 +297,27 @@ test('status/tsdb counts the active series of all shards, also of those on other
   }
 });
 
+test('a host that has only such samples has a newest row, and wrong names get a hint', async () => {
+  const cluster = await started(3, 1, 1);
+  const now = cluster.clock.now();
+  const pods = [pod('a'), pod('b')];
+  await commit(
+    cluster,
+    sampleRecord('h', pods, [
+      [0, now - 2, 1],
+      [1, now - 2, 2],
+      [0, now - 1, STALE],
+    ]),
+  );
+  const client = cluster.client(cluster.addresses[0] ?? '');
+  const { frame } = await answerOf(cluster, 'the row', client.getMetrics({ hostId: 'h' }));
+  assert.equal([frame?.timestampsMs, frame?.columns?.map(({ values }) => values)], [[now - 2], [[1], [2]]]);
+  const pool: QueryPool = { call: (ask) => ask(client, 1_000) };
+  const names = { metrics: ['mm', 'm{pod=c}', 'm{pod=a}'], hosts: ['h'], by: [] };
+  assert.equal(await answerOf(cluster, 'the warnings', nameWarnings(pool, now, names)), [
+    'h does not report "mm"; did you mean m?',
+    'pod of m is one of a, b',
+  ]);
+});
+
 test.run();
