@@ -50,7 +50,7 @@ export interface Thinning {
 }
 
 export interface SampleQuery extends SeriesQuery {
-  /** The thinnings that the caller accepts if the reader cannot give all samples, the most exact one first. */
+  /** The thinnings that the caller accepts if the samples on disk are too many or have expired, the most exact one first. */
   readonly thinnings: readonly Thinning[];
 }
 
