@@ -101,6 +101,9 @@ test('a long list of alternatives matches the same as a short one', () => {
   };
   assert.equal(matching(`(${hosts}):.*`), ['web-0.eu:80', 'web-777.eu:80', 'web-1499.eu:80']);
   assert.equal(matching(hosts), ['web-3.eu', 'web-4xeu']);
+  for (const pattern of [`(?i)(${hosts})`, `(?i:${hosts})`, `(?i)${hosts}`])
+    assert.equal(matching(pattern.replaceAll('web', 'WEB')), ['web-3.eu', 'web-4xeu']);
+  assert.equal(matching('\\\\p{L}{1,200}-4xeu'), ['web-4xeu']);
   assert.throws(() => matching(`(${hosts})+`), /at most 8000 are allowed/);
 });
 

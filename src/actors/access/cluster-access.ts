@@ -35,7 +35,6 @@ export interface ClusterAccessPorts extends StoredDocumentsPorts {
   /** Creates random text that nobody can guess. */
   readonly newSecret: () => string;
   readonly clock: Clock;
-  readonly warn: (message: string) => void;
 }
 
 const ID_LENGTH = 8;

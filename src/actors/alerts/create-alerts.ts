@@ -61,7 +61,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, send, warn, inspector } = ports;
   const { state } = control;
-  const stored = createStoredDocuments({ state, change, caughtUp });
+  const stored = createStoredDocuments({ state, change, caughtUp, warn });
   const { put, remove } = stored;
   const documents = createAlertDocuments(stored);
   const readings = createReadings({

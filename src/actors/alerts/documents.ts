@@ -1,7 +1,7 @@
 // Rules, silences and receivers as they are stored now.
 import { builtInRules } from '../../core/alerts/built-in.ts';
 import { parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
-import { parseRule, type Rule } from '../../core/alerts/rule.ts';
+import { parseStoredRule, type Rule } from '../../core/alerts/rule.ts';
 import { parseSilence, type Silence } from '../../core/alerts/silence.ts';
 import type { StoredDocuments } from '../control/stored-documents.ts';
 
@@ -13,7 +13,7 @@ export interface AlertDocuments {
 }
 
 export function createAlertDocuments({ parsed }: Pick<StoredDocuments, 'parsed'>): AlertDocuments {
-  const storedRules = parsed('rule', parseRule);
+  const storedRules = parsed('rule', parseStoredRule);
   let [before, all]: [unknown, ReadonlyMap<string, Rule>] = [null, builtInRules];
   return {
     rules() {

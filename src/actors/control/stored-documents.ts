@@ -1,10 +1,11 @@
 // Reads and changes the named documents that the cluster agrees on, such as alert rules and tokens.
+import { cached } from '../../core/cached.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import type { Document, DocumentKind } from '../../core/control/documents.ts';
 import { VedetteError } from '../../core/errors.ts';
 
 export interface StoredDocuments {
-  /** Returns a function that gives the documents of a kind by name. It parses them again only after one has changed. */
+  /** Returns a function that gives the documents of a kind by name. It parses each version of a document once. */
   parsed<T>(kind: DocumentKind, parse: (name: string, written: unknown) => T): () => ReadonlyMap<string, T>;
   /** @param version the version to replace; by default the current one. @returns the new version. */
   put(kind: DocumentKind, name: string, body: object, version?: number): Promise<number>;
@@ -18,11 +19,12 @@ export interface StoredDocumentsPorts {
   readonly change: (change: ControlChange) => Promise<number>;
   /** Resolves when this broker knows everything that was agreed on before. */
   readonly caughtUp: () => Promise<void>;
+  readonly warn: (message: string) => void;
 }
 
-export function createStoredDocuments({ state, change, caughtUp }: StoredDocumentsPorts): StoredDocuments {
+export function createStoredDocuments({ state, change, caughtUp, warn }: StoredDocumentsPorts): StoredDocuments {
   return {
-    parsed: (kind, parse) => parsedDocuments(state, kind, parse),
+    parsed: (kind, parse) => parsedDocuments({ state, warn }, kind, parse),
     async put(kind, name, body, version) {
       if (version === undefined) await caughtUp();
       const expected = version ?? state.documents.get(kind, name)?.version ?? 0;
@@ -43,28 +45,35 @@ export const missingDocument = (kind: DocumentKind, name: string): VedetteError 
   });
 
 function parsedDocuments<T>(
-  state: Pick<ControlState, 'documents'>,
+  { state, warn }: Pick<StoredDocumentsPorts, 'state' | 'warn'>,
   kind: DocumentKind,
   parse: (name: string, written: unknown) => T,
 ): () => ReadonlyMap<string, T> {
+  const keyOf = ({ name, version }: Document): string => `${name} ${version}`;
   let key = '';
   let found: ReadonlyMap<string, T> = new Map();
+  let byVersion = new Map<string, [string, T][]>();
+
+  /** A document that this version cannot parse, such as one that a newer version wrote, is left out, but stays stored. */
+  function read({ name, body }: Document): [string, T][] {
+    try {
+      return [[name, parse(name, JSON.parse(body))]];
+    } catch (error) {
+      if (!(error instanceof VedetteError)) throw error;
+      warn(
+        `the stored ${kind} ${JSON.stringify(name)} is ignored, because this version cannot read it: ${error.message}`,
+      );
+      return [];
+    }
+  }
+
   return () => {
     const documents = state.documents.all(kind);
-    const currentKey = documents.map(({ name, version }) => `${name} ${version}`).join();
+    const currentKey = documents.map(keyOf).join();
     if (currentKey === key) return found;
     key = currentKey;
-    found = new Map(documents.flatMap((document) => read(document, parse)));
+    byVersion = new Map(documents.map((one) => [keyOf(one), cached(byVersion, keyOf(one), () => read(one))]));
+    found = new Map([...byVersion.values()].flat());
     return found;
   };
-}
-
-/** If this version cannot parse a document that a newer one wrote, the document is left out, but stays stored. */
-function read<T>({ name, body }: Document, parse: (name: string, written: unknown) => T): [string, T][] {
-  try {
-    return [[name, parse(name, JSON.parse(body))]];
-  } catch (error) {
-    if (error instanceof VedetteError) return [];
-    throw error;
-  }
 }

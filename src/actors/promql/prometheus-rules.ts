@@ -1,6 +1,6 @@
 // Alert rules, recording rules and alerts in the shapes of Prometheus's HTTP API. Grafana lists them under Alerting.
 import { type AgreedAlert, type AlertState, alertLabels } from '../../core/alerts/alert-log.ts';
-import { parseRule, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
+import { parseStoredRule, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
 import { ruleQuery } from '../../core/alerts/rule-query.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -62,7 +62,7 @@ export function createPrometheusRules(sources: () => RuleSources): PrometheusRul
     const active = alerts.list().alerts;
     const { everyMs } = limits.alerts;
     const recorded = recordingRules.all();
-    const alerting = alerts.rules().map(({ name, rule }) => parseRule(name, rule));
+    const alerting = alerts.rules().map(({ name, rule }) => parseStoredRule(name, rule));
     return [
       {
         name: 'alerts',

@@ -9,7 +9,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { parseRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
+import { parseRecordingRule, parseStoredRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
@@ -43,7 +43,6 @@ export interface RecordingRulesPorts extends StoredDocumentsPorts {
   readonly promql: Pick<Promql, 'query'>;
   readonly samples: Pick<SampleForwarder, 'store'>;
   readonly clock: Clock;
-  readonly warn: (message: string) => void;
 }
 
 const { recordPollMs } = limits.promql;
@@ -52,7 +51,7 @@ const AS_RULE = { isRule: true };
 export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules {
   const { isLeading, promql, samples, clock } = ports;
   const documents = createStoredDocuments(ports);
-  const rules = documents.parsed('recording rule', parseRecordingRule);
+  const rules = documents.parsed('recording rule', parseStoredRecordingRule);
   /** The last time for which this broker evaluated each rule. */
   const evaluatedAt = new Map<string, Millis>();
   const runner = createRuleRunner({ ...ports, kind: 'recording rule' });

@@ -93,10 +93,19 @@ export function checkName(name: string, field = 'name'): string {
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field and what would be right. */
 export function parseRule(name: string, written: unknown): Rule {
+  const rule = parseStoredRule(name, written);
+  if (rule.promql !== '') checkPromql(rule.promql);
+  return rule;
+}
+
+/**
+ * Like `parseRule`, but does not look into the query. That takes time, and the version that stored the rule may have had other limits. If
+ * the query is refused, its evaluation says so.
+ */
+export function parseStoredRule(name: string, written: unknown): Rule {
   checkName(name);
   const json = checkFields(written, FIELDS, 'rule');
   const promql = textOf(json, 'promql');
-  if (promql !== '') checkPromql(promql);
   if (promql !== '' && ![undefined, PROMQL_METRIC].some((metric) => metric === json['metric']))
     throw invalidArgument('metric', 'a rule has either metric or promql');
   const metric = promql === '' ? textOf(json, 'metric') : PROMQL_METRIC;

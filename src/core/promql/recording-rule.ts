@@ -18,11 +18,17 @@ const { recordEveryMinMs } = limits.promql;
 
 /** @throws VedetteError INVALID_ARGUMENT that names the field. */
 export function parseRecordingRule(name: string, written: unknown): RecordingRule {
+  const rule = parseStoredRecordingRule(name, written);
+  checkPromql(rule.promql);
+  return rule;
+}
+
+/** Does not look into the query, for the reasons given at `parseStoredRule`. */
+export function parseStoredRecordingRule(name: string, written: unknown): RecordingRule {
   if (!/^[A-Za-z_:][\w:]*$/.test(name))
     throw invalidArgument('name', `${JSON.stringify(name)} is not a name for a metric; write for example job:load:avg`);
   const json = checkFields(written, ['promql', 'every', 'labels'], 'recording rule');
   const promql = textOf(json, 'promql');
-  checkPromql(promql);
   const every = textOf(json, 'every', '1m');
   const everyMs = durationOf(every);
   if (everyMs === null || everyMs < recordEveryMinMs)

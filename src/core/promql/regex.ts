@@ -36,7 +36,8 @@ export function regexSize(pattern: string): number {
     } else if (least !== undefined) size += (last + 1) * Math.min(1_000, Number(most || least));
     else {
       isInClass = token.startsWith('[');
-      last = own;
+      // The copies of a Unicode class share its table.
+      last = own === UNICODE_CLASS && !token.startsWith('\\Q') ? 1 : own;
       size += own;
     }
     before = token;
@@ -50,20 +51,23 @@ export const tooLarge = (whatNeeds: string, size: number, sizeMax: number): stri
   `${whatNeeds} about ${size} instructions; at most ${sizeMax} are allowed: use fewer counts such as {100}, fewer Unicode classes, or a shorter pattern`;
 
 const PART_LENGTH = 1_500;
-/** Alternatives without groups or classes: alone, or in a group that is not repeated, with a short text before and after it. */
+/**
+ * Alternatives without groups or classes: alone, or in a group that is not repeated, with a short text before and after it. Flags such as
+ * `(?i)` may come first.
+ */
 const ALTERNATIVES =
-  /^(?:([^()[\]]{0,100}(?<!\\)\((?:\?:)?)(?!\?)([^()[\]]*)((?<!\\)\)(?![*+?{])[^]{0,100})|([^()[\]]*))$/;
+  /^(\(\?[imsU]+\))?(?:([^()[\]]{0,100}(?<!\\)\((?:\?[imsU]*:)?)(?!\?)([^()[\]]*)((?<!\\)\)(?![*+?{])[^]{0,100})|([^()[\]]*))$/;
 
 /** Splits a long pattern such as `(a|b|c|d):.*` into `(a|b):.*` and `(c|d):.*`. A text matches the pattern if it matches a part. */
 export function partsOfRegex(pattern: string): readonly string[] {
   const found = pattern.length <= PART_LENGTH || /\\[Q|]/.test(pattern) ? null : ALTERNATIVES.exec(pattern);
   if (found === null) return [pattern];
-  const [, before = '', inGroup, after = '', alone = ''] = found;
+  const [, flags = '', before = '', inGroup, after = '', alone = ''] = found;
   const parts: string[] = [];
   for (const alternative of (inGroup ?? alone).split('|'))
     if ((parts.at(-1)?.length ?? PART_LENGTH) >= PART_LENGTH) parts.push(alternative);
     else parts.push(`${parts.pop()}|${alternative}`);
-  return parts.map((part) => before + part + after);
+  return parts.map((part) => flags + before + part + after);
 }
 
 export interface Regex {
