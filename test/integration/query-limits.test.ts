@@ -29,7 +29,7 @@ let received = 0;
 const promql = createPromql({ clock } as unknown as PromqlPorts);
 const api = createPrometheusApi(promql, clock, () => ({}) as RuleSources);
 const service: Pick<MonitorService, 'prometheus' | 'listBrokers'> = {
-  listBrokers: async () => ({}),
+  listBrokers: async () => ({ brokers: [{ state: 'up' }] }),
   prometheus(request, { signal }) {
     received++;
     return api(request, signal);

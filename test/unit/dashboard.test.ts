@@ -32,6 +32,7 @@ const BROKERS = ['b1', 'b2', 'b3'] as const;
 const never = <T>() => new Promise<T>(() => {});
 
 function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = () => never()) {
+  const states = new Map<string, 'frozen' | 'cut off'>();
   const clock = createVirtualClock();
   const upstreams: Upstream[] = [];
   const asked: string[] = [];
@@ -46,11 +47,16 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     select: never,
     readHistory: never,
     listHosts: never,
-    listBrokers: async () =>
-      vedette.v1.ListBrokersResponse.create({
-        clusterId: 'c',
-        brokers: BROKERS.map((brokerId) => ({ brokerId, grpcAddress: brokerId, httpAddress: `http-${brokerId}` })),
-      }),
+    async listBrokers() {
+      if (states.get(address) === 'frozen') await never();
+      const brokers = BROKERS.map((brokerId) => ({
+        brokerId,
+        grpcAddress: brokerId,
+        httpAddress: `http-${brokerId}`,
+        state: brokerId === address || !states.has(address) ? 'up' : 'down',
+      }));
+      return vedette.v1.ListBrokersResponse.create({ clusterId: 'c', brokers });
+    },
     subscribe(request) {
       const upstream: Upstream = { broker: address, request, inbox: new Subject(), closed: false };
       upstreams.push(upstream);
@@ -99,7 +105,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     return found?.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
   };
   const last = () => upstreams.at(-1) as Upstream;
-  return { clock, board, browser, upstreams, last, asked, route };
+  return { clock, board, browser, upstreams, last, asked, route, states };
 }
 
 const response = (fields: vedette.v1.ISubscribeResponse = {}) => vedette.v1.SubscribeResponse.create(fields);
@@ -352,6 +358,46 @@ test('brokers take turns; a failed call goes to the next one; if all fail twice,
   assert.equal([...new Set(asked)].sort(), [...BROKERS]);
 });
 
+/** A dashboard that has sent a query to one broker. No broker answers it; `fail` ends the calls in their order. */
+async function slowQuery(path: string) {
+  const fail: ((error: VedetteError) => void)[] = [];
+  const slowly = () => new Promise<never>((_, reject) => fail.push(reject));
+  const board = dashboard({ aggregate: slowly, topK: slowly });
+  await settled();
+  const outcome = { code: '' };
+  board.route(path, {}, 'metric=load').catch(({ code }: VedetteError) => (outcome.code = code));
+  async function wait(ms: number): Promise<void> {
+    for (let waited = 0; waited < ms; waited += 100) {
+      board.clock.advance(100);
+      await settled();
+    }
+  }
+  return { ...board, fail, outcome, wait };
+}
+
+for (const path of ['/api/v1/aggregate', '/api/v1/topk']) {
+  const timeout = new VedetteError('DEADLINE_EXCEEDED', 'too late');
+
+  test(`a heavy query to ${path} stays with a working broker, also when it runs out of time`, async () => {
+    const { asked, fail, outcome, wait } = await slowQuery(path);
+    await wait(limits.dashboard.callDeadlineMs);
+    fail[0]?.(timeout);
+    await wait(1_000);
+    assert.equal([asked.length, outcome.code], [1, 'DEADLINE_EXCEEDED']);
+  });
+
+  for (const state of ['frozen', 'cut off'] as const)
+    test(`a query to ${path} leaves a broker that is ${state}, and stays with the next one`, async () => {
+      const { asked, fail, outcome, wait, states } = await slowQuery(path);
+      states.set(asked[0] ?? '', state);
+      await wait(limits.dashboard.callTimeoutMs);
+      assert.is(asked.length, 2);
+      fail[0]?.(timeout);
+      await wait(1_000);
+      assert.equal([asked.length, outcome.code], [2, '']);
+    });
+}
+
 test('a request that every broker would refuse is sent only once', async () => {
   const { route, asked } = dashboard({ listHosts: () => Promise.reject(invalidArgument('hostIds', 'no such')) });
   await route('/api/v1/hosts').then(
@@ -496,6 +542,31 @@ test('the size of a response about a host is limited', async () => {
     (error: VedetteError) => assert.equal([error.code, error.field], ['RESOURCE_EXHAUSTED', 'start']),
   );
   assert.is(pages, limits.dashboard.answerValuesMax / 250_000 + 1);
+});
+
+test('aggregated metrics of a host share their timestamps, count towards the size of a batch, and end when the caller leaves', async () => {
+  const timestampsMs = Array.from({ length: 3_000 }, (_, at) => at);
+  const series = [
+    { group: { metric: 'a' }, timestampsMs: [2, 3_000], values: [7, 8] },
+    { group: { metric: 'b' }, timestampsMs, values: timestampsMs },
+  ];
+  const { board, asked } = dashboard({
+    aggregate: async () => vedette.v1.AggregateResponse.create({ series, complete: true }),
+  });
+  type Results = { results: { response?: { columns: { values: number[] }[] }; error?: { code: string } }[] };
+  async function batch(count: number, signal = new AbortController().signal) {
+    const body = { requests: Array.from({ length: count }, () => ({ hostId: 'h', step: '1s' })) };
+    const found = board.routes.find(({ path }) => path === '/api/v1/query/batch');
+    const answer = await found?.handle({ params: {}, query: new URLSearchParams(), headers: {}, body, signal });
+    return (answer as Results).results[0];
+  }
+  const [a, b] = (await batch(1))?.response?.columns ?? [];
+  assert.equal([a?.values.slice(1, 3), a?.values.at(-1)], [[Number.NaN, 7], 8]);
+  assert.equal(b?.values, [...timestampsMs, Number.NaN]);
+  assert.is((await batch(400))?.error?.code, 'RESOURCE_EXHAUSTED');
+  asked.length = 0;
+  await batch(5, AbortSignal.abort());
+  assert.equal(asked, []);
 });
 
 test.run();

@@ -13,7 +13,10 @@ export type QueryClient = Pick<
 export interface PoolCallOptions {
   /** Aborted when the caller has left. */
   readonly signal?: AbortSignal | undefined;
-  /** False if a slow answer is more likely caused by the query than by the broker. Then only one broker at a time works on it. */
+  /**
+   * False if a slow answer is more likely caused by the query than by the broker. Then the next broker is asked only if this one fails,
+   * hangs, or is cut off from its cluster.
+   */
   readonly hedges?: boolean;
 }
 

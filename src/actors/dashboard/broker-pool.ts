@@ -111,12 +111,21 @@ export function createBrokerPool({ seeds, clients, clock, random, reportOutage }
         throw error;
       }
     }
+    /** Tells a heavy query from a broker that hangs or is cut off: a broker at work still answers small calls. */
+    async function isWorking(client: MonitorClient): Promise<boolean> {
+      const answer = await client.listBrokers({ deadlineMs: slowMs / 2 }).catch(() => null);
+      const brokers = answer?.brokers ?? [];
+      const works = 2 * brokers.filter(({ state }) => state === 'up').length > brokers.length;
+      if (!works) balancer.failed(client.address);
+      return works;
+    }
     return firstAnswer(balancer.next().map(clients), askOne, {
       clock,
       signal,
-      timeoutMs: hedges ? slowMs : null,
-      // A query that has used up its time at one broker would do so at the next.
-      isRetryable: (error) => isRetryable(error) && (hedges || !isTimeout(error)),
+      timeoutMs: slowMs,
+      isWorking: hedges ? undefined : isWorking,
+      // A query that has used up its time at a working broker would do so at the next.
+      isRetryable: (error, hangs) => isRetryable(error) && (hangs || !isTimeout(error)),
       nameOf: ({ address }) => knownBrokers.find(({ grpcAddress }) => grpcAddress === address)?.id ?? address,
       failureMessage: 'no broker could answer',
     });

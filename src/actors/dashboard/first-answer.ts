@@ -9,8 +9,10 @@ export interface FirstAnswerOptions<Candidate> {
   readonly clock: Clock;
   /** The next candidate is also asked after this time without a response; null to wait until the first one fails. */
   readonly timeoutMs: Millis | null;
-  /** Returns false for errors that would be the same for all candidates. */
-  readonly isRetryable: (error: unknown) => boolean;
+  /** Called after half of `timeoutMs`. If it resolves to true within the other half, the candidate gets that time again. */
+  readonly isWorking?: ((candidate: Candidate) => Promise<boolean>) | undefined;
+  /** Returns false for errors that would be the same for all candidates. @param hangs true if the candidate has used up `timeoutMs`. */
+  readonly isRetryable: (error: unknown, hangs: boolean) => boolean;
   readonly nameOf: (candidate: Candidate) => string;
   /** The start of the error message if all candidates fail. */
   readonly failureMessage: string;
@@ -25,7 +27,7 @@ export const isTimeout = (error: unknown): boolean =>
 export function firstAnswer<Candidate, Answer>(
   candidates: readonly Candidate[],
   ask: (candidate: Candidate, signal: AbortSignal) => Promise<Answer>,
-  { clock, timeoutMs, isRetryable, nameOf, failureMessage, signal }: FirstAnswerOptions<Candidate>,
+  { clock, timeoutMs, isWorking, isRetryable, nameOf, failureMessage, signal }: FirstAnswerOptions<Candidate>,
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const failures: string[] = [];
@@ -33,6 +35,7 @@ export function firstAnswer<Candidate, Answer>(
     let isOver = false;
     let timeout: Timer | null = null;
     const open = new Set<AbortController>();
+    const hanging = new Set<Candidate>();
     let stopListening = () => {};
 
     function end(settle: () => void): void {
@@ -44,12 +47,29 @@ export function firstAnswer<Candidate, Answer>(
       settle();
     }
 
+    function waitFor(candidate: Candidate): void {
+      if (timeoutMs === null) return;
+      let works = false;
+      function decide(): void {
+        if (works) return waitFor(candidate);
+        hanging.add(candidate);
+        askNext();
+      }
+      timeout =
+        isWorking === undefined
+          ? clock.after(timeoutMs, decide)
+          : clock.after(timeoutMs / 2, () => {
+              timeout = clock.after(timeoutMs / 2, decide);
+              void isWorking(candidate).then((answer) => (works = answer));
+            });
+    }
+
     function askNext(): void {
       timeout?.cancel();
       const candidate = candidates[nextIndex];
       if (isOver || candidate === undefined) return;
       nextIndex++;
-      if (timeoutMs !== null) timeout = clock.after(timeoutMs, askNext);
+      waitFor(candidate);
       const request = new AbortController();
       open.add(request);
       ask(candidate, request.signal).then(
@@ -65,10 +85,11 @@ export function firstAnswer<Candidate, Answer>(
     }
 
     function failed(candidate: Candidate, error: unknown): void {
-      if (!isRetryable(error)) return end(() => reject(error));
+      if (!isRetryable(error, hanging.has(candidate))) return end(() => reject(error));
       failures.push(`${nameOf(candidate)}: ${describeError(error)}`);
       if (failures.length === candidates.length) failWith(failures.join('; '));
-      else askNext();
+      // A candidate that hangs has been replaced already.
+      else if (!hanging.has(candidate)) askNext();
     }
 
     function failWith(causes: string): void {

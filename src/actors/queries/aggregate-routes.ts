@@ -41,7 +41,7 @@ export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
       const unused = by.filter(
         (name) => !BUILT_IN_GROUPS.has(name) && answer.series.every(({ group }) => !group[name]),
       );
-      return { ...answer, ...(await warningsJson(pool, clock.now(), query, isEmpty, unused)) };
+      return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, isEmpty, unused)) };
     }),
     route('GET /api/v1/topk', async ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/topk');
@@ -59,7 +59,7 @@ export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
           signal,
         ),
       );
-      return { ...answer, ...(await warningsJson(pool, clock.now(), query, answer.rows.length === 0, [])) };
+      return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, answer.rows.length === 0, [])) };
     }),
   ];
 }
@@ -70,13 +70,13 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set(['host', 'metric', 'series'
 /** @param unused the labels in `by` that no group has. */
 async function warningsJson(
   pool: QueryPool,
-  now: Millis,
-  query: URLSearchParams,
+  clock: Clock,
+  { query, signal }: { readonly query: URLSearchParams; readonly signal: AbortSignal | undefined },
   isEmpty: boolean,
   unused: readonly string[],
 ): Promise<{ warnings?: readonly string[] }> {
   const [metrics, hosts] = isEmpty ? [listOf(query, 'metric'), listOf(query, 'hosts')] : [[], []];
-  const warnings = await nameWarnings(pool, now, { metrics, hosts, by: unused });
+  const warnings = await nameWarnings(pool, clock, { metrics, hosts, by: unused }, signal);
   return warnings.length === 0 ? {} : { warnings };
 }
 
@@ -93,7 +93,7 @@ export async function askAggregate(
       (client, deadlineMs, cancelled) =>
         client.aggregate({ ...request, consistency }, { deadlineMs, signal: cancelled }),
       timeoutFactorOf(request, now),
-      { signal },
+      { signal, hedges: false },
     )
     .catch((error: unknown) => Promise.reject(renameField(error, AGGREGATE_FIELDS)));
 }
@@ -110,7 +110,7 @@ export async function askTopK(
     .call(
       (client, deadlineMs, cancelled) => client.topK({ ...request, consistency }, { deadlineMs, signal: cancelled }),
       timeoutFactorOf(request, now),
-      { signal },
+      { signal, hedges: false },
     )
     .catch((error: unknown) => Promise.reject(renameField(error, TOP_K_FIELDS)));
 }

@@ -1,12 +1,14 @@
 // The metrics of one host: its rows, or aggregated values if `step` or `fn` is given. Also handles batches of such requests.
 import { cached } from '../../core/cached.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type Millis, parseHostId } from '../../core/ids.ts';
+import { parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesFromProto } from '../../core/series-codec.ts';
+import { each, mapped, SLICE, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import { runBatch } from './many-metrics.ts';
 import type { Route } from '../api/http-route.ts';
 import { askAggregate, completeJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
@@ -19,142 +21,169 @@ import type { Json } from '../api/table/json.ts';
 const PAGE_ROWS = 10_000;
 
 type HostMetrics = Json<'HostMetrics'>;
+type Table = Pick<HostMetrics, 'timestamps' | 'columns'>;
 
 interface Column extends Json<'Column'> {
   /** One value per timestamp; NaN if there is none. */
   readonly values: number[];
 }
 
+/** What the reads of one HTTP request share. */
+interface Call {
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+  readonly signal: AbortSignal | undefined;
+  readonly pace: Pace;
+}
+
 export function hostMetricsRoutes(pool: QueryPool, clock: Clock): Route[] {
+  const callOf = (signal?: AbortSignal): Call => ({ pool, clock, signal, pace: createPace(clock, signal) });
   return [
-    route('GET /api/v1/hosts/{id}/metrics', async ({ params, query }) => {
-      const answer = await hostMetrics(pool, clock, params.id, query, limits.dashboard.answerValuesMax);
-      const missing = listOf(query, 'metrics').filter((selector) => {
-        const isWanted = matchSeries([selector]);
-        return !answer.columns.some((column) => isWanted(column));
-      });
-      const warnings = await nameWarnings(pool, clock.now(), { metrics: missing, hosts: [answer.hostId], by: [] });
+    route('GET /api/v1/hosts/{id}/metrics', async ({ params, query, signal }) => {
+      const call = callOf(signal);
+      const answer = await hostMetrics(call, params.id, query, limits.dashboard.answerValuesMax);
+      const missing = await runPaced(unmatched(listOf(query, 'metrics'), answer.columns), call.pace);
+      const warnings = await nameWarnings(pool, clock, { metrics: missing, hosts: [answer.hostId], by: [] }, signal);
       return warnings.length === 0 ? answer : { ...answer, warnings };
     }),
-    route('POST /api/v1/query/batch', ({ body }) => batch(pool, clock, body)),
+    route('POST /api/v1/query/batch', ({ body, signal }) => batch(callOf(signal), body)),
   ];
 }
 
-async function hostMetrics(
-  pool: QueryPool,
-  clock: Clock,
-  id: string,
-  query: URLSearchParams,
-  valuesMax: number,
-): Promise<HostMetrics> {
+function* unmatched(selectors: readonly string[], columns: HostMetrics['columns']): Work<string[]> {
+  const missing: string[] = [];
+  for (const selector of selectors) {
+    const isWanted = matchSeries([selector]);
+    if (!columns.some((column) => isWanted(column))) missing.push(selector);
+    yield 20 * columns.length;
+  }
+  return missing;
+}
+
+async function hostMetrics(call: Call, id: string, query: URLSearchParams, valuesMax: number): Promise<HostMetrics> {
+  // A broker can answer its own calls within one turn, so a batch must pause between them.
+  await call.pace(SLICE);
   const hostId = parseHostId(id, 'id');
   checkParameters(query, 'GET /api/v1/hosts/{id}/metrics');
-  const request = { hostId, metrics: listOf(query, 'metrics'), ...rangeOf(query, clock.now()) };
-  if (query.has('step') || query.has('fn')) return readAggregated(pool, clock.now(), request, query);
+  const request = { hostId, metrics: listOf(query, 'metrics'), ...rangeOf(query, call.clock.now()) };
+  if (query.has('step') || query.has('fn')) return readAggregated(call, request, query, valuesMax);
   try {
-    return await readPages(pool, clock.now(), request, valuesMax);
+    return await readPages(call, request, valuesMax);
   } catch (error) {
     if (!(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
     // If the leader is unavailable, use the data of one replica.
-    const fromReplica = await readPages(
-      pool,
-      clock.now(),
-      { ...request, consistency: vedette.v1.Consistency.EVENTUAL },
-      valuesMax,
-    );
+    const fromReplica = await readPages(call, { ...request, consistency: vedette.v1.Consistency.EVENTUAL }, valuesMax);
     return { ...fromReplica, complete: false, incompleteReason: error.message };
   }
 }
 
 async function readPages(
-  pool: QueryPool,
-  now: Millis,
+  { pool, clock, signal, pace }: Call,
   request: vedette.v1.IMetricsRequest & { readonly hostId: string },
   valuesMax: number,
 ): Promise<HostMetrics> {
   const { hostId } = request;
-  const merged = createMerge();
+  const merged = createMerge(valuesMax);
   let incomplete: vedette.v1.MetricsResponse | null = null;
   let pageToken = '';
   do {
     const pageRequest: vedette.v1.IMetricsRequest = { ...request, maxRows: PAGE_ROWS, pageToken };
     const page = await pool.call(
-      (client, deadlineMs) => client.getMetrics(pageRequest, { deadlineMs }),
-      timeoutFactorOf(request, now),
+      (client, deadlineMs, cancelled) => client.getMetrics(pageRequest, { deadlineMs, signal: cancelled }),
+      timeoutFactorOf(request, clock.now()),
+      { signal },
     );
-    if (page.frame !== null && page.frame !== undefined) merged.add(page.frame);
-    if (merged.values > valuesMax) throw tooManyValues(valuesMax);
+    if (page.frame !== null && page.frame !== undefined) await runPaced(merged.add(page.frame), pace);
     if (!page.complete) incomplete ??= page;
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
-  return { hostId, ...completeJson(incomplete ?? { complete: true, incompleteReason: '' }), ...merged.result() };
+  const table = await runPaced(merged.result(), pace);
+  return { hostId, ...completeJson(incomplete ?? { complete: true, incompleteReason: '' }), ...table };
 }
 
 function tooManyValues(valuesMax: number): VedetteError {
-  const message = `the range has more than ${valuesMax} values; select fewer metrics, or a shorter range with start and end`;
+  const message = `the range has more than ${valuesMax} values; select fewer metrics, a longer step, or a shorter range with start and end`;
   return new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'start' });
 }
 
-/** Makes one column for each series. Steps without any value are left out. */
 async function readAggregated(
-  pool: QueryPool,
-  now: Millis,
+  { pool, clock, signal, pace }: Call,
   { metrics, hostId, ...range }: { hostId: string; metrics: string[] } & ReturnType<typeof rangeOf>,
   query: URLSearchParams,
+  valuesMax: number,
 ): Promise<HostMetrics> {
-  const answer = await askAggregate(pool, now, {
+  const request = {
     ...range,
     metric: metrics.join() || '*',
     hostIds: [hostId],
     groupBy: ['series'],
     function: query.get('fn') ?? '',
     stepMs: stepOf(query),
-  });
-  const { series } = answer;
+  };
+  const answer = await askAggregate(pool, clock.now(), request, signal);
   // An empty aggregate may mean an unknown host. This call throws if so.
-  if (series.length === 0) await pool.call((client, deadlineMs) => client.getMetrics({ hostId }, { deadlineMs }));
-  const timestamps = [...new Set(series.flatMap(({ timestampsMs }) => timestampsMs ?? []))].sort((a, b) => a - b);
-  const columns = series.map(({ group, unit, kind, timestampsMs, values }): Column => {
+  if (answer.series.length === 0)
+    await pool.call((client, deadlineMs) => client.getMetrics({ hostId }, { deadlineMs }), 1, { signal });
+  return { hostId, ...completeJson(answer), ...(await runPaced(tableOf(answer.series, valuesMax), pace)) };
+}
+
+/** Makes one column for each series. Steps without any value are left out. */
+function* tableOf(series: vedette.v1.AggregateResponse['series'], valuesMax: number): Work<Table> {
+  const times = new Set<number>();
+  yield* each(
+    series,
+    ({ timestampsMs }) => 5 * (timestampsMs?.length ?? 0),
+    ({ timestampsMs }) => timestampsMs?.forEach((time) => times.add(time)),
+  );
+  if (times.size * series.length > valuesMax) throw tooManyValues(valuesMax);
+  const timestamps = [...times].sort((a, b) => a - b);
+  const rowOf = new Map(timestamps.map((time, row) => [time, row]));
+  const columns = yield* mapped(series, 100 + 5 * times.size, ({ group, unit, kind, timestampsMs, values }): Column => {
     const { metric = '', ...labels } = group ?? {};
-    const byTime = new Map((timestampsMs ?? []).map((time, at) => [time, values?.[at] ?? Number.NaN]));
-    const { COUNTER } = vedette.v1.MetricKind;
-    const series = { metric, labels, unit: unit ?? '', kind: kind === COUNTER ? 'counter' : 'gauge' } as const;
-    return { ...series, values: timestamps.map((time) => byTime.get(time) ?? Number.NaN) };
+    const column = timestamps.map(() => Number.NaN);
+    timestampsMs?.forEach((time, at) => {
+      column[rowOf.get(time) ?? 0] = values?.[at] ?? Number.NaN;
+    });
+    const isCounter = kind === vedette.v1.MetricKind.COUNTER;
+    return { metric, labels, unit: unit ?? '', kind: isCounter ? 'counter' : 'gauge', values: column };
   });
-  return { hostId, ...completeJson(answer), timestamps, columns };
+  return { timestamps, columns };
 }
 
 /** Joins pages. If a page lacks a series, its values are NaN. */
-function createMerge() {
+function createMerge(valuesMax: number) {
   const timestamps: number[] = [];
   const columns = new Map<string, Column>();
   return {
-    /** The number of values so far. */
-    get values() {
-      return timestamps.length * columns.size;
-    },
-    add(frame: vedette.v1.IHostFrame) {
+    *add(frame: vedette.v1.IHostFrame): Work<void> {
       const before = timestamps.length;
       timestamps.push(...(frame.timestampsMs ?? []));
       for (const sent of frame.columns ?? []) {
         const series = seriesFromProto(sent);
         const key = JSON.stringify([series.metric, Object.entries(series.labels)]);
-        const column = cached(columns, key, () => ({ ...series, values: [] }));
-        while (column.values.length < before) column.values.push(Number.NaN);
-        column.values.push(...(sent.values ?? []));
+        const { values } = cached(columns, key, () => ({ ...series, values: [] }));
+        if (timestamps.length * columns.size > valuesMax) throw tooManyValues(valuesMax);
+        const added = timestamps.length - values.length;
+        while (values.length < before) values.push(Number.NaN);
+        values.push(...(sent.values ?? []));
+        yield 200 + 2 * added;
       }
     },
-    result() {
-      for (const { values } of columns.values()) while (values.length < timestamps.length) values.push(Number.NaN);
+    *result(): Work<Table> {
+      yield* each(columns.values(), timestamps.length, ({ values }) => {
+        while (values.length < timestamps.length) values.push(Number.NaN);
+      });
       return { timestamps, columns: [...columns.values()] };
     },
   };
 }
 
-async function batch(pool: QueryPool, clock: Clock, body: unknown): Promise<Json<'BatchResults'>> {
+async function batch(call: Call, body: unknown): Promise<Json<'BatchResults'>> {
   const results = await runBatch(requestsOf(body), limits.dashboard.answerValuesMax, async (request, valuesMax) => {
     const { hostId, query } = batchedRequest(request);
-    return hostMetrics(pool, clock, hostId, query, valuesMax);
+    // Node.js warns if more than ten calls listen to one signal.
+    const signal = call.signal && AbortSignal.any([call.signal]);
+    return hostMetrics({ ...call, signal }, hostId, query, valuesMax);
   });
   return { results };
 }

@@ -1,8 +1,11 @@
 // Warns about names in a query that nobody reports. Such a query is valid, but its empty answer looks like missing data.
+import { cached } from '../../core/cached.ts';
 import { nearest } from '../../core/did-you-mean.ts';
-import type { Millis } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
+import { each } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
 import { toTimestamp } from './timestamps.ts';
 import { createFetchHosts } from './fetch-hosts.ts';
 import type { QueryPool } from '../api/query-client.ts';
@@ -30,7 +33,12 @@ const WARNINGS_MAX = 10;
 const isPattern = (name: string): boolean => /[*?]/.test(name);
 
 /** Returns no warnings if all names are known, or if the brokers do not answer. */
-export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedNames): Promise<readonly string[]> {
+export async function nameWarnings(
+  pool: QueryPool,
+  clock: Clock,
+  names: QueriedNames,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
   const { metrics, hosts, by } = names;
   if (metrics.length + by.length === 0) return [];
   try {
@@ -41,9 +49,9 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
       return unknown
         .slice(0, WARNINGS_MAX)
         .map((host) => `there is no host ${JSON.stringify(host)}${hint(host, ids, 'hosts')}`);
-    const series = await recentSeries(pool, now, hosts);
-    if (series.length === 0) return [];
-    const labels = [...knownHosts, ...series].flatMap((entry) => Object.keys(entry.labels));
+    const { series, labelNames } = await recentSeries(pool, clock, hosts, signal);
+    if (series.size === 0) return [];
+    const labels = [...knownHosts.flatMap((host) => Object.keys(host.labels)), ...labelNames];
     return [
       ...metrics.slice(0, WARNINGS_MAX).flatMap((selector) => metricWarning(selector, series, hosts)),
       ...by
@@ -56,28 +64,42 @@ export async function nameWarnings(pool: QueryPool, now: Millis, names: QueriedN
   }
 }
 
-async function recentSeries(pool: QueryPool, now: Millis, hosts: readonly string[]): Promise<KnownSeries[]> {
+/** Returns the series by metric, and the names of all their labels. */
+async function recentSeries(pool: QueryPool, clock: Clock, hosts: readonly string[], signal?: AbortSignal) {
   const request = {
     metric: '*',
     hostIds: [...hosts],
     groupBy: ['series'],
     function: 'count',
-    startTime: toTimestamp(Math.floor((now - RECENT_MS) / 1000) * 1000),
+    startTime: toTimestamp(Math.floor((clock.now() - RECENT_MS) / 1000) * 1000),
     consistency: vedette.v1.Consistency.EVENTUAL,
   };
-  const { series } = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs }));
-  return series.map(({ group }) => {
+  const answer = await pool.call(
+    (client, deadlineMs, cancelled) => client.aggregate(request, { deadlineMs, signal: cancelled }),
+    1,
+    { signal, hedges: false },
+  );
+  const series = new Map<string, KnownSeries[]>();
+  const labelNames = new Set<string>();
+  const sorting = each(answer.series, 200, ({ group }) => {
     const { metric = '', ...labels } = group ?? {};
-    return { metric, labels };
+    cached(series, metric, () => []).push({ metric, labels });
+    for (const name of Object.keys(labels)) labelNames.add(name);
   });
+  await runWork(sorting, clock, signal);
+  return { series, labelNames };
 }
 
-function metricWarning(selector: string, series: readonly KnownSeries[], hosts: readonly string[]): string[] {
+function metricWarning(
+  selector: string,
+  series: ReadonlyMap<string, readonly KnownSeries[]>,
+  hosts: readonly string[],
+): string[] {
   const [name = '', braces = ''] = selector.split('{');
   if (isPattern(name)) return [];
-  const same = series.filter(({ metric }) => metric === name);
+  const same = series.get(name) ?? [];
   if (same.length === 0) {
-    const metrics = series.map(({ metric }) => metric);
+    const metrics = [...series.keys()];
     const who =
       hosts.length === 0 ? 'no host reports' : `${hosts.join(', ')} ${hosts.length === 1 ? 'does' : 'do'} not report`;
     return [`${who} ${JSON.stringify(name)}${hint(name, metrics, 'metrics')}`];
