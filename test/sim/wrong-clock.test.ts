@@ -1,4 +1,5 @@
 // A wrong clock destroys nothing. Complete brokers run on virtual time; a leap of both their clocks stands for hours that really pass.
+// watchdog: 180s
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
@@ -19,6 +20,7 @@ const A_WHILE = 1_200;
 
 Object.assign(limits.history, { tidyMs: 500 });
 Object.assign(limits.clock, { saveMs: 500 });
+Object.assign(limits.shard, { forgetEvery: 4 });
 
 async function start(options: Partial<WorldOptions> = {}): Promise<World> {
   const brokers = options.brokers ?? 1;
@@ -193,16 +195,36 @@ test('a true row replaces the one that a clock gave its time before it was set b
   assert.equal([...(read?.columns[0]?.values ?? [])], [2, 2]);
 });
 
-test('a deleted host is remembered although the clock jumps ahead', async () => {
-  const cluster = await start();
-  const shard = cluster.broker(FIRST).shards.get(0);
+test('all replicas forget a deleted host at the same entry, whatever their clocks say', async () => {
+  const cluster = await start({ brokers: 3 });
+  const leader = leaderOf(cluster);
+  const states = () =>
+    cluster.ids.map(
+      (id) =>
+        cluster
+          .broker(id)
+          .shards.get(0)
+          ?.hosts.get('gone' as HostId)?.state,
+    );
+  async function writeEntries(from: number): Promise<void> {
+    for (let row = 0; row < limits.shard.forgetEvery; row++) await write(cluster, from + row);
+    await cluster.advance(300);
+  }
   await commit(cluster, hostRows('gone', [LOAD], [START], [1]));
-  shard?.forget('gone' as HostId, () => {});
-  await cluster.advance(100);
-  cluster.clockOf(FIRST).jump(MONTH_MS);
-  // Records are removed at every 1,024th entry.
-  for (let row = 0; row < 1_024; row++) await write(cluster, START + row);
-  assert.is(shard?.hosts.get('gone' as HostId)?.state, 'retired');
+  cluster
+    .broker(leader)
+    .shards.get(0)
+    ?.forget('gone' as HostId, () => {});
+  const follower = leader === FIRST ? SECOND : FIRST;
+  cluster.clockOf(follower).jump(MONTH_MS);
+  await writeEntries(START);
+  assert.equal(states(), ['retired', 'retired', 'retired']);
+
+  cluster.clockOf(follower).jump(-MONTH_MS);
+  await pass(cluster, DAY_MS + HOUR_MS);
+  cluster.clockOf(leaderOf(cluster) === FIRST ? SECOND : FIRST).jump(-MONTH_MS);
+  await writeEntries(START + DAY_MS);
+  assert.equal(states(), [undefined, undefined, undefined]);
 });
 
 test.run();

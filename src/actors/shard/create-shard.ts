@@ -9,7 +9,7 @@ import type { AppliedEntry } from '../../core/frame.ts';
 import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
-import { isAheadOf, nextStamp } from '../../core/trusted-time.ts';
+import { nextStamp } from '../../core/trusted-time.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { LostTime } from '../../machines/host-session.ts';
 import { consume } from '../../streams/channel.ts';
@@ -47,9 +47,6 @@ export interface ShardPorts {
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
 }
-
-/** The number of entries between two checks for unused schemas. */
-const FORGET_EVERY = 1_024;
 
 export function createShard(ports: ShardPorts): Shard {
   const { id, self, log, clock, inspector } = ports;
@@ -121,14 +118,12 @@ export function createShard(ports: ShardPorts): Shard {
     }
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
-    if (entry.index % FORGET_EVERY === 0) {
+    if (entry.index % limits.shard.forgetEvery === 0) {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
       stamps.forgetBefore(firstIndex);
-      // All replicas go by the entry's time, unless the clock of its leader was wrong.
-      const { earliestMs } = timeRange(clock);
-      const now = isAheadOf(decoded.stampMs, earliestMs) ? earliestMs : decoded.stampMs;
-      for (const host of hosts.drop(now)) hostStates.close(host);
+      // This goes by the entry's time even if that is wrong: the records must follow from the log alone, as in version 0.1.0.
+      for (const host of hosts.drop(decoded.stampMs)) hostStates.close(host);
     }
     applied.next({ ...decoded, hosts: changes });
   }

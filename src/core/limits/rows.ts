@@ -49,6 +49,8 @@ export const shard = {
   staleAfterRows: 3,
   /** The time for which a deleted host is remembered. */
   retiredForMs: 24 * 60 * 60 * 1000,
+  /** The number of entries between two removals of such records and of unused schemas. All versions must agree on it. */
+  forgetEvery: 1_024,
   /** The time of one in this many entries is remembered, so that a position in the log can be found by time. */
   stampEvery: 16,
   /** The maximum number of remembered times. At the limit, every other one is dropped, and new ones are added half as often. */
