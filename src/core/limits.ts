@@ -99,7 +99,6 @@ export const limits = {
   protocols,
   remoteWrite,
   redis,
-  /** The history: older rows, on disk. */
   clock: {
     /** A clock that jumps further is in doubt (trusted-time.ts). Rows may be this far ahead by default, and a restart takes less. */
     toleranceMs: 5 * 60_000,
@@ -110,6 +109,7 @@ export const limits = {
     /** The interval at which a broker saves its count of the time. It is well below `toleranceMs`, so a restart is no jump. */
     saveMs: 30_000,
   },
+  /** The history: older rows, on disk. */
   history: {
     /** The rows of each hour become a file. With more values than this, summed over all shards, the file is written early. */
     partValuesMax: 16 * MIB,

@@ -12,6 +12,7 @@ import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { LostTime } from '../../machines/host-session.ts';
 import { type OverloadEffect, overloadMachine } from '../../machines/overload.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { LoadReport } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -179,9 +180,9 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   }
 
   noteMembers();
-  const subscription = peers.changes.subscribe(noteMembers);
+  const subscription = consume(peers.changes, noteMembers);
   subscription.add(
-    peers.messages.subscribe(({ from, message }) => {
+    consume(peers.messages, ({ from, message }) => {
       // Every version sends `leads` once a second.
       if (message.kind !== 'leads' && message.kind !== 'hostHeartbeats') return;
       const peer = others.get(from);
@@ -197,13 +198,13 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     }),
   );
   subscription.add(
-    peers.closed.subscribe((id) => {
+    consume(peers.closed, (id) => {
       const peer = others.get(id);
       if (peer !== undefined) peer.closedAt ??= clock.monotonic();
     }),
   );
   // Connections between overloaded brokers may not last until the next round.
-  subscription.add(peers.opened.subscribe(sendReport));
+  subscription.add(consume(peers.opened, sendReport));
   const reporting = repeat(clock, beatMs, () => [...others.keys()].forEach(sendReport));
 
   return {

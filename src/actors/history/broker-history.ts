@@ -4,6 +4,7 @@ import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { HostRows } from '../../core/frame.ts';
 import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
@@ -217,7 +218,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     return rows;
   }
 
-  const changes = directory.changes.subscribe(followShards);
+  const changes = consume(directory.changes, followShards);
   const unlisten = readers.onNewEntries((shards) => {
     for (const id of shards) histories.get(id)?.follow();
   });

@@ -10,6 +10,7 @@ import { Subject } from 'rxjs';
 import { describeError } from '../../core/errors.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { consume } from '../../streams/channel.ts';
 import {
   entryBytes,
   type PeerHello,
@@ -118,7 +119,7 @@ export function createPeers(ports: PeersPorts): Peers {
     warn,
   });
   setMembers(members);
-  const accepting = transport.accepted.subscribe((peer) => {
+  const accepting = consume(transport.accepted, (peer) => {
     try {
       listener.accept(peer);
     } catch (error) {

@@ -17,6 +17,7 @@ import type { HostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchNames, sameLabels } from '../../core/names.ts';
 import { finish } from '../../core/work.ts';
+import { consume } from '../../streams/channel.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
 import type { Shard } from '../shard/shard.ts';
 
@@ -85,7 +86,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
       const oldestMs = rows.reduce((ms, { timestamps: [first = ms] }) => Math.min(ms, first), Number.POSITIVE_INFINITY);
       for (const one of watched) if (one.request.endMs >= oldestMs && hasRowsOf(one, rows)) drop(one);
     }
-    merge(shard.applied, shard.restored).subscribe({
+    consume(merge(shard.applied, shard.restored), {
       next: (entry) => (entry === undefined ? dropAll() : apply(entry)),
       complete: dropAll,
     });
