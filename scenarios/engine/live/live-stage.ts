@@ -94,8 +94,9 @@ export async function createLiveStage(
   let following: (() => void)[] = [];
 
   const httpOf = (id: string): string => brokers.find((broker) => broker.id === id)?.http ?? '';
+  // A request that has timed out may still take effect. It is repeated, so that the fault cannot begin after it was healed.
   const inject = (id: string, name: string, body: Json<'BrokerFault'>) =>
-    askJson(httpOf(id), `/api/v1/faults/${name}`, { method: 'PUT', body });
+    askWithRetries(httpOf(id), `/api/v1/faults/${name}`, { method: 'PUT', body });
 
   /** Crashes, stops, freezes or heals a process. Retries for a while, because this fails while the process is starting. */
   async function signal(id: string, fault: Fault): Promise<boolean> {

@@ -46,7 +46,8 @@ export async function survey(checkout: string): Promise<Names> {
     dashboard: routes.caller('dashboard', dashboard, names),
   };
   const client: Program = { checkout, env: { VEDETTE_BROKERS: address(1) } };
-  const alerts = () => json<{ alerts: unknown[]; past: unknown[] }>(`${broker}/api/v1/alerts`);
+  const alerts = () =>
+    json<{ alerts: { notified: string[] }[]; past: { notifiedOfEnd: string[] }[] }>(`${broker}/api/v1/alerts`);
   try {
     await surveyCommands(program, names);
     surveyProtos(program, names);
@@ -65,9 +66,14 @@ export async function survey(checkout: string): Promise<Names> {
       ['old-broker', 'old-dashboard', 'old'].map((hostId) => ({ hostId, ...row })),
     );
     for (const [server, call] of Object.entries(calls)) await routes.surveyChanges(call, server, webhook);
-    await up.until('two alerts fire', async () => (await alerts()).alerts.length >= 2 && names.has('webhook', 'id'));
+    await up.until(
+      'two alerts are sent',
+      async () => (await alerts()).alerts.filter(({ notified }) => notified.length > 0).length >= 2,
+    );
     await json(`${broker}/api/v1/alerts/rules/ends`, 'DELETE');
-    await up.until('an alert has ended', async () => (await alerts()).past.length > 0);
+    await up.until('the end of an alert is sent', async () =>
+      (await alerts()).past.some(({ notifiedOfEnd }) => notifiedOfEnd.length > 0),
+    );
 
     // This request starts the recording of messages, and the change after it causes some.
     await json(`${dashboard}/api/v1/messages`);
