@@ -53,10 +53,16 @@ export function reducePoolContract(name: string, create: () => ReducePool, faili
       stepMs: null,
       top: { k: 1, lowest: false, rest: true },
     };
-    const { reduce } = createReader({ budget, pool });
-    const reducing = reduce([{ id: 0, window, hosts: new Map() }], request);
-    // Emptying the window must not take the rows away from the running query.
-    window.takeOver(createHotWindow(budget));
+    const run: ReducePool['run'] = (...job) => {
+      // Emptying the window must not take the rows away from the running query.
+      window.takeOver(createHotWindow(budget));
+      return pool.run(...job);
+    };
+    const { reduce } = createReader({ budget, pool: { ...pool, run } });
+    const shard = { id: 0, window, hosts: new Map() };
+    const stopped = await reduce([{ ...shard, isStopped: true }], request).catch(String);
+    assert.match(String(stopped), /shard 0 has left this broker/);
+    const reducing = reduce([shard], request);
     const { groups, rest } = finish(merge(request, [await reducing]));
     assert.equal([groups[0]?.key, [...(groups[0]?.values ?? [])], [...(rest?.values ?? [])]], [['h2'], [5], [3]]);
     assert.is(window.newest('h1' as HostId), undefined);

@@ -1,6 +1,7 @@
 // Assembles the reader (reader.ts) from its sources.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
+import { unavailable } from '../../core/errors.ts';
 import type { HostId } from '../../core/ids.ts';
 import { learnNames, matchNames } from '../../core/names.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
@@ -30,6 +31,9 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
 
   async function reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
     sources.admit(request);
+    // The query may have paused since it chose its shards.
+    const gone = shards.find(({ isStopped }) => isStopped);
+    if (gone !== undefined) throw unavailable(`shard ${gone.id} has left this broker during the query`);
     return filesOrMemory(
       sources.files,
       sources.files === null ? null : evictedThrough(shards, matchNames(request.hosts), request),

@@ -17,7 +17,7 @@ import type { Labels, Samples } from '../../core/promql/samples.ts';
 import type { Pace } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 
-export type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts'>;
+export type ReadableShard = Pick<Shard, 'id' | 'window' | 'hosts' | 'isStopped'>;
 
 /** Both ends are included. */
 export interface TimeRange {

@@ -231,6 +231,9 @@ export function createShard(ports: ShardPorts): Shard {
     get counters() {
       return { rowsApplied, samplesApplied, duplicates: proposer.duplicates, conflicts: proposer.conflicts };
     },
+    get isStopped() {
+      return stopped;
+    },
     load: () => meter.perSecond(clock.now()),
     stop() {
       stopped = true;

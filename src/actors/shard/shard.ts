@@ -100,6 +100,8 @@ export interface Shard {
   readonly counters: ShardCounters;
   /** The recent rate of samples per second. */
   load(): number;
+  /** True after `stop`, which empties the window. */
+  readonly isStopped?: boolean;
   stop(): void;
 }
 
