@@ -7,6 +7,7 @@ import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { labelsOf, selectSeries } from '../../core/prometheus/selector.ts';
+import { consume } from '../../streams/channel.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
@@ -237,7 +238,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace) };
   }
 
-  const changes = directory.changes.subscribe(followShards);
+  const changes = consume(directory.changes, followShards);
   const unlisten = readers.onNewEntries((shards) => {
     for (const id of shards) histories.get(id)?.follow();
   });

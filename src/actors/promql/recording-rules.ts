@@ -11,7 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { parseRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
+import { parseRecordingRule, parseStoredRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
@@ -46,7 +46,6 @@ export interface RecordingRulesPorts extends StoredDocumentsPorts {
   readonly promql: Pick<Promql, 'query'>;
   readonly samples: Pick<SampleIntake, 'storeComputed'>;
   readonly clock: Clock;
-  readonly warn: (message: string) => void;
 }
 
 const { recordPollMs } = limits.promql;
@@ -55,7 +54,7 @@ const AS_RULE = { isRule: true };
 export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules {
   const { isLeading, promql, samples, clock } = ports;
   const documents = createStoredDocuments(ports);
-  const rules = documents.parsed('recording rule', parseRecordingRule);
+  const rules = documents.parsed('recording rule', parseStoredRecordingRule);
   /** The last time for which this broker evaluated each rule. */
   const evaluatedAt = new Map<string, Millis>();
   /** The series that this broker stored last for each rule. */
