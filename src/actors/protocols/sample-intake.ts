@@ -193,14 +193,21 @@ function orInvalid<T>(version: 1 | 2, read: () => T): T {
   }
 }
 
+/** The memory of an earlier message, because new memory costs more than Snappy itself. Whoever uses it takes it from here first. */
+let spare: ArrayBufferLike | undefined;
+/** Prometheus sends about a quarter of this. */
+const SPARE_BYTES_MAX = 1024 * 1024;
+
 function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): Work<void> {
-  const message = orInvalid(version, () => uncompressSnappy(body, expandSnappy));
+  const message = orInvalid(version, () => uncompressSnappy(body, expandSnappy, spare));
+  if (message.buffer === spare) spare = undefined;
   yield message.length / 10;
   try {
     yield* readRemoteWrite(message, version, batch);
   } catch (error) {
     throw error instanceof MalformedMessage ? notRemoteWrite(version, error) : error;
   }
+  if (message.buffer.byteLength <= SPARE_BYTES_MAX) spare = message.buffer;
 }
 
 function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {

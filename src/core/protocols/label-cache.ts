@@ -23,6 +23,8 @@ interface Entry<Value> {
   /** The last round in which it was used. */
   round: number;
   next: Entry<Value> | undefined;
+  /** The entry that was found after this one. Senders keep their order, so trying it first saves most hashes. It may be forgotten. */
+  follower: Entry<Value> | undefined;
 }
 
 const PAGE_BYTES = 64 * 1024;
@@ -38,6 +40,9 @@ export class LabelCache<Value> {
   readonly #chains = new Map<number, Entry<Value>>();
   #page = newPage(0);
   #bytes = 0;
+  #last: Entry<Value> | undefined;
+  /** Entries of earlier rounds may be forgotten. */
+  #oldestRound = 0;
 
   constructor(seed: number) {
     this.#seed = seed | 0;
@@ -49,12 +54,16 @@ export class LabelCache<Value> {
   }
 
   find(view: DataView, from: number, to: number, round: number): Value | undefined {
-    for (let entry = this.#chains.get(this.#hash(view, from, to)); entry !== undefined; entry = entry.next) {
-      if (entry.length !== to - from || !areEqual(entry.page.view, entry.at, view, from, entry.length)) continue;
-      entry.round = round;
-      return entry.value;
+    let entry = this.#last?.follower;
+    if (entry === undefined || entry.round < this.#oldestRound || !matches(entry, view, from, to)) {
+      entry = this.#chains.get(this.#hash(view, from, to));
+      while (entry !== undefined && !matches(entry, view, from, to)) entry = entry.next;
+      if (entry === undefined) return undefined;
+      if (this.#last !== undefined) this.#last.follower = entry;
     }
-    return undefined;
+    this.#last = entry;
+    entry.round = round;
+    return entry.value;
   }
 
   add(view: DataView, from: number, to: number, round: number, value: Value): void {
@@ -65,12 +74,14 @@ export class LabelCache<Value> {
     if (chained >= CHAIN_MAX) return;
     const length = to - from;
     const at = this.#copy(view, from, length);
-    this.#chains.set(hash, { value, length, page: this.#page, at, round, next });
+    this.#chains.set(hash, { value, length, page: this.#page, at, round, next, follower: undefined });
     this.#bytes += ENTRY_BYTES + length;
   }
 
   /** Forgets the keys that were last used before this round, and moves the others out of pages that are mostly unused. */
   forgetBefore(round: number): Work<void> {
+    this.#oldestRound = round;
+    this.#last = undefined;
     return each(this.#chains, 10, ([hash, first]) => {
       let kept: Entry<Value> | undefined;
       for (let entry: Entry<Value> | undefined = first; entry !== undefined; ) {
@@ -78,6 +89,8 @@ export class LabelCache<Value> {
         const next: Entry<Value> | undefined = entry.next;
         if (entry.round < round) {
           page.liveBytes -= length;
+          entry.follower = undefined;
+          entry.next = undefined;
           this.#bytes -= ENTRY_BYTES + length;
         } else {
           if (page !== this.#page && 2 * page.liveBytes < page.end) {
@@ -120,9 +133,15 @@ function mix(word: number): number {
   return product ^ (product >>> 15);
 }
 
-function areEqual(a: DataView, inA: number, b: DataView, inB: number, length: number): boolean {
+function matches(
+  { page: { view: own }, at: start, length }: Entry<unknown>,
+  view: DataView,
+  from: number,
+  to: number,
+): boolean {
+  if (length !== to - from) return false;
   let at = 0;
-  for (; at + 4 <= length; at += 4) if (a.getInt32(inA + at, true) !== b.getInt32(inB + at, true)) return false;
-  for (; at < length; at++) if (a.getUint8(inA + at) !== b.getUint8(inB + at)) return false;
+  for (; at + 4 <= length; at += 4) if (own.getInt32(start + at, true) !== view.getInt32(from + at, true)) return false;
+  for (; at < length; at++) if (own.getUint8(start + at) !== view.getUint8(from + at)) return false;
   return true;
 }

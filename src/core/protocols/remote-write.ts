@@ -213,7 +213,15 @@ const unitOf = (word: string): string => fromPromqlLabels({ __name__: `any_${wor
 
 /** Returns the end of the labels if they come before all other fields, as they do from every known sender; otherwise -1. */
 function endOfLeadingLabels(reader: WireReader, end: number): number {
+  const { bytes } = reader;
   let labelsEnd = reader.at;
+  // Most labels have a length of one byte.
+  while (bytes[labelsEnd] === FIELD_1) {
+    const length = bytes[labelsEnd + 1] ?? 0x80;
+    if (length >= 0x80 || labelsEnd + 2 + length > end) break;
+    labelsEnd += 2 + length;
+  }
+  reader.at = labelsEnd;
   while (reader.at < end) {
     const start = reader.at;
     const tag = reader.varint(end);

@@ -29,10 +29,19 @@ export function snappyHead(input: Uint8Array): { readonly length: number; readon
   throw damaged('its length is invalid');
 }
 
-/** The caller limits the length (`snappyHead`). @throws Error if the input is invalid. */
-export function uncompressSnappy(input: Uint8Array, expand: ExpandSnappy = expandSnappy): Uint8Array {
+/**
+ * The caller limits the length (`snappyHead`).
+ * @param spare holds the result if it is large enough.
+ * @throws Error if the input is invalid.
+ */
+export function uncompressSnappy(
+  input: Uint8Array,
+  expand: ExpandSnappy = expandSnappy,
+  spare?: ArrayBufferLike,
+): Uint8Array {
   const { length, tagsAt } = snappyHead(input);
-  const output = new Uint8Array(length);
+  const output =
+    spare !== undefined && spare.byteLength >= length ? new Uint8Array(spare, 0, length) : new Uint8Array(length);
   const problem = expand(input.subarray(tagsAt), output);
   if (problem !== 0) throw damaged(PROBLEMS[problem]);
   return output;
