@@ -161,10 +161,12 @@ test('a request with more samples than may wait is stored, and series with their
     });
   const all = Array.from({ length: 64 }, (_, n): [Record<string, string>, number[]] => [
     { n: `${n}` },
-    Array.from({ length: 8_000 }, (_, at) => begin + 64 * at + n),
+    n === 0
+      ? Array.from({ length: 500_000 }, (_, at) => begin + at)
+      : [begin + 500_000 + 2 * n, begin + 500_001 + 2 * n],
   ]);
-  assert.equal(await write(cluster, all), { stored: 512_000, rejected: 0, reason: '' });
-  assert.is(logged, 512_000);
+  assert.equal(await write(cluster, all), { stored: 500_126, rejected: 0, reason: '' });
+  assert.is(logged, 500_126);
 });
 
 test('the response to an OTLP request has the number of samples that were refused', async () => {
