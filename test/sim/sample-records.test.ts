@@ -316,7 +316,7 @@ test('a host that has only such samples has a newest row, and wrong names get a 
   assert.equal([frame?.timestampsMs, frame?.columns?.map(({ values }) => values)], [[now - 2], [[1], [2]]]);
   const pool: QueryPool = { call: (ask) => ask(client, 1_000) };
   const names = { metrics: ['mm', 'm{pod=c}', 'm{pod=a}'], hosts: ['h'], by: [] };
-  assert.equal(await answerOf(cluster, 'the warnings', nameWarnings(pool, now, names)), [
+  assert.equal(await answerOf(cluster, 'the warnings', nameWarnings(pool, cluster.clock, names)), [
     'h does not report "mm"; did you mean m?',
     'pod of m is one of a, b',
   ]);
