@@ -353,7 +353,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
 
   check('matchers select the samples of agents and of other programs, in files or not', async ({ store }) => {
     const idle = series('system.cpu.time', { 'cpu.mode': 'idle' }, 'counter');
-    const odd = series('up', { job: `it's "a" \\ \0 é ${'x'.repeat(4_000)}` });
+    const odd = series('up', { 'a.b': '1', a_b: '2', job: `it's "a" \\ \0 é ${'x'.repeat(4_000)}` });
     await store.store(
       0,
       { first: 1, last: 1 },
@@ -379,6 +379,7 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       [{ startMs: START + 15_000, endMs: START + 30_000 }, ['a up 15=0 30=1', 'c new 30=7']],
       // Earlier samples are those of a host that was deleted.
       [{ hosts: [{ host: 'a' as HostId, sinceMs: START + 15_000 }] }, ['a up 15=0 30=1']],
+      [{ matchers: [{ label: 'a_b', op: '=', value: '1;2' }] }, ['c up 5=5']],
       [{ matchers: [named('none')] }, []],
       [{ seriesMax: 5 }, ['too many series']],
     ];

@@ -26,6 +26,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { historyFile, parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { finish } from '../../src/core/work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -545,8 +546,10 @@ test('a part is not stored with half of its rows if the process has ended betwee
   const start = () => ({ ...createEngine(tempDirectory('history-engine')), stop() {} });
   const engine = start();
   const store = open(tempDirectory('a'), { engine });
+  // The first rows fill a message to the process.
+  const times = Array.from({ length: limits.history.chunkBytes / 8 }, (_, at) => START + at);
   const attempt = (between: () => void) => {
-    const chunks = [START, START + 1_000].map((time) => [hostRows('a', [LOAD], [time], [1])]);
+    const chunks = [times, [START + HOUR]].map((own) => [hostRows('a', [LOAD], own, own)]);
     const rows = async () => {
       if (chunks.length === 1) between();
       return chunks.shift() ?? null;
@@ -556,7 +559,7 @@ test('a part is not stored with half of its rows if the process has ended betwee
   assert.match(await attempt(() => Object.assign(engine, start())).then(() => '', describeError), 'has ended');
   assert.is(store.storedThrough(0), 0);
   await attempt(() => {});
-  assert.is(await count(store), 2);
+  assert.is(await count(store), times.length + 1);
 });
 
 test('a merge that fails is reported, and the other files are still checked', async () => {

@@ -1,6 +1,6 @@
 // The definitions of series as files have them, with their labels as JSON.
 import type { SeriesDefinition, SeriesKind } from '../frame.ts';
-import { promqlName } from '../prometheus/names.ts';
+import { identityOf } from '../prometheus/selector.ts';
 
 /** A definition for writing, which needs the labels only as text. */
 export class TextDefinition implements SeriesDefinition {
@@ -34,4 +34,4 @@ export const compareTexts = (a: string, b: string): number => (a === b ? 0 : a <
 
 /** For series with the same metric and labels. As in memory, another unit or kind makes another series only if it changes the name. */
 export const compareNames = (a: SeriesDefinition, b: SeriesDefinition): number =>
-  a.unit === b.unit && a.kind === b.kind ? 0 : compareTexts(promqlName(a), promqlName(b));
+  a.unit === b.unit && a.kind === b.kind ? 0 : compareTexts(identityOf(a), identityOf(b));

@@ -59,17 +59,15 @@ export async function listSeries(
   return foundSeries([...stored, ...marks, ...selectRuns(seriesRuns(query.recent), query)], query.seriesMax);
 }
 
-/** A brace would begin the labels of a selector. */
-const metricPatterns = ({ matchers }: Selection): string[] =>
-  metricsOf(matchers).map((pattern) => pattern.replaceAll('{', '?'));
-
 function scanOf(query: Selection, paths: readonly string[]): Scan {
   // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
   const values = query.matchers
-    .filter(({ label, op, value }) => op === '=' && value !== '' && label !== '__name__' && label !== 'instance')
+    .filter(
+      ({ label, op, value }) => op === '=' && /^[^;]+$/.test(value) && label !== '__name__' && label !== 'instance',
+    )
     .filter(({ value }) => !value.includes(';'))
     .map(({ value }) => `contains(labels, ${quoted(`:${JSON.stringify(value)}`)})`);
-  return { ...query, paths, where: [metricCondition(metricPatterns(query)), ...values.slice(0, 8)].join(' and ') };
+  return { ...query, paths, where: [metricCondition(metricsOf(query.matchers)), ...values.slice(0, 8)].join(' and ') };
 }
 
 async function findMatching(
@@ -93,7 +91,7 @@ async function findMatching(
 }
 
 async function marksOf(connection: DuckDBConnection, paths: readonly string[], query: Selection): Promise<SeriesRun[]> {
-  const mayMatch = matchNames(metricPatterns(query));
+  const mayMatch = matchNames(metricsOf(query.matchers));
   return (await marksIn(connection, paths)).flatMap((marks) =>
     mayMatch(marks[0]) ? selectRuns(unpackMarks(marks), query) : [],
   );
