@@ -19,9 +19,11 @@ function service(bounds: Partial<ScrapeOptions['limits']> = {}) {
     const scrape = new Scrape({ known, number, at, limits: { ...limits.scrape, ...bounds } });
     for (const piece of pieces) piece instanceof Error ? scrape.fail(piece.message) : finish(scrape.read(piece));
     const all: string[] = [];
+    let bytesSent = 0;
     const types: Record<string, string | undefined> = {};
     finish(
       scrape.finish(250, (request) => {
+        bytesSent += request.length;
         // JavaScript cannot tell one NaN from another, so a marker becomes a number first.
         const bytes = Buffer.from(request);
         while (bytes.includes(STALE_MARKER)) bytes.writeDoubleLE(-0.125, bytes.indexOf(STALE_MARKER));
@@ -39,7 +41,7 @@ function service(bounds: Partial<ScrapeOptions['limits']> = {}) {
         }
       }),
     );
-    return { own: all.slice(0, 3), samples: all.slice(3), types, problems: scrape.problems };
+    return { own: all.slice(0, 3), samples: all.slice(3), types, bytesSent, problems: scrape.problems };
   };
 }
 
@@ -140,6 +142,13 @@ test('beyond a limit, only the surplus is left out', () => {
   const large = service({ pageSizeMax: 11 })(page);
   assert.deepEqual([large.own[0], large.samples], ['up 1', ['a 1', 'b 2']]);
   assert.match(large.problems.join(), /^it is larger than .*; the rest is left out$/);
+});
+
+test('the long labels of a container are sent once, although its series are all over the page', () => {
+  const line = (n: number) => `m${Math.floor(n / 500)}{id="${String(n % 500).padStart(400, 'c')}"} ${n}\n`;
+  const { samples, bytesSent } = service()(Array.from({ length: 3_000 }, (_, n) => line(n)).join(''));
+  assert.equal(new Set(samples).size, 3_000);
+  assert.ok(bytesSent < 500 * 420 + 3_000 * 40, `${bytesSent} bytes`);
 });
 
 test.run();

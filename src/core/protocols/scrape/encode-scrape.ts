@@ -1,10 +1,12 @@
 // Encodes the samples of a scrape as requests of remote write 2.0 (proto/prometheus/remote-v2.proto), which has the types of the series.
 // The generated encoder cannot write a stale marker, because that is a NaN with certain bits.
+import { cached } from '../../cached.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { prometheus } from '../../proto.ts';
 import { STALE } from '../../series/sample-record.ts';
+import { each, type Work } from '../../work.ts';
 import type { Series, Word } from './known-series.ts';
 
 const { requestSeries, requestLabelsSize } = limits.scrape;
@@ -23,7 +25,29 @@ const [LABELS, SAMPLE, METADATA] = [0x0a, 0x12, 0x2a];
 const [VALUE, TIMESTAMP, METRIC_TYPE] = [0x09, 0x10, 0x08];
 const STALE_MARKER = 0x7ff0000000000002n;
 
+/** Units of work (core/work.ts) to find the place of a sample. */
+const ORDER_UNITS = 100;
+
 const utf8 = new TextEncoder();
+
+/**
+ * Returns the positions of samples in the order that makes their requests small. A page lists one metric of all containers, and then the next
+ * one, so each request would repeat the long labels of all containers. Here, the series that share their rarest word come together.
+ */
+export function* compactOrder(samples: readonly Series[]): Work<number[]> {
+  if (samples.length <= requestSeries) return [...samples.keys()];
+  const groups = new Map<Word | undefined, number[]>();
+  yield* each(samples.keys(), ORDER_UNITS, (position) => {
+    const { words } = samples[position] as Series;
+    let rarest: Word | undefined;
+    for (let at = 1; at < words.length; at += 2) {
+      const word = words[at] as Word;
+      if (word.uses > 1 && (rarest === undefined || word.uses < rarest.uses)) rarest = word;
+    }
+    cached(groups, rarest, () => []).push(position);
+  });
+  return [...groups.values()].flat();
+}
 
 /** Collects samples. A full request is encoded, and given to `send`. */
 export class ScrapeEncoder {

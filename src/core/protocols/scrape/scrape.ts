@@ -11,7 +11,7 @@ import type { PromqlType } from '../../prometheus/series.ts';
 import { STALE } from '../../series/sample-record.ts';
 import { sizeText } from '../../units.ts';
 import { each, type Work } from '../../work.ts';
-import { ScrapeEncoder } from './encode-scrape.ts';
+import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
 import { readSample, readTypes } from './exposition.ts';
 import type { KnownSeries, Series } from './known-series.ts';
 
@@ -108,7 +108,7 @@ export class Scrape {
       written.add(series);
       encoder.add(series, at, value);
     }
-    yield* each(isUp ? this.#series.keys() : [], SAMPLE_UNITS, (index) => {
+    yield* each(isUp ? yield* compactOrder(this.#series) : [], SAMPLE_UNITS, (index) => {
       const series = this.#series[index] as Series;
       const time = this.#times[index] ?? null;
       // A page repeats a sample with a timestamp until there is a newer one.
