@@ -4,6 +4,7 @@
 //   vedette bench promql [--seconds=1] [--data=DIR] [--json]
 //
 //   --seconds   the `timeout` of each query
+import type { Json } from '../src/actors/api/table/json.ts';
 import { limits } from '../src/core/limits.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
@@ -84,12 +85,20 @@ async function ask([path, parameters]: Request): Promise<string> {
   return /are allowed|more than/.test(error) ? 'too large' : `${errorType}: ${error}`;
 }
 
-/** The sum of the terms of all groups at all brokers. It grows with every election. */
-async function terms(): Promise<number> {
-  const texts = await Promise.all(urls.map(async (url) => (await fetch(`${url}/metrics`)).text()));
-  const found = [...texts.join('\n').matchAll(/^vedette_raft_term\{.*\} (\d+)$/gm)];
-  if (found.length === 0) throw new Error('the brokers do not report their terms');
-  return found.reduce((sum, [, term]) => sum + Number(term), 0);
+/**
+ * Counts how often a member has missed its leader since this time, and how often a leader has handed a shard over to even out the load.
+ * A handover begins a new term, too, but it is no sign of trouble.
+ */
+async function leaderChanges(sinceMs: number): Promise<{ elections: number; handovers: number }> {
+  const path = `/api/v1/transitions?within=${Math.ceil(Date.now() - sinceMs)}ms`;
+  const answers = await Promise.all(
+    urls.map(async (url) => (await (await fetch(url + path)).json()) as Json<'TransitionList'>),
+  );
+  const transitions = answers.flatMap((answer) => answer.transitions);
+  return {
+    elections: transitions.filter(({ to }) => to === 'preCandidate').length,
+    handovers: transitions.filter(({ event }) => event === 'timeoutNow').length,
+  };
 }
 
 const brokers = await startBrokers(`${flags.directory}/brokers`, PORT, 4);
@@ -116,12 +125,12 @@ let isGood = true;
 
 async function measure(name: string, run: () => Promise<readonly string[]>): Promise<void> {
   report.progress(name);
-  const termsBefore = await terms();
+  const beganMs = Date.now();
   acks = [];
   const outcomes = await run();
   await sleep(ACK_MAX_MS);
   const latencies = await Promise.all(acks);
-  const newTerms = (await terms()) - termsBefore;
+  const { elections, handovers } = await leaderChanges(beganMs);
   const slowest = Math.max(...latencies);
   const counts: Record<string, number> = {};
   for (const outcome of outcomes) counts[outcome] = (counts[outcome] ?? 0) + 1;
@@ -129,17 +138,17 @@ async function measure(name: string, run: () => Promise<readonly string[]>): Pro
   const summary = Object.entries(counts).map(([outcome, count]) => `${count} ${outcome}`);
   report.row(
     name,
-    `${ms(slowest).padStart(11)} ${String(newTerms).padStart(9)} ${`${Math.round(resident / 1e6)} MB`.padStart(9)}   ${summary.join(', ')}`,
-    { slowest, newTerms, resident, counts },
+    `${ms(slowest).padStart(11)} ${String(elections).padStart(9)} ${String(handovers).padStart(9)} ${`${Math.round(resident / 1e6)} MB`.padStart(9)}   ${summary.join(', ')}`,
+    { slowest, elections, handovers, resident, counts },
   );
   isGood &&=
     latencies.length > 0 &&
     slowest < ACK_MAX_MS &&
-    newTerms === 0 &&
+    elections === 0 &&
     outcomes.every((outcome) => ['success', 'timeout', 'too large'].includes(outcome));
 }
 
-report.heading('queries', 'slowest ack new terms    memory   answers');
+report.heading('queries', 'slowest ack elections handovers    memory   answers');
 await measure('none', () => sleep(5_000).then(() => []));
 for (const [name, requests] of Object.entries(groups))
   await measure(name, async () => {
