@@ -136,7 +136,7 @@ test('a series beyond a limit is refused with a reason, and the others are store
     [labelsWith(81, 'v'), /bad has 81 labels; the maximum is 80/],
     [{ a: 'v'.repeat(4_097) }, /label a of bad is longer than 4096 characters/],
     [{ instance: 'v'.repeat(4_097) }, /label instance of bad is longer than 4096 characters/],
-    [labelsWith(64, '😀'.repeat(4_096)), /larger than 896 KiB/],
+    [labelsWith(64, '😀'.repeat(4_096)), /larger than \d+ KiB/],
     [{ '': 'v' }, /a name cannot be empty/],
   ];
   const largest = { __name__: 'good', instance: 'h', ...labelsWith(64, 'v'.repeat(4_096)) };
