@@ -59,7 +59,14 @@ function vedette(): Writing {
   const changes = new Subject<void>();
   const directory = { self: 'bench' as BrokerId, clusterId: 'bench' as ClusterId, shards, changes };
   const readers = createShardReaders(directory, clock);
-  const writers = createRowWriters({ ...ports, directory, readers, store: redis.store, ttlMs: TTL_S * 1000 });
+  const writers = createRowWriters({
+    ...ports,
+    directory,
+    readers,
+    store: redis.store,
+    ttlMs: TTL_S * 1000,
+    warn: console.warn,
+  });
   return {
     rows: () => writers.rows(),
     async stop() {

@@ -9,8 +9,8 @@
 //   If `check.due` arrives during a write, `written` leads to locating.
 //
 // Invariants
-//   1. After a failure, the store says where to continue, and the rows are read from the log again. No rows are kept in memory for
-//      a retry.
+//   1. After a failure, the store says where to continue, and the rows are read from the log again. Remote write cannot ask its receiver,
+//      so it keeps the batch that failed.
 //   2. At most one batch is written at a time. Later rows wait in the log.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';

@@ -45,6 +45,7 @@ async function reportsDuring(
     readers: createShardReaders(directory, clock),
     store,
     ttlMs: 900_000,
+    warn() {},
     clock,
     random: createRandom(url),
     inspector: createInspector({ clock }),

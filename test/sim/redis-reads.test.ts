@@ -5,6 +5,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import type { vedette } from '../../src/core/proto.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
 import { allReady, answerOf, commit } from '../support/scenes.ts';
 
@@ -163,6 +164,25 @@ test('a cached aggregate does not outlive its leader, a change of labels, or a d
   assert.deepEqual(await sumAndSource(world), [361, 'cached']);
   await atLeader((shard) => shard.forget('a' as HostId, () => {}));
   assert.equal(await sum(world), 0);
+});
+
+test('a second that arrives in many records is one row without NaN and markers, and all its series are described', async () => {
+  const { world, redis } = await open();
+  const time = Math.floor(world.clock.now() / 1000) * 1000;
+  const expected: Record<string, (number | null)[]> = {};
+  for (let block = 0; block < 12; block++) {
+    const series = Array.from({ length: 250 }, (_, at) => ({ ...LOAD, labels: { n: `${at}-${block}` } }));
+    const samples = series.map((_, at) => [at, time + (block % 2), [Number.NaN, STALE][at] ?? at] as const);
+    await commit(world, sampleRecord('big', series, samples));
+    for (let at = 2; at < 250; at++) expected[`load{n=${at}-${block}}`] = block % 2 === 0 ? [at, null] : [null, at];
+  }
+  await world.advance(500);
+  const keys = [time / 1000, 'series' as const].map((what) => ({ host: 'big' as HostId, what }));
+  const read = new Promise<readonly (string | null)[]>((resolve) => redis.readExisting(keys, (_, all) => resolve(all)));
+  const [row, described] = await answerOf(world, 'the row', read);
+  const m = Object.fromEntries(Object.entries(expected).sort(([a], [b]) => (a < b ? -1 : 1)));
+  assert.equal(row, JSON.stringify({ t: [time, time + 1], m }));
+  assert.equal(Object.keys(JSON.parse(described ?? '')).length, 3_000);
 });
 
 test.run();

@@ -6,15 +6,17 @@ import { test } from 'uvu';
 import { createMemoryStream } from '../../scenarios/engine/world/memory-stream.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import { createRowEncoder } from '../../src/actors/subscriptions/row-encoder.ts';
 import type { VedetteError } from '../../src/core/errors.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { shardOf } from '../../src/core/placement.ts';
 import { vedette } from '../../src/core/proto.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
 import { unpack } from '../../src/core/series-codec.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { allReady, answerOf, commit } from '../support/scenes.ts';
 
 const { EVERY, LATEST } = vedette.v1.Delivery;
@@ -444,6 +446,73 @@ test('a subscriber that disconnects leaves nothing behind at any broker', async 
   subscriber.source.close();
   await cluster.advance(100);
   assert.deepEqual(opened(), [0, 0, 0]);
+});
+
+// ---------------------------------------------------------------- records of samples
+
+const BLOCK = WIDE.slice(0, 1_000);
+const samplesOf = (seen: readonly SeenRow[]) =>
+  seen.flatMap(({ time, values }) =>
+    Object.entries(values).flatMap(([name, value]) => (Number.isNaN(value) ? [] : `${name} ${time} ${value}`)),
+  );
+
+test('each measured sample of a record comes once, with few gaps and schemas, also through another broker', async () => {
+  const subscribers = [0, 1, 2].map((at) => subscribe({ hostIds: ['pods'], delivery: EVERY }, at));
+  await shared.until('cursors', () => subscribers.every(({ cursor }) => cursor !== ''));
+  const expected: string[] = [];
+  for (let round = 1; round <= 6; round++) {
+    // Each record has other series, and each sample its own time.
+    const columns = count(1_000, 0).filter((column) => column % round === 0);
+    const valueOf = (column: number) => [Number.NaN, STALE][column] ?? column;
+    const samples = columns.map((column) => [column, 1_000 * round + column, valueOf(column)] as const);
+    await commit(shared, sampleRecord('pods', BLOCK, samples));
+    expected.push(...samples.filter(([column]) => column > 1).map((sample) => `m${sample.join(' ')}`));
+  }
+  await shared.advance(300);
+  for (const { rows: seen, responses } of subscribers) {
+    assert.deepEqual(samplesOf(seen).sort(), expected.sort());
+    assert.ok(seen.flatMap(({ values }) => Object.keys(values)).length <= 8 * expected.length);
+    assert.equal(responses.flatMap(({ schemas }) => schemas).length, 125);
+  }
+  for (const { source } of subscribers) source.close();
+});
+
+test('with LATEST, each series keeps its newest sample, however the records of its host are cut', async () => {
+  const subscribers = [0, 1, 2].map((at) => subscribe({ hostIds: ['cut'], delivery: LATEST, maxRateHz: 0.5 }, at));
+  await shared.until('cursors', () => subscribers.every(({ cursor }) => cursor !== ''));
+  const block = BLOCK.slice(0, 40);
+  for (const time of [100, 200, 300])
+    for (const part of [0, 1, 2, 3]) {
+      // The last part is another job, which is scraped a little earlier.
+      const samples = count(10, 0).map((n) => [4 * n + part, time - (part === 3 ? 50 : 0), time] as const);
+      await commit(shared, sampleRecord('cut', block, samples));
+    }
+  await shared.advance(7_000);
+  for (const subscriber of subscribers) {
+    const newest = new Map(samplesOf(subscriber.rows).map((text) => [text.split(' ')[0], text.split(' ')[2]]));
+    assert.deepEqual([...newest.values()], Array(40).fill('300'));
+    assert.ok(subscriber.conflated() > 0);
+    subscriber.source.close();
+  }
+});
+
+test('long labels come in responses of their own, and the schemas of series that have ended are retired', async () => {
+  const world = await open(1, 1);
+  const subscriber = subscribe({ hostIds: ['churn'], delivery: EVERY }, 0, world);
+  await world.until('a cursor', () => subscriber.cursor !== '');
+  const pod = (name: number) => sampleRecord('churn', [series('m', { pod: `${name}`.repeat(300_000) })], [[0, 1, 1]]);
+  await commit(world, pod(1));
+  await world.advance(200);
+  const announcing = subscriber.responses.findIndex(({ schemas }) => schemas.length > 0);
+  assert.equal(subscriber.responses[announcing]?.frames.length, 0);
+  assert.equal(subscriber.responses[announcing]?.cursor, subscriber.responses[announcing - 1]?.cursor);
+  assert.equal(subscriber.rows.length, 1);
+
+  const encoder = createRowEncoder();
+  const announce = (metric: string) => encoder.frame(hostRows('h', [series(metric)], [1], [1]), []).schemaId;
+  assert.deepEqual([announce('ended'), announce('kept'), encoder.retire(0)], [1, 2, []]);
+  assert.deepEqual([encoder.retire(bounds.schemaIdleMs), announce('kept')], [[], 2]);
+  assert.deepEqual([encoder.retire(2 * bounds.schemaIdleMs), announce('ended')], [[1], 3]);
 });
 
 test.run();

@@ -8,6 +8,7 @@ import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import type { Report } from '../../src/core/protocols/reported-series.ts';
 import { WriteRequestDraft } from '../../src/core/protocols/encode-write-request.ts';
+import { SentSeries } from '../../src/core/protocols/sent-series.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { finish } from '../../src/core/work.ts';
 import { pack } from '../../src/core/series-codec.ts';
@@ -131,6 +132,12 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
   assert.match(report.reason, /^changes has only the change .*TEMPORALITY_PREFERENCE=cumulative/);
 });
 
+function requestOf(rows: readonly HostRows[]): Uint8Array {
+  const draft = new WriteRequestDraft();
+  new SentSeries(0).addEntry({ stampMs: 0, rows, samples: [], hosts: [] }, draft);
+  return Buffer.concat(Array.from(draft.requests(), ({ body }) => body));
+}
+
 test('rows sent by remote write are read as the same samples', () => {
   const schema = schemaOf([
     { metric: 'system.cpu.utilization', labels: { 'cpu.mode': 'user' }, unit: '1', kind: 'gauge' },
@@ -142,11 +149,11 @@ test('rows sent by remote write are read as the same samples', () => {
     timestamps,
     packed: pack(Float64Array.from(values)),
   });
-  const draft = new WriteRequestDraft();
-  draft.add(rows('web-1', [1_700_000_000_000, 1_700_000_001_000], [0.5, 0.25, 3, Number.NaN]));
-  draft.add(rows('web-2', [1_700_000_000_000], [0.1, 1]));
-  draft.add(rows('web-1', [1_700_000_002_000], [0.125, 4]));
-  const body = draft.encode();
+  const body = requestOf([
+    rows('web-1', [1_700_000_000_000, 1_700_000_001_000], [0.5, 0.25, 3, Number.NaN]),
+    rows('web-2', [1_700_000_000_000], [0.1, 1]),
+    rows('web-1', [1_700_000_002_000], [0.125, 4]),
+  ]);
   const sent = prometheus.WriteRequest.decode(body).timeseries.map(({ labels }) =>
     labels?.map(({ name }) => name).join(),
   );
@@ -181,7 +188,7 @@ test('rows sent by remote write are read as the same samples', () => {
 test('a series is sent in order of time, even if the other series of its host come and go', () => {
   const gauge = (metric: string): SeriesDefinition => ({ metric, labels: {}, unit: '', kind: 'gauge' });
   const [usual, larger] = [schemaOf([gauge('load')]), schemaOf([gauge('disk'), gauge('load')])];
-  const draft = new WriteRequestDraft();
+  const blocks: HostRows[] = [];
   // The last row is late.
   for (const [at, schema] of [
     [0, usual],
@@ -190,9 +197,9 @@ test('a series is sent in order of time, even if the other series of its host co
     [1, usual],
   ] as const) {
     const packed = pack(new Float64Array(schema.series.length).fill(at));
-    draft.add({ host: 'web-1' as HostId, schema, timestamps: [1_000 * at], packed });
+    blocks.push({ host: 'web-1' as HostId, schema, timestamps: [1_000 * at], packed });
   }
-  const sent = reportFromRemoteWrite(draft.encode()).series.filter(({ definition }) => definition.metric === 'load');
+  const sent = reportFromRemoteWrite(requestOf(blocks)).series.filter(({ definition }) => definition.metric === 'load');
   assert.deepEqual(
     sent.flatMap(({ times }) => times),
     [0, 1_000, 2_000, 3_000],

@@ -1,9 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createRowEncoder, parseRow, type Samples } from '../../src/actors/redis/row-json.ts';
-import { describeSeries, mergeDescriptions, parseSeriesName, seriesName } from '../../src/actors/redis/series-names.ts';
+import { type Samples, TOO_LARGE } from '../../src/actors/redis/merge-row.ts';
+import { createRowEncoder, parseRow } from '../../src/actors/redis/row-json.ts';
+import { mergeDescriptions, parseSeriesName, seriesName } from '../../src/actors/redis/series-names.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
+import { finish } from '../../src/core/work.ts';
 import { fc } from '../support/fast-check.ts';
 
 const series = (metric: string, labels: Record<string, string> = {}): SeriesDefinition => ({
@@ -83,13 +85,31 @@ test('if two samples have the same time, the later one counts; unreadable data i
   }
 });
 
-test('the list of series has units and kinds, keeps old series, and is limited', () => {
-  const [memory, cpu] = [describeSeries(schemaOf([MEMORY])), describeSeries(schemaOf([CPU]))];
+test('the list of series has units and kinds, keeps old series, and is limited by those that the host has', () => {
+  const merge = (before: string, added: SeriesDefinition[], current: SeriesDefinition[] = []) =>
+    finish(mergeDescriptions(before, added, new Set(current.map((definition) => ({ definition }))))).text;
+  const namesIn = (text: string) => Object.keys(JSON.parse(text));
+  const [memory, cpu] = [merge('', [MEMORY]), merge('', [CPU])];
   assert.is(memory, '{"memory{state=used}":{"unit":"By","kind":"counter"}}');
-  assert.equal(Object.keys(JSON.parse(mergeDescriptions(memory, cpu))), ['cpu', 'memory{state=used}']);
-  assert.is(mergeDescriptions('x', cpu), cpu);
-  const many = describeSeries(schemaOf(Array.from({ length: 2_000 }, (_, at) => series(`m${at}`))));
-  assert.is(mergeDescriptions(many, cpu), cpu);
+  assert.equal(namesIn(merge(memory, [CPU])), ['cpu', 'memory{state=used}']);
+  assert.is(merge('x', [CPU]), cpu);
+  const many = Array.from({ length: 2_000 }, (_, at) => series(`m${at}`));
+  assert.is(merge(merge('', many), [CPU]), cpu);
+  assert.is(namesIn(merge(merge('', many), [CPU], many)).length, 2_001);
+  assert.equal(namesIn(merge(merge('', many), [CPU], [MEMORY])), ['cpu', 'memory{state=used}']);
+});
+
+test('any name of a metric or label can be read back', () => {
+  const odd = { metric: 'a{b="c"}', labels: { 'x=1,y': '}', é: '\\' } };
+  assert.equal(parseSeriesName(seriesName(odd)), odd);
+});
+
+test('a row beyond the limit says so, however its samples arrive', () => {
+  const times = Array.from({ length: 1_000 }, (_, at) => 1_000 + at);
+  const names = Array.from({ length: 14_000 }, (_, at) => series(`m${at}`));
+  const wide = samples(names, [1_000], Array(names.length).fill(1));
+  assert.is(encode([samples([CPU], times, times)], encode([wide])), TOO_LARGE);
+  assert.is(encode([samples([CPU], [1000], [1])], TOO_LARGE), TOO_LARGE);
 });
 
 test.run();

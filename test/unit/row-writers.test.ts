@@ -38,7 +38,16 @@ function setUp() {
     } as unknown as Directory;
     const inspector = createInspector({ clock });
     const readers = createShardReaders(directory, clock);
-    return createRowWriters({ directory, readers, store, ttlMs: TTL_MS, clock, random: createRandom(self), inspector });
+    return createRowWriters({
+      directory,
+      readers,
+      store,
+      ttlMs: TTL_MS,
+      clock,
+      random: createRandom(self),
+      inspector,
+      warn() {},
+    });
   });
   const apply = () => replicas.forEach((replica) => replica.applyTo(log.entries.length));
   let term = 1;

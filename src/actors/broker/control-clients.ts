@@ -47,6 +47,7 @@ export function createControlClients({
           target: broker.remoteWrite,
           directory,
           readers: parts.readers,
+          history: parts.history,
           ...stored,
           clock,
           inspector,

@@ -19,7 +19,7 @@ export interface Push {
   readonly size: number;
   /** Null if there is nothing to send to the browser: the message only has a newer cursor. */
   body(format: Format): Uint8Array | null;
-  /** The rows of the message, if it has at most one for each host and schema. Null if it has more, or anything else, such as events. */
+  /** The rows of the message, if it has at most one for each host and schema. Null if it has more, partial ones, or anything else. */
   liveRows(): readonly LiveRow[] | null;
 }
 
@@ -60,14 +60,22 @@ export function createPushWriter(nextSchemaId: () => number): PushWriter {
     streamBegan() {
       schemas = new Map();
     },
-    write({ cursor, gap, schemas: announced, frames, events, conflatedRows }) {
+    write({ cursor, gap, schemas: announced, frames, events, conflatedRows, retiredSchemaIds }) {
       const renumbered = announced.map((schema) => ({ ...schema, schemaId: nextSchemaId() }));
       announced.forEach(({ schemaId }, at) => schemas.set(schemaId ?? 0, renumbered[at] ?? {}));
       const rows = frames.map((frame): Row => ({ frame, schema: schemaOf(frame) }));
-      return new EncodedPush(cursor, gap ?? null, { schemas: renumbered, rows, events, conflatedRows });
+      const retired = retiredSchemaIds.flatMap((id) => schemas.get(id)?.schemaId ?? []);
+      for (const id of retiredSchemaIds) schemas.delete(id);
+      return new EncodedPush(cursor, gap ?? null, { schemas: renumbered, rows, events, conflatedRows, retired });
     },
     firstMessage: (cursor) =>
-      new EncodedPush(cursor, null, { schemas: [...schemas.values()], rows: [], events: [], conflatedRows: 0 }),
+      new EncodedPush(cursor, null, {
+        schemas: [...schemas.values()],
+        rows: [],
+        events: [],
+        conflatedRows: 0,
+        retired: [],
+      }),
   };
 }
 
@@ -82,6 +90,8 @@ interface Content {
   readonly events: readonly vedette.v1.IEvent[];
   /** The number of rows that the broker left out because newer ones replaced them (`latest`). */
   readonly conflatedRows: number;
+  /** The ids of schemas that no later message uses. */
+  readonly retired: readonly number[];
 }
 
 class EncodedPush implements Push {
@@ -101,10 +111,12 @@ class EncodedPush implements Push {
   }
 
   body(format: Format): Uint8Array | null {
-    const { schemas, rows, events, conflatedRows } = this.#content;
+    const { schemas, rows, events, conflatedRows, retired } = this.#content;
     const isEmpty = rows.length + events.length + conflatedRows === 0;
     if (format === 'json') return isEmpty ? null : (this.#json ??= toJson(this.cursor, this.#content));
-    return isEmpty && schemas.length === 0 ? null : (this.#binary ??= toBinary(this.cursor, this.#content));
+    return isEmpty && schemas.length + retired.length === 0
+      ? null
+      : (this.#binary ??= toBinary(this.cursor, this.#content));
   }
 
   liveRows(): readonly LiveRow[] | null {
@@ -113,12 +125,12 @@ class EncodedPush implements Push {
   }
 }
 
-function toLiveRows({ schemas, rows, events, conflatedRows }: Content): readonly LiveRow[] | null {
-  if (schemas.length + events.length + conflatedRows > 0) return null;
+function toLiveRows({ schemas, rows, events, conflatedRows, retired }: Content): readonly LiveRow[] | null {
+  if (schemas.length + events.length + conflatedRows + retired.length > 0) return null;
   const live = new Map<string, LiveRow>();
   for (const row of rows) {
     const key = `${row.schema.schemaId} ${row.frame.hostId}`;
-    if (row.frame.timestampsMs?.length !== 1 || live.has(key)) return null;
+    if (row.frame.timestampsMs?.length !== 1 || row.frame.partial === true || live.has(key)) return null;
     live.set(key, { key, body: vedette.v1.SubscribeResponse.encode({ frames: [frameOf(row)] }).finish() });
   }
   return [...live.values()];
@@ -126,9 +138,9 @@ function toLiveRows({ schemas, rows, events, conflatedRows }: Content): readonly
 
 const frameOf = ({ frame, schema }: Row): vedette.v1.IHostFrame => ({ ...frame, schemaId: schema.schemaId ?? 0 });
 
-function toBinary(cursor: string, { schemas, rows, events, conflatedRows }: Content): Uint8Array {
+function toBinary(cursor: string, { schemas, rows, events, conflatedRows, retired }: Content): Uint8Array {
   const response = { cursor, events: [...events], conflatedRows, schemas: [...schemas], frames: rows.map(frameOf) };
-  return vedette.v1.SubscribeResponse.encode(response).finish();
+  return vedette.v1.SubscribeResponse.encode({ ...response, retiredSchemaIds: [...retired] }).finish();
 }
 
 function toJson(cursor: string, { rows, events, conflatedRows }: Content): Uint8Array {
@@ -153,5 +165,9 @@ function jsonFrame({ frame, schema }: Row): object {
     unit,
     values: timestamps.map((_, r) => view.getFloat64((s * timestamps.length + r) * 8, true)),
   }));
-  return { hostId: frame.hostId || schema.hostId, timestamps, columns };
+  const hostId = frame.hostId || schema.hostId;
+  if (frame.partial !== true) return { hostId, timestamps, columns };
+  // In JSON, a series without a sample would cost all its labels.
+  const sampled = columns.filter(({ values }) => !values.every(Number.isNaN));
+  return { hostId, timestamps, columns: sampled, partial: true };
 }

@@ -102,7 +102,7 @@ export class SharedStream {
   #keptBytes = 0;
   /** The number of the first message that is kept. */
   #firstKept = 0;
-  /** The number of the first message since the stream was last opened. `firstMessage` has only the schemas announced since then. */
+  /** The number of the first message since the stream was last opened, or retired schemas. `firstMessage` lacks those of earlier ones. */
   #firstSinceOpen = 0;
   #cursor = '';
 
@@ -121,7 +121,10 @@ export class SharedStream {
         this.#firstSinceOpen = this.end;
         return this.subscribe({ cursor: this.#cursor });
       },
-      pass: (response) => this.#add(this.#writer.write(response)),
+      pass: (response) => {
+        if (response.retiredSchemaIds.length > 0) this.#firstSinceOpen = this.end + 1;
+        this.#add(this.#writer.write(response));
+      },
       refused: (error) => this.#refuse(error),
     });
   }

@@ -1,27 +1,34 @@
 // Sends the rows of one shard to another system by Prometheus's remote write, while this broker leads the shard. Controlled by the chart in
 // src/machines/row-writer.ts.
 //
-//   log of the shard ─▶ rows of a few seconds ─▶ one request ─▶ accepted ─▶ the position moves
-//                                                                            └─ every few seconds ─▶ control group
+//   log of the shard ─▶ samples of a few seconds ─▶ requests ─▶ accepted ─▶ the position moves
+//   files, if entries have left the log ──┘                                  └─ every few seconds ─▶ control group
 //
 // Invariants
 //   1. Every row is sent at least once, or a warning says that it was not.
-//   2. Rows are sent in the order of the log. A new leader starts at the saved position, so it may repeat the last seconds.
+//   2. Rows are sent in the order of the log, and those from files in the order of time. A new leader starts at the saved position, so it may
+//      repeat the last seconds.
+//   3. After a failure, the same request is sent again. A receiver may have stored it, and would refuse new samples along with the repeated ones.
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import type { LogIndex, Millis, Term } from '../../core/ids.ts';
-import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
-import { WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
+import { type WriteRequest, WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
+import { SentSeries } from '../../core/protocols/sent-series.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
+import type { BrokerHistory } from '../history/broker-history.ts';
 import { runRowWriter } from '../shard/run-row-writer.ts';
 import type { Gap, ShardReader } from '../shard/shard-reader.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { LedShardWriter } from '../shard/shard-writers.ts';
 import type { Shard } from '../shard/shard.ts';
+import { type FiledSamples, readFiledSamples, type Slice } from './filed-samples.ts';
 
-/** Sends an encoded WriteRequest. Rejects with INVALID_ARGUMENT if the receiver will never accept it. After other errors it is sent again. */
+/**
+ * Sends an encoded WriteRequest. Rejects with INVALID_ARGUMENT if the receiver will never accept it. After other errors it is sent again, but not
+ * before their `retryAfterMs`.
+ */
 export type SendWriteRequest = (body: Uint8Array) => Promise<void>;
 
 /** The last entry that was sent, and the time before which all entries were sent. The time is 0 if it is not known. */
@@ -31,6 +38,8 @@ export interface RemoteWriterPorts {
   readonly id: string;
   readonly shard: Shard;
   readonly readers: ShardReaders;
+  /** Null if the broker keeps no history. */
+  readonly history: Pick<BrokerHistory, 'samples'> | null;
   readonly send: SendWriteRequest;
   /** Resolves when `savedPosition` is up to date. After a restart, that takes a moment. */
   readonly caughtUp: () => Promise<void>;
@@ -47,13 +56,39 @@ const { samplesPerRequest, collectMs, retryBaseMs, retryMaxMs } = limits.remoteW
 
 const positionOf = ({ position, coveredMs }: ShardReader): SentPosition => [position, coveredMs];
 
+function rangeOf({ fromMs, toMs }: Gap): string {
+  const [from, to] = [fromMs, toMs].map((time) => new Date(time).toISOString());
+  return fromMs === 0 ? `before ${to}` : `from ${from} to ${to}`;
+}
+
+/** The requests of a draft that is complete. */
+interface Outgoing {
+  readonly requests: Iterator<WriteRequest, void>;
+  /** The one that is being sent, or has failed. */
+  current: WriteRequest | null;
+  /** The position when all are sent. */
+  readonly end: SentPosition | null;
+}
+
+/** The reading of a gap from the files. */
+interface Filing {
+  readonly files: FiledSamples;
+  /** The slice that is being sent, and its next series. */
+  slice: Slice | null;
+  at: number;
+  isReading: boolean;
+}
+
 export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
-  const { shard, readers, send, clock, random, warn } = ports;
+  const { shard, readers, history, send, clock, random, warn } = ports;
   const term: Term = shard.raft.status.term;
   let reader: ShardReader | null = null;
   let position: SentPosition | null = null;
-  let stopped = false;
+  const stopping = new AbortController();
+  let sent = new SentSeries(0);
   let draft = new WriteRequestDraft();
+  let outgoing: Outgoing | null = null;
+  let filing: Filing | null = null;
   let timer: Timer | null = null;
   /** The timestamp of the oldest entry whose rows were read but not sent; null if there is none. */
   let waitingSince: Millis | null = null;
@@ -71,13 +106,11 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   });
   const { sendEvent } = machine;
 
-  /** Starts to read after the last entry that was sent. */
+  /** Starts to read after the last entry that was sent. After a failure, the reader goes on where it is. */
   function locate(): void {
     if (position === null) return loadPosition();
     const [after, coveredMs] = position;
-    draft = new WriteRequestDraft();
-    reader?.close();
-    reader = readers.open(shard.id, {
+    reader ??= readers.open(shard.id, {
       from: { after, coveredMs },
       ready: () => sendEvent('newEntries'),
       failed: (error) => machine.fail(error),
@@ -88,8 +121,9 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   function loadPosition(): void {
     ports.caughtUp().then(
       () => {
-        if (stopped) return;
+        if (stopping.signal.aborted) return;
         position = ports.savedPosition() ?? [shard.firstReadable - 1, 0];
+        sent = new SentSeries(position[1]);
         locate();
       },
       (error: unknown) =>
@@ -100,12 +134,16 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   /** Adds the next rows to the request. Tells the chart when the request is large or old enough to be sent. */
   function take(): void {
     if (reader === null) return;
+    if (outgoing !== null) return sendEvent('taken');
+    if (filing !== null) return takeFiled(filing);
     for (let next = reader.peek(); next !== null && draft.samples < samplesPerRequest; next = reader.peek()) {
-      if (next.kind === 'gap') warnOf(next.gap);
-      else {
-        if (next.entry.rows.length + next.entry.samples.length > 0) waitingSince ??= next.entry.stampMs;
-        for (const block of rowsOfEntry(next.entry)) draft.add(block);
-      }
+      if (next.kind === 'entry') {
+        sent.addEntry(next.entry, draft);
+        if (draft.samples > 0) waitingSince ??= next.entry.stampMs;
+      } else if (draft.samples > 0) return sendEvent('taken');
+      // Without its start, a gap could mean the whole history.
+      else if (history === null || next.gap.fromMs === 0) warnOf(next.gap);
+      else return beginFiles(history, next.gap);
       reader.take();
       // Move past a gap (entries that have left the log) now, so that it is not reported again if the next request fails.
       if (draft.samples === 0) position = positionOf(reader);
@@ -129,31 +167,91 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
       });
   }
 
-  function warnOf({ fromMs, toMs, reason }: Gap): void {
-    const [from, to] = [fromMs, toMs].map((time) => new Date(time).toISOString());
-    const range = fromMs === 0 ? `before ${to}` : `from ${from} to ${to}`;
-    warn(`remote write: rows of shard ${shard.id} ${range} were not sent: ${reason}`);
+  /** The reader stays before the gap until the files have been sent. */
+  function beginFiles(files: Pick<BrokerHistory, 'samples'>, gap: Gap): void {
+    const startMs = sent.beginFiles(gap.fromMs);
+    const { signal } = stopping;
+    warn(
+      `remote write: rows of shard ${shard.id} ${rangeOf(gap)} have left the log, and are sent from the history files; rows that arrived in that time, but are older than ${new Date(startMs).toISOString()}, are left out`,
+    );
+    waitingSince = gap.fromMs;
+    filing = {
+      files: readFiledSamples({ history: files, shard, gap, startMs, signal }),
+      slice: null,
+      at: 0,
+      isReading: false,
+    };
+    takeFiled(filing);
   }
 
+  function takeFiled(current: Filing): void {
+    const { files, slice } = current;
+    if (slice !== null) {
+      const { found, endMs } = slice;
+      if (found !== null)
+        while (current.at < found.series.length && draft.samples < samplesPerRequest)
+          sent.addFiled(found, current.at++, draft);
+      if (draft.samples > 0) return sendEvent('taken');
+      current.slice = null;
+      waitingSince = Math.min(Math.max(endMs, files.gap.fromMs), files.gap.toMs);
+      if (position !== null) position = [position[0], waitingSince];
+    }
+    if (current.isReading) return;
+    current.isReading = true;
+    files.next().then(
+      (next) => {
+        Object.assign(current, { slice: next, at: 0, isReading: false });
+        if (next?.lost) warnOf(next.lost);
+        if (next === null) endFiles();
+        sendEvent('newEntries');
+      },
+      (error: unknown) => {
+        current.isReading = false;
+        if (!stopping.signal.aborted) machine.fail(unavailable(`the history cannot be read: ${describeError(error)}`));
+      },
+    );
+  }
+
+  function endFiles(): void {
+    filing = null;
+    reader?.take();
+    if (reader !== null) position = positionOf(reader);
+  }
+
+  function warnOf(gap: Gap): void {
+    warn(`remote write: rows of shard ${shard.id} ${rangeOf(gap)} were not sent: ${gap.reason}`);
+  }
+
+  /** Sends the next request of the draft. */
   function write(): void {
     timer?.cancel();
     timer = null;
-    const sent = draft;
-    const end = reader === null ? position : positionOf(reader);
-    const settle = (): void => {
+    if (outgoing === null) {
+      const end = reader === null || filing !== null ? position : positionOf(reader);
+      outgoing = { requests: draft.requests(), current: null, end };
       draft = new WriteRequestDraft();
-      position = end;
-      waitingSince = null;
+    }
+    const own = outgoing;
+    const request = (own.current ??= own.requests.next().value ?? null);
+    const settle = (): void => {
+      own.current = own.requests.next().value ?? null;
+      if (own.current === null) {
+        outgoing = null;
+        position = own.end;
+        if (filing === null) waitingSince = null;
+      }
       sendEvent('written');
     };
-    send(sent.encode()).then(
+    if (request === null) return settle();
+    send(request.body).then(
       () => {
-        rows += sent.rows;
+        rows += request.rows;
         settle();
       },
       (error: unknown) => {
         if (!(error instanceof VedetteError) || error.code !== 'INVALID_ARGUMENT') return machine.fail(error);
-        warn(`remote write: ${sent.rows} rows of shard ${shard.id} were refused: ${error.message}`);
+        const what = request.rows === 0 ? 'samples' : `${request.rows} rows`;
+        warn(`remote write: ${what} of shard ${shard.id} were refused: ${error.message}`);
         settle();
       },
     );
@@ -162,7 +260,8 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   function save(): void {
     if (position === null) return;
     const saved = ports.savedPosition();
-    if (saved === null || position[0] > saved[0]) ports.savePosition(position);
+    const isFurtherInFiles = filing !== null && position[0] === saved?.[0] && position[1] > saved[1];
+    if (saved === null || position[0] > saved[0] || isFurtherInFiles) ports.savePosition(position);
   }
 
   return {
@@ -180,7 +279,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
     wake: () => sendEvent('newEntries'),
     poll: save,
     stop() {
-      stopped = true;
+      stopping.abort();
       machine.stop();
       timer?.cancel();
       reader?.close();

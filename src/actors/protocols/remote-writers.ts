@@ -1,7 +1,8 @@
 // Sends all rows on to another system, such as VictoriaMetrics or Mimir (`vedette broker --remote-write URL`). Each broker sends the rows of the
 // shards that it leads.
 import type { ControlState } from '../../core/control/control-state.ts';
-import type { ShardId } from '../../core/ids.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
@@ -22,7 +23,7 @@ export interface RemoteWriteTarget {
 
 export interface RemoteWritePorts
   extends Pick<ShardWritersPorts<LedShardWriter>, 'directory' | 'readers'>,
-    Pick<RemoteWriterPorts, 'caughtUp' | 'clock' | 'random' | 'inspector' | 'warn'> {
+    Pick<RemoteWriterPorts, 'history' | 'caughtUp' | 'clock' | 'random' | 'inspector' | 'warn'> {
   readonly target: RemoteWriteTarget;
   readonly state: Pick<ControlState, 'documents'>;
   readonly change: ControlChanges['change'];
@@ -61,6 +62,22 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
     change({ documentChanged: { kind: 'position', name, version, body: JSON.stringify(position) } }).catch(() => {});
   }
 
+  /** The receiver's last request to wait. It holds for all shards. */
+  let pause: { readonly until: Millis; readonly error: VedetteError } | null = null;
+
+  async function send(body: Uint8Array): Promise<void> {
+    if (pause !== null && clock.monotonic() < pause.until) throw pause.error;
+    try {
+      await target.send(body);
+    } catch (error) {
+      if (error instanceof VedetteError && error.retryAfterMs !== undefined) {
+        const until = clock.monotonic() + Math.min(error.retryAfterMs, limits.remoteWrite.retryAfterMaxMs);
+        if (until > (pause?.until ?? 0)) pause = { until, error };
+      }
+      throw error;
+    }
+  }
+
   const writers = createShardWriters({
     ...ports,
     pollMs: limits.remoteWrite.savePositionMs,
@@ -69,7 +86,7 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
         ...ports,
         id: `${directory.self}/remote-write/shard-${shard.id}`,
         shard,
-        send: target.send,
+        send,
         savedPosition: () => savedPosition(shard.id),
         savePosition: (position) => savePosition(shard.id, position),
       }),

@@ -67,6 +67,7 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
     clock,
     random: random.fork('storage'),
     inspector,
+    warn,
   });
 
   function problem(): string {

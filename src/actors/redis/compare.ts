@@ -2,7 +2,8 @@
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { ClusterId, HostId, Millis } from '../../core/ids.ts';
 import type { vedette } from '../../core/proto.ts';
-import { createRowEncoder, type Samples } from './row-json.ts';
+import type { Samples } from './merge-row.ts';
+import { createRowEncoder } from './row-json.ts';
 import type { Done, HostWrite, RowPosition, RowStore, RowOfSecond } from './row-store.ts';
 
 /** The seconds (since 1970) in which Redis and the brokers have different rows. */
@@ -125,7 +126,9 @@ export function createComparison({ cluster, store, ask }: ComparePorts) {
     const [position = null] = await toPromise<readonly (RowPosition | null)[]>((done) =>
       store.positions(cluster, [host], done),
     );
-    const hostFields = await toPromise<Readonly<Record<string, string>> | null>((done) => store.host(host, done));
+    const hostFields = await toPromise<Readonly<Record<string, string>> | null>((done) =>
+      store.host(host, done, ['last_seen']),
+    );
     if (position === null || hostFields === null) return;
     const { correctRows } = await compare(host, range, since);
     const { index, term } = position;

@@ -1,16 +1,24 @@
 // Collects the changes of one host for one batch that shard-writer.ts writes to Redis.
-import type { HostRecord, HostRows, Schema } from '../../core/frame.ts';
+import { cached } from '../../core/cached.ts';
+import type { HostRecord, HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
 import type { HostId, LogIndex } from '../../core/ids.ts';
 import { sortedLabels } from '../../core/names.ts';
+import { isMeasured, timeAt } from '../../core/series/sample-record.ts';
 import { unpack } from '../../core/series-codec.ts';
+import type { Work } from '../../core/work.ts';
+import type { SeriesHost } from '../shard/series/series-store.ts';
+import { isTooLarge, mergeRow, type RowPart } from './merge-row.ts';
 import type { HostWrite, ExistingKey } from './row-store.ts';
-import type { RowEncoder, Samples } from './row-json.ts';
-import { describeSeries, mergeDescriptions } from './series-names.ts';
+import { plainRows, type RowEncoder } from './row-json.ts';
+import { type MergedDescriptions, mergeDescriptions } from './series-names.ts';
 import type { WrittenHost } from './written-host.ts';
 
-/** The number of written schemas to remember for a host. Most hosts have only one. */
-const SCHEMAS_KEPT = 8;
+/** Longer descriptions are not kept in memory, but read from the store when the host has a new schema. Those of an agent are shorter. */
+const KEPT_LENGTH = 16_384;
+
+/** Most hosts begin with one schema that others have, too. They share its descriptions. */
+const firstDescriptions = new WeakMap<Schema, MergedDescriptions>();
 
 export interface WriteContext {
   /** The last log entry in the batch. */
@@ -18,31 +26,35 @@ export interface WriteContext {
   readonly record: HostRecord | undefined;
   /** In seconds since 1970. */
   readonly lastSeen: number;
-  /** The data that was read from Redis for the requests of `keysToRead()`. */
-  readonly existing: readonly (string | null)[];
   readonly encoder: RowEncoder;
 }
 
 export class HostDraft {
   readonly host: HostId;
   readonly #known: WrittenHost;
-  readonly #seconds = new Map<number, Samples[]>();
+  readonly #seconds = new Map<number, RowPart[]>();
   readonly #schemas = new Set<Schema>();
+  /** The results of `merge`. */
+  readonly #merged = new Map<number, Uint8Array>();
+  #described: (MergedDescriptions & { readonly isNew: boolean }) | null = null;
   #rowCount = 0;
   #newest: number;
   #record: HostRecord | null;
-  #series: string | null;
 
   constructor(host: HostId, known: WrittenHost) {
     this.host = host;
     this.#known = known;
     this.#newest = known.newest;
     this.#record = known.record;
-    this.#series = known.series;
   }
 
   get rowCount(): number {
     return this.#rowCount;
+  }
+
+  /** True if a row or the descriptions are beyond the limit. Valid after `merge`. */
+  get isTooLarge(): boolean {
+    return this.#described?.isCut === true || [...this.#merged.values()].some(isTooLarge);
   }
 
   /** @param oldest rows up to this second have expired. */
@@ -54,13 +66,22 @@ export class HostDraft {
       for (to = from + 1; to < rows && secondOf(timestamps[to]) === second; ) to++;
       if (second <= oldest) continue;
       this.#rowCount += to - from;
-      const samples = { schema, timestamps, values, from, to };
-      const others = this.#seconds.get(second);
-      if (others === undefined) this.#seconds.set(second, [samples]);
-      else others.push(samples);
-      if (second > this.#newest) this.#newest = second;
+      this.#addPart(second, { schema, timestamps, values, from, to });
     }
-    if (!this.#known.schemas.includes(schema)) this.#schemas.add(schema);
+    if (!this.#known.schemas.has(schema)) this.#schemas.add(schema);
+  }
+
+  /** Like `add`. All samples of a second count as one row. */
+  addSamples(record: SampleRecord, oldest: number): void {
+    const { schema, values } = record;
+    for (let from = 0, to = 0; from < values.length; from = to) {
+      const second = secondOf(timeAt(record, from));
+      for (to = from + 1; to < values.length && secondOf(timeAt(record, to)) === second; ) to++;
+      if (second <= oldest || !values.subarray(from, to).some(isMeasured)) continue;
+      if (!this.#seconds.has(second)) this.#rowCount++;
+      this.#addPart(second, { record, from, to });
+      if (!this.#known.schemas.has(schema)) this.#schemas.add(schema);
+    }
   }
 
   /** The existing data to read first, because the new samples and series may have to be merged with it. */
@@ -72,11 +93,34 @@ export class HostDraft {
     return requests;
   }
 
-  write({ after, record, lastSeen, existing, encoder }: WriteContext): HostWrite {
-    const before = new Map(this.keysToRead().map(({ what }, at) => [what, existing[at] ?? null]));
-    const rows = Array.from(this.#seconds, ([second, pieces]) => ({
+  /**
+   * Does the part of `write` that may take long. Call it first.
+   * @param existing the data that was read for the requests of `keysToRead()`.
+   */
+  *merge(existing: readonly (string | null)[], inStore: SeriesHost | undefined): Work<void> {
+    const stored = new Map(this.keysToRead().map(({ what }, at) => [what, existing[at] ?? null]));
+    for (const [second, parts] of this.#seconds) {
+      const row = stored.get(second) ?? null;
+      if (plainRows(parts, row) === null) this.#merged.set(second, yield* mergeRow(parts, row));
+    }
+    // If there are no new schemas, the series in the store stay the same.
+    const [first, ...others] = this.#schemas;
+    if (first === undefined) return;
+    const before = this.#known.series ?? stored.get('series') ?? '';
+    const isFirst = before === '' && others.length === 0 && inStore === undefined;
+    let described = isFirst ? firstDescriptions.get(first) : undefined;
+    if (described === undefined) {
+      const added = [first, ...others].flatMap(({ series }) => series);
+      described = yield* mergeDescriptions(before, added, inStore?.series ?? new Map());
+      if (isFirst) firstDescriptions.set(first, described);
+    }
+    this.#described = { ...described, isNew: described.text !== before };
+  }
+
+  write({ after, record, lastSeen, encoder }: WriteContext): HostWrite {
+    const rows = Array.from(this.#seconds, ([second, parts]) => ({
       second,
-      data: encoder.encode(pieces, before.get(second) ?? null),
+      data: this.#merged.get(second) ?? encoder.encode(parts, null),
     }));
     const fields: string[] = [];
     if (this.#newest > this.#known.newest) fields.push('newest', `${this.#newest}`);
@@ -84,36 +128,29 @@ export class HostDraft {
       this.#record = record;
       fields.push(...fieldsOf(record));
     }
-    // If there are no new schemas, the series in the store stay the same.
-    if (this.#schemas.size > 0) {
-      const series = this.#seriesAfter(before.get('series') ?? '');
-      if (series !== this.#series) fields.push('series', series);
-      this.#series = series;
-    }
+    if (this.#described?.isNew === true) fields.push('series', this.#described.text);
     return { host: this.host, before: this.#known.index, after, lastSeen, rows, fields };
   }
 
-  /** The state of the host after the write. */
+  /** The state of the host after the write. It takes the place of the earlier one. */
   written(after: LogIndex): WrittenHost {
+    const schemas = this.#described?.isPruned === true ? new WeakSet<Schema>() : this.#known.schemas;
+    for (const schema of this.#schemas) schemas.add(schema);
+    const series = this.#described?.text ?? this.#known.series;
     return {
       ...this.#known,
       index: after,
       done: after,
       newest: this.#newest,
       record: this.#record,
-      series: this.#series,
-      schemas: [...this.#known.schemas, ...this.#schemas].slice(-SCHEMAS_KEPT),
+      series: series !== null && series.length <= KEPT_LENGTH ? series : null,
+      schemas,
     };
   }
 
-  #seriesAfter(existing: string): string {
-    let series = this.#known.series ?? existing;
-    for (const schema of this.#schemas) {
-      const described = describeSeries(schema);
-      // Hosts with equal texts share one string.
-      series = series === '' || series === described ? described : mergeDescriptions(series, described);
-    }
-    return series;
+  #addPart(second: number, part: RowPart): void {
+    cached(this.#seconds, second, () => []).push(part);
+    if (second > this.#newest) this.#newest = second;
   }
 }
 

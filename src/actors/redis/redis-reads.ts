@@ -7,6 +7,7 @@ import type { BrokerId, HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
+import { TOO_LARGE } from './merge-row.ts';
 import type { Redis } from './open-redis.ts';
 import { parseRow } from './row-json.ts';
 import type { Done, RowOfSecond } from './row-store.ts';
@@ -51,7 +52,10 @@ export interface RedisReadsPorts {
 
 type HostFields = Readonly<Record<string, string>>;
 
-const { readMs, readSecondsMax, expiresSoonMs } = limits.redis;
+const { readMs, readSecondsMax, readValuesMax, readSeriesMax, readBytesMax, expiresSoonMs } = limits.redis;
+
+/** The fields that `recordOf` needs. The descriptions of the series may be megabytes. */
+const RECORD_FIELDS = ['state', 'state_since', 'labels', 'first_seen', 'last_seen', 'clock_skew_ms', 'duplicates'];
 
 export function createRedisReads({ self, redis, writers, clock }: RedisReadsPorts): RedisReads {
   const { results, store, storage, primary } = redis;
@@ -83,8 +87,8 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
     return record.state === 'retired' || record.firstSeenMs > clock.now() - storage.ttlMs;
   }
 
-  function rowsOf(host: HostId, from: number, to: number): Promise<readonly RowOfSecond[] | null> {
-    if (from !== to) return withTimeout((done) => store.range(host, from, to, readSecondsMax, done));
+  function rowsOf(host: HostId, from: number, to: number, limit: number): Promise<readonly RowOfSecond[] | null> {
+    if (from !== to) return withTimeout((done) => store.range(host, from, to, limit, done));
     return withTimeout((done) =>
       store.readSecond(host, from, (error, data) => done(error, data === null ? [] : [{ second: from, data }])),
     );
@@ -106,12 +110,15 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
       remove: (id) => results.remove(id),
     },
     async rows(shard, host, { startMs, endMs }, wanted, maxRows) {
+      const series = shard.series.hosts.get(host)?.series.size ?? 0;
+      if (series > readSeriesMax) return null;
+      const limit = Math.min(readSecondsMax, Math.floor(readValuesMax / series));
       if (primary.state !== 'ready' || hasRowsToHide(shard, host) || !(await isWritten(shard))) return null;
       const expected = writers.writerOf(shard.id)?.indexOf(host) ?? 0;
       const [from, to] = [Math.max(0, Math.floor(startMs / 1000)), Math.floor(endMs / 1000)];
       const [rows, written, first, hostFields] = await Promise.all([
-        rowsOf(host, from, to),
-        secondsOf(host, from, to, readSecondsMax),
+        rowsOf(host, from, to, limit),
+        secondsOf(host, from, to, limit),
         secondsOf(host, 0, to, 1),
         withTimeout<HostFields | null>((done) => store.host(host, done)),
       ]);
@@ -120,9 +127,12 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
       const found = new Set(rows.map(({ second }) => second));
       // A Redis that is short of memory may evict any row.
       if (first?.[0] === undefined || written?.every((second) => found.has(second)) !== true) return null;
-      const descriptions = parseDescriptions(hostFields?.['series'] ?? '');
+      const described = hostFields?.['series'] ?? '';
+      const length = rows.reduce((sum, { data }) => sum + data.length, described.length);
+      if (length > readBytesMax || rows.some(({ data }) => data === TOO_LARGE)) return null;
+      const descriptions = parseDescriptions(described);
       const read = columnsOf(rows, { startMs, endMs }, selectSeries(descriptions, wanted), maxRows);
-      const more = read.more || (rows.length === readSecondsMax && read.timestamps.length > 0);
+      const more = read.more || (rows.length === limit && read.timestamps.length > 0);
       return { ...read, more, missingThroughMs: null, oldestMs: first[0] * 1000 };
     },
     async hosts(wanted, limit) {
@@ -134,7 +144,7 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
           .filter(wanted)
           .slice(0, limit)
           .map(async (host) => {
-            const fields = await withTimeout<HostFields | null>((done) => store.host(host, done));
+            const fields = await withTimeout<HostFields | null>((done) => store.host(host, done, RECORD_FIELDS));
             return { host, fields: fields ?? {} };
           }),
       );
@@ -181,7 +191,11 @@ function columnsOf(
 ): Omit<WindowRead, 'missingThroughMs'> {
   const seconds = rows.flatMap(({ data }) => parseRow(data) ?? []);
   const all = seconds.flatMap(({ t }) => t).filter((time) => time >= startMs && time <= endMs);
-  const timestamps = Float64Array.from(all.slice(0, maxRows));
+  // Series with times of their own make rows that are nearly all gaps.
+  const names = new Set<string>();
+  for (const { m } of seconds) for (const name in m) if (select(name) !== null) names.add(name);
+  const fitting = Math.ceil(limits.queries.valuesMax / names.size);
+  const timestamps = Float64Array.from(all.slice(0, Math.min(maxRows, fitting)));
   const place = new Map(Array.from(timestamps, (time, at) => [time, at]));
   const columns = new Map<string, WindowColumn>();
   for (const { t, m } of seconds) {

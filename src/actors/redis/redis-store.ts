@@ -6,7 +6,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { redisLayout, secondInKey } from './layout.ts';
 import { type ReplyCallback, type RedisCommand, redisCommand } from './link.ts';
 import type { RedisPool } from './pool.ts';
-import type { Done, HostWrite, RefusedWrite, RowPosition, RowStore, RowOfSecond, Writer } from './row-store.ts';
+import type { Done, RefusedWrite, RowPosition, RowStore, RowOfSecond } from './row-store.ts';
 import { withScript, writeCommand } from './write-script.ts';
 
 export interface RedisStorePorts {
@@ -44,9 +44,7 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
   const now = (): number => Math.floor(clock.now() / 1000);
   const hostsPerScript = inCluster ? 1 : HOSTS_PER_SCRIPT;
 
-  function run(writer: Writer, writes: readonly HostWrite[], done: Done<readonly RefusedWrite[]>): void {
-    const command = writeCommand(layout, writer, { ttl, now: writer.now ?? now() }, writes);
-    const hosts = writes.map(({ host }) => host);
+  function run(command: RedisCommand, hosts: readonly HostId[], done: Done<readonly RefusedWrite[]>): void {
     const answered: ReplyCallback = (error, reply) => {
       // After a restart, a failover or SCRIPT FLUSH, the server does not know the script. EVAL loads it again.
       if (error?.message.startsWith('NOSCRIPT') === true) return primary.send(withScript(command), answered);
@@ -137,25 +135,23 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
 
   return {
     write(writer, writes, done) {
+      const second = writer.now ?? now();
       const refused: RefusedWrite[] = [];
-      let failure: Error | null = null;
-      let pending = 1;
-      const end = (error: Error | null): void => {
-        failure ??= error;
-        if (--pending === 0) done(failure, refused);
-      };
+      const steps: Step[] = [];
       for (let from = 0; from < writes.length; from += hostsPerScript) {
-        pending++;
-        run(writer, writes.slice(from, from + hostsPerScript), (error, some) => {
-          refused.push(...some);
-          end(error);
-        });
+        const some = writes.slice(from, from + hostsPerScript);
+        const hosts = some.map(({ host }) => host);
+        const command = writeCommand(layout, writer, { ttl, now: second }, some);
+        const start: Step['start'] = (end) =>
+          run(command, hosts, (error, refusals) => {
+            refused.push(...refusals);
+            end(error);
+          });
+        steps.push({ bytes: command.bytes.length, start });
       }
-      noteHosts(
-        writes.flatMap(({ host, lastSeen }) => [lastSeen, host]),
-        writer.now ?? now(),
-        end,
-      );
+      const seen = writes.flatMap(({ host, lastSeen }) => [lastSeen, host]);
+      steps.push({ bytes: 0, start: (end) => noteHosts(seen, second, end) });
+      runInWaves(steps, (error) => done(error, refused));
     },
     positions(cluster, hosts, done) {
       if (hosts.length === 0) return clock.defer(() => done(null, []));
@@ -212,14 +208,44 @@ export function createRedisStore({ storage, primary, replicas, clock, warn }: Re
         done(error, error === null ? [...(names as HostId[])].sort() : []);
       });
     },
-    host(host, done) {
+    host(host, done, only) {
       const key = layout.host(host);
+      if (only !== undefined) {
+        const isEmpty = (reply: unknown) => (reply as readonly unknown[]).every((value) => value === null);
+        return read(redisCommand('hmget', key, key, ...only), isEmpty, (error, reply) => {
+          if (error !== null || isEmpty(reply)) return done(error, null);
+          const values = (reply as readonly (string | null)[]).map((value, at) => [only[at], value]);
+          done(null, Object.fromEntries(values.filter(([, value]) => value !== null)) as Record<string, string>);
+        });
+      }
       read(redisCommand('hgetall', key, key), isNothing, (error, reply) => {
         const fields = (reply ?? {}) as Readonly<Record<string, string>>;
         done(error, Object.keys(fields).length === 0 ? null : fields);
       });
     },
   };
+}
+
+interface Step {
+  readonly bytes: number;
+  readonly start: (end: (error: Error | null) => void) => void;
+}
+
+/** Starts as many steps at once as the pool accepts, and the next ones when these have ended. One large row alone may reach the pool's limit. */
+function runInWaves(steps: readonly Step[], done: (error: Error | null) => void): void {
+  let count = 0;
+  for (let bytes = 0; count < steps.length && bytes < limits.redis.inflightBytesMax / 2; count++)
+    bytes += steps[count]?.bytes ?? 0;
+  let failure: Error | null = null;
+  let pending = count;
+  for (const { start } of steps.slice(0, count)) {
+    start((error) => {
+      failure ??= error;
+      if (--pending > 0) return;
+      if (failure !== null || count === steps.length) done(failure);
+      else runInWaves(steps.slice(count), done);
+    });
+  }
 }
 
 /** Like `sendAll`. A key of another type counts as missing: the next write replaces it. */

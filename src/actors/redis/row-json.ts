@@ -7,18 +7,11 @@
 import { cached } from '../../core/cached.ts';
 import type { Schema } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { finish } from '../../core/work.ts';
 import { NUMBER_BYTES, writeNumber } from './json-numbers.ts';
+import { mergeRow, type RowPart, type Samples, VALUE_BYTES } from './merge-row.ts';
 import { seriesName } from './series-names.ts';
-
-/** The rows of a host from index `from` to `to`, which is exclusive, as received. */
-export interface Samples {
-  readonly schema: Schema;
-  readonly timestamps: readonly Millis[];
-  /** One value for each timestamp of the first series, then of the second, and so on; NaN for missing samples. */
-  readonly values: Float64Array;
-  readonly from: number;
-  readonly to: number;
-}
 
 export interface StoredSamples {
   readonly t: readonly Millis[];
@@ -39,11 +32,8 @@ export function parseRow(text: string): StoredSamples | null {
 export interface RowEncoder {
   /** Allows the encoder to overwrite all earlier results. */
   reset(): void;
-  /**
-   * Encodes samples of the same second. The result is valid until `reset`.
-   * @param stored the existing samples of that second. If there are two values for one series and time, the last one counts.
-   */
-  encode(pieces: readonly Samples[], stored: string | null): Uint8Array;
+  /** Encodes samples of the same second, like `mergeRow`, but without pauses. The result is valid until `reset`. */
+  encode(pieces: readonly RowPart[], stored: string | null): Uint8Array;
 }
 
 const FIRST_BYTES = 1 << 18;
@@ -96,11 +86,18 @@ export function createRowEncoder(): RowEncoder {
       at = 0;
     },
     encode(pieces, stored) {
-      const [only] = pieces;
-      if (only !== undefined && pieces.length === 1 && stored === null) return encodeOne(only);
-      return Buffer.from(merge(pieces, stored === null ? null : parseRow(stored)));
+      const only = plainRows(pieces, stored);
+      return only === null ? finish(mergeRow(pieces, stored)) : encodeOne(only);
     },
   };
+}
+
+/** The only part, if it is rows that need no merging, and cannot be too large. Otherwise null. */
+export function plainRows(parts: readonly RowPart[], stored: string | null): Samples | null {
+  const [only] = parts;
+  if (only === undefined || parts.length > 1 || stored !== null || 'record' in only) return null;
+  const size = textOf(only.schema).headBytes + VALUE_BYTES * only.schema.series.length * (only.to - only.from);
+  return size <= limits.redis.rowBytesMax ? only : null;
 }
 
 const [COMMA, BRACKET] = [44, 93];
@@ -129,32 +126,4 @@ function textOf(schema: Schema): SchemaText {
     const headBytes = heads.reduce((sum, { length }) => sum + length, 0);
     return { order: Uint32Array.from(names, ({ place }) => place), heads, headBytes };
   });
-}
-
-/** The slow path: encodes samples that arrived in several parts, or must be merged with stored ones. */
-function merge(pieces: readonly Samples[], stored: StoredSamples | null): string {
-  const times = new Set<Millis>(stored?.t);
-  const series = new Map<string, Map<Millis, number>>();
-  const set = (name: string, time: Millis, value: number | null | undefined): void => {
-    if (typeof value !== 'number' || !Number.isFinite(value)) return;
-    const values = series.get(name) ?? new Map<Millis, number>();
-    series.set(name, values.set(time, value));
-  };
-  for (const [name, values] of Object.entries(stored?.m ?? {}))
-    stored?.t.forEach((time, row) => set(name, time, values[row]));
-  for (const { schema, timestamps, values, from, to } of pieces) {
-    const names = schema.series.map(seriesName);
-    for (let row = from; row < to; row++) {
-      const time = timestamps[row] ?? 0;
-      times.add(time);
-      names.forEach((name, place) => set(name, time, values[place * timestamps.length + row]));
-    }
-  }
-  const t = [...times].sort((a, b) => a - b);
-  const names = [...series.keys()].sort((a, b) => (a < b ? -1 : 1));
-  const m = names.map((name) => {
-    const values = series.get(name);
-    return `${JSON.stringify(name)}:${JSON.stringify(t.map((time) => values?.get(time) ?? null))}`;
-  });
-  return `{"t":${JSON.stringify(t)},"m":{${m.join(',')}}}`;
 }

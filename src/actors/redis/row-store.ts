@@ -77,6 +77,6 @@ export interface RowStore {
   seconds(host: HostId, fromSecond: number, toSecond: number, limit: number, done: Done<readonly number[]>): void;
   /** The hosts that were seen recently enough to have rows, sorted by name. */
   hosts(done: Done<readonly HostId[]>): void;
-  /** All fields of a host; null if it is unknown. */
-  host(host: HostId, done: Done<Readonly<Record<string, string>> | null>): void;
+  /** All fields of a host; null if it is unknown. @param only the fields that the caller needs. The others may be left out. */
+  host(host: HostId, done: Done<Readonly<Record<string, string>> | null>, only?: readonly string[]): void;
 }

@@ -13,6 +13,7 @@ export interface RowWritersPorts extends Pick<ShardWritersPorts<ShardWriter>, 'd
   readonly ttlMs: Millis;
   readonly random: Random;
   readonly inspector: Inspector;
+  readonly warn: (message: string) => void;
 }
 
 export type RowWriters = ShardWriters<ShardWriter>;

@@ -3,13 +3,19 @@
 //   system.cpu.time{cpu.mode=user}             labels are sorted by name
 //   disk{mount="a,b",type=ext4}                values and names with , = { } or " are JSON strings
 import { cached } from '../../core/cached.ts';
-import type { Schema, SeriesDefinition } from '../../core/frame.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
 import { quotedInKey as quoted } from '../../core/names.ts';
+import { each, sortedTexts, type Work } from '../../core/work.ts';
+import { JSON_STRING, stringOf } from './json-text.ts';
 
 type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
 
-export function seriesName({ metric, labels }: Named): string {
+const names = new WeakMap<Named, string>();
+
+export const seriesName = (series: Named): string => cached(names, series, nameOf);
+
+function nameOf({ metric, labels }: Named): string {
   const keys = Object.keys(labels).sort();
   if (keys.length === 0) return metric;
   return `${quoted(metric)}{${keys.map((key) => `${quoted(key)}=${quoted(labels[key] ?? '')}`).join(',')}}`;
@@ -39,20 +45,53 @@ function unquoted(value: string): string {
 /** The unit and kind of each series, by name. */
 export type Descriptions = Readonly<Record<string, Pick<SeriesDefinition, 'unit' | 'kind'>>>;
 
-const described = new WeakMap<Schema, string>();
-
-/** Encodes descriptions as JSON, sorted by name. */
-export function describeSeries(schema: Schema): string {
-  return cached(described, schema, () =>
-    toJson(schema.series.map(({ unit, kind, ...named }) => [seriesName(named), { unit, kind }])),
-  );
+export interface MergedDescriptions {
+  /** JSON, sorted by name. */
+  readonly text: string;
+  /** True if it no longer has all earlier series. */
+  readonly isPruned: boolean;
+  /** True if series were left out because of `limits.redis.rowBytesMax`. */
+  readonly isCut: boolean;
 }
 
-/** Merges descriptions. If there are too many, only the new ones are kept. Otherwise a host whose series keep changing would fill Redis. */
-export function mergeDescriptions(before: string, added: string): string {
-  const all = { ...parseDescriptions(before), ...parseDescriptions(added) };
-  const entries = Object.entries(all);
-  return entries.length > limits.frames.seriesPerHostMax ? added : toJson(entries);
+const DESCRIPTION = `(${JSON_STRING}):(\\{"unit":${JSON_STRING},"kind":"\\w+"\\})`;
+
+/**
+ * Adds descriptions to those in a text. If that makes too many, only the added and the current ones are kept. Otherwise a host whose series keep
+ * changing would fill Redis.
+ * @param current the series that the host has in the broker's series store.
+ */
+export function* mergeDescriptions(
+  before: string,
+  added: readonly SeriesDefinition[],
+  current: { readonly size: number; keys(): Iterable<{ readonly definition: SeriesDefinition }> },
+): Work<MergedDescriptions> {
+  const all = new Map<string, string>();
+  yield* each(before.matchAll(new RegExp(DESCRIPTION, 'g')), 100, ([, key = '', description = '']) =>
+    all.set(stringOf(key), description),
+  );
+  let isChanged = false;
+  const add = (series: SeriesDefinition): void => {
+    const description = JSON.stringify({ unit: series.unit, kind: series.kind });
+    isChanged ||= all.get(seriesName(series)) !== description;
+    all.set(seriesName(series), description);
+  };
+  yield* each(added, 200, add);
+  if (!isChanged) return { text: before, isPruned: false, isCut: false };
+  const isPruned = all.size > Math.max(limits.frames.seriesPerHostMax, 2 * current.size);
+  if (isPruned) {
+    all.clear();
+    yield* each(current.keys(), 200, ({ definition }) => add(definition));
+    yield* each(added, 200, add);
+  }
+  const members: string[] = [];
+  let length = 0;
+  yield* each(yield* sortedTexts(all.keys()), 50, (name) => {
+    const member = `${JSON.stringify(name)}:${all.get(name)}`;
+    length += member.length;
+    if (length <= limits.redis.rowBytesMax) members.push(member);
+  });
+  return { text: `{${members.join()}}`, isPruned, isCut: members.length < all.size };
 }
 
 /** Empty if the text is invalid. Series without a description count as gauges without a unit. */
@@ -64,6 +103,3 @@ export function parseDescriptions(text: string): Descriptions {
     return {};
   }
 }
-
-const toJson = (entries: readonly (readonly [string, Descriptions[string]])[]): string =>
-  JSON.stringify(Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1))));

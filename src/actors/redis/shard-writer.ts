@@ -3,16 +3,21 @@
 // Invariants
 //   1. All entries up to `through` are written, except for hosts that another cluster writes; `locate` goes back for those. Some hosts may be
 //      further ahead.
-//   2. The reader is never behind `through`. If it is ahead, a batch is being written, has failed or was refused.
+//   2. The reader is never behind `through`. If it is ahead, a batch is being gathered or written, has failed or was refused.
+//
+// A row is one value in the store, so each batch that adds to it writes it whole. The second of a large host arrives in hundreds of entries. So a
+// batch with such a host grows, and waits a moment, until it has as many samples as the host has series.
 import { cached } from '../../core/cached.ts';
 import type { AppliedEntry } from '../../core/frame.ts';
 import type { ClusterId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
-import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { limits } from '../../core/limits.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
+import { sizeText } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
+import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
+import { runWork } from '../../streams/run-work.ts';
 import { runRowWriter } from '../shard/run-row-writer.ts';
 import type { ShardReader } from '../shard/shard-reader.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
@@ -34,6 +39,7 @@ export interface ShardWriterPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
+  readonly warn: (message: string) => void;
 }
 
 export interface ShardWriter extends LedShardWriter {
@@ -43,10 +49,32 @@ export interface ShardWriter extends LedShardWriter {
   caughtUp(done: (isWritten: boolean) => void): void;
 }
 
-const { batchValues, retryBaseMs, writeRetryMaxMs, otherSilentMs, catchUpMs } = limits.redis;
+const {
+  batchValues,
+  gatherMaxMs,
+  gatherSeriesPerMs,
+  rowBytesMax,
+  retryBaseMs,
+  writeRetryMaxMs,
+  otherSilentMs,
+  catchUpMs,
+} = limits.redis;
 
 /** A changed host record counts as this many values towards the size of a batch. */
 const CHANGE_VALUES = 10;
+
+/** Less work than this, a few milliseconds, is done at once. */
+const UNPACED_UNITS = 200_000;
+
+/** A batch that may still grow. */
+interface Gathered {
+  readonly drafts: Map<HostId, HostDraft>;
+  values: number;
+  /** The active series of the largest host that it has records of. */
+  series: number;
+  /** The monotonic time at which it began. */
+  readonly since: Millis;
+}
 
 interface Batch {
   readonly hosts: readonly HostDraft[];
@@ -60,7 +88,11 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   const waiting = new Set<() => void>();
   let reader: ShardReader | null = null;
   let through: LogIndex = 0;
+  let gathered: Gathered | null = null;
+  let gatherTimer: Timer | null = null;
   let batch: Batch = { hosts: [], after: 0 };
+  const stopping = new AbortController();
+  const warnedOfSize = new Set<HostId>();
   /** The time at which the oldest unwritten entry was committed; null if all are written. */
   let waitingSince: Millis | null = clock.now();
   let rows = 0;
@@ -86,6 +118,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   const { sendEvent } = machine;
 
   function fail(error: unknown): void {
+    if (stopping.signal.aborted) return;
     noteWaiting();
     machine.fail(error);
   }
@@ -96,6 +129,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
 
   /** Asks the store up to which entry each host is written, and continues from there. */
   function locate(): void {
+    gathered = null;
     const hostIds = [...new Set([...shard.hosts.keys(), ...hosts.keys()])].filter(isRecent);
     // A host that first appears after this point has rows only in later entries.
     const applied = shard.appliedIndex;
@@ -140,19 +174,21 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   /** Starts a batch with the next entries of the log. Entries that are already written do not count towards its size. */
   function take(): void {
     if (reader === null) return;
-    const drafts = new Map<HostId, HostDraft>();
-    let values = 0;
-    let oldestMs = 0;
-    for (let next = reader.peek(); next !== null && values < batchValues; next = reader.peek()) {
-      if (next.kind === 'entry') {
-        if (drafts.size === 0) oldestMs = next.entry.stampMs;
-        values += addEntry(next.entry, drafts);
+    const next: Gathered = gathered ?? { drafts: new Map(), values: 0, series: 0, since: clock.monotonic() };
+    gathered = null;
+    const isFull = () => next.values >= Math.max(batchValues, next.series);
+    for (let reading = reader.peek(); reading !== null && !isFull(); reading = reader.peek()) {
+      if (reading.kind === 'entry') {
+        const isFirst = next.drafts.size === 0;
+        addEntry(reading.entry, next);
+        if (isFirst && next.drafts.size > 0) waitingSince = reading.entry.stampMs;
       }
       reader.take();
     }
-    if (drafts.size > 0) {
-      waitingSince = oldestMs;
-      batch = { hosts: [...drafts.values()], after: reader.position };
+    if (next.drafts.size > 0) {
+      const waitMs = next.since + Math.min(gatherMaxMs, next.series / gatherSeriesPerMs) - clock.monotonic();
+      if (next.values < next.series && (reader.isBehind || waitMs > 0)) return gatherMore(next, waitMs);
+      batch = { hosts: [...next.drafts.values()], after: reader.position };
       return sendEvent('taken');
     }
     through = reader.position;
@@ -162,23 +198,34 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     for (const check of [...waiting]) check();
   }
 
-  /** Adds the unwritten rows of an entry to the drafts. @returns the number of values. */
-  function addEntry(entry: AppliedEntry, drafts: Map<HostId, HostDraft>): number {
-    const { index, hosts: changes } = entry;
-    let values = 0;
+  function gatherMore(next: Gathered, waitMs: Millis): void {
+    gathered = next;
+    gatherTimer?.cancel();
+    if (reader?.isBehind === true) reader.readMore();
+    else gatherTimer = clock.after(Math.ceil(waitMs), () => sendEvent('newEntries'));
+  }
+
+  /** Adds the unwritten rows of an entry to the drafts. */
+  function addEntry(entry: AppliedEntry, next: Gathered): void {
     const draftOf = (host: HostId): HostDraft | null => {
       const known = hosts.get(host);
-      if ((known?.done ?? 0) >= index || !isRecent(host)) return null;
-      return cached(drafts, host, () => new HostDraft(host, known ?? writtenUpTo(null, 0)));
+      if ((known?.done ?? 0) >= entry.index || !isRecent(host)) return null;
+      return cached(next.drafts, host, () => new HostDraft(host, known ?? writtenUpTo(null, 0)));
     };
-    for (const block of rowsOfEntry(entry)) {
+    for (const block of entry.rows) {
       const draft = draftOf(block.host);
       if (draft === null) continue;
       draft.add(block, oldest() / 1000);
-      values += block.packed.length / 8;
+      next.values += block.packed.length / 8;
     }
-    for (const { host } of changes) if (draftOf(host) !== null) values += CHANGE_VALUES;
-    return values;
+    for (const record of entry.samples) {
+      const draft = draftOf(record.host);
+      if (draft === null) continue;
+      draft.addSamples(record, oldest() / 1000);
+      next.values += record.values.length;
+      next.series = Math.max(next.series, shard.series.hosts.get(record.host)?.activeSeries ?? 0);
+    }
+    for (const { host } of entry.hosts) if (draftOf(host) !== null) next.values += CHANGE_VALUES;
   }
 
   function write(): void {
@@ -188,13 +235,35 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   }
 
   function writeWith(existing: readonly (string | null)[]): void {
-    const { hosts: drafts, after } = batch;
+    const work = mergeAll(existing);
+    for (let units = 0; units < UNPACED_UNITS; ) {
+      const next = work.next();
+      if (next.done === true) return send();
+      units += next.value;
+    }
+    runWork(work, clock, stopping.signal).then(send).catch(fail);
+  }
+
+  function* mergeAll(existing: readonly (string | null)[]): Work<void> {
     let at = 0;
+    for (const draft of batch.hosts) {
+      const { host } = draft;
+      yield* draft.merge(existing.slice(at, (at += draft.keysToRead().length)), shard.series.hosts.get(host));
+      if (!draft.isTooLarge || warnedOfSize.has(host)) continue;
+      warnedOfSize.add(host);
+      ports.warn(
+        `Redis lacks data of ${host}: a second of its samples, or the list of its series, takes more than ${sizeText(rowBytesMax)}`,
+      );
+    }
+  }
+
+  /** The encoder is shared by all shards, so this must not pause. */
+  function send(): void {
+    const { hosts: drafts, after } = batch;
     encoder.reset();
     const writes = drafts.map((draft) => {
-      const own = existing.slice(at, (at += draft.keysToRead().length));
       const record = shard.hosts.get(draft.host);
-      return draft.write({ after, record, lastSeen: Math.floor(lastSeen(draft.host) / 1000), existing: own, encoder });
+      return draft.write({ after, record, lastSeen: Math.floor(lastSeen(draft.host) / 1000), encoder });
     });
     store.write({ cluster, term, now: expirySecond(writes) }, writes, (error, refused) => {
       if (error !== null) return fail(error);
@@ -235,6 +304,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     // `through` must not advance, or queries would read from a store that lacks rows.
     if (isLost) return sendEvent('refused');
     through = batch.after;
+    batch = { hosts: [], after: through };
     for (const check of [...waiting]) check();
     sendEvent('written');
   }
@@ -278,6 +348,8 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     },
     stop() {
       machine.stop();
+      stopping.abort();
+      gatherTimer?.cancel();
       reader?.close();
       hosts.clear();
     },

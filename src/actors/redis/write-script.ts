@@ -87,7 +87,9 @@ const script = Buffer.from(SCRIPT);
 const sha = createHash('sha1').update(script).digest('hex');
 
 /** Reused: a batch of rows may be megabytes. */
-let buffer = Buffer.allocUnsafeSlow(1 << 16);
+let shared = Buffer.allocUnsafeSlow(1 << 16);
+/** A larger command has its own buffer, so that the memory is given back. */
+const SHARED_BYTES_MAX = 1 << 22;
 
 /** Encodes the command as bytes. Redis clients convert each argument to a string, which takes longer than the whole write. */
 export function writeCommand(
@@ -99,7 +101,8 @@ export function writeCommand(
   const [first] = writes;
   const key = first === undefined ? '' : layout.host(first.host);
   const size = sizeOf(writes, key.length);
-  if (buffer.length < size) buffer = Buffer.allocUnsafeSlow(size * 2);
+  if (shared.length < size && size <= SHARED_BYTES_MAX) shared = Buffer.allocUnsafeSlow(size * 2);
+  const buffer = shared.length < size ? Buffer.allocUnsafeSlow(size) : shared;
 
   // Short arguments are collected in a string, which is written before the next long one.
   const keys = writes.reduce((sum, { rows }) => sum + 2 + rows.length, 0);
@@ -135,7 +138,11 @@ export function writeCommand(
     for (const field of fields) put(field);
   }
   at += buffer.write(text, at);
-  return { name: 'evalsha', key, bytes: Buffer.from(buffer.subarray(0, at)) };
+  return {
+    name: 'evalsha',
+    key,
+    bytes: buffer === shared ? Buffer.from(buffer.subarray(0, at)) : buffer.subarray(0, at),
+  };
 }
 
 /** The same command with the text of the script, for a server that does not know it yet. */
@@ -154,7 +161,7 @@ function sizeOf(writes: readonly HostWrite[], keyLength: number): number {
     const perKey = keyLength + host.length + 100;
     size += perKey * (rows.length + 2) + 400;
     for (const { data } of rows) size += data.length + 60;
-    for (const field of fields) size += field.length * 3 + 30;
+    for (const field of fields) size += Buffer.byteLength(field) + 30;
   }
   return size;
 }

@@ -12,10 +12,10 @@ export interface WrittenHost {
   readonly newest: number;
   /** The host record that was written last. */
   readonly record: HostRecord | null;
-  /** The descriptions of its series in the store; null if they are not known yet. */
+  /** The descriptions of its series in the store; null if they are not known yet, or too long to keep. */
   readonly series: string | null;
   /** Schemas whose series are all described in the store. */
-  readonly schemas: readonly Schema[];
+  readonly schemas: WeakSet<Schema>;
   /** Another cluster writes this host, so it is not written until this time, by the monotonic clock. 0 if it is not blocked. */
   readonly blockedUntil: Millis;
   readonly otherCluster: string;
@@ -29,7 +29,7 @@ export function writtenUpTo(position: RowPosition | null, from: LogIndex): Writt
     newest: position?.newest ?? Number.NEGATIVE_INFINITY,
     record: null,
     series: position === null ? '' : null,
-    schemas: [],
+    schemas: new WeakSet(),
     blockedUntil: 0,
     otherCluster: '',
   };

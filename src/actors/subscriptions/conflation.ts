@@ -6,11 +6,15 @@
 //   2. With a maximum rate, the rows of a host are at least one period apart. This is measured by the clock or, while a subscriber catches up,
 //      by the timestamps of the rows, so that a backfill (the past rows that it gets first) is thinned out evenly.
 //   3. Of the events, the newest one of each kind and subject is kept.
+//   4. Partial rows replace each other series by series (newest-samples.ts), and one counts as skipped when it loses a sample. All that wait
+//      for a host are due together, so invariant 2 holds for each of their series.
+import { cached } from '../../core/cached.ts';
 import { NOT_BEGUN } from '../../core/cursor.ts';
-import type { HostRows } from '../../core/frame.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { vedette } from '../../core/proto.ts';
 import { selectRows } from '../../core/series-codec.ts';
+import type { Piece } from './feed.ts';
+import { NewestSamples, ROW_BYTES } from './newest-samples.ts';
 
 /** The position in the log of a waiting row or event. Cursors must not cover it until it is delivered. */
 interface LogPosition {
@@ -20,7 +24,7 @@ interface LogPosition {
 }
 
 /** A single row. */
-export type WaitingRow = HostRows & LogPosition;
+export type WaitingRow = Piece & LogPosition;
 
 interface WaitingEvent extends LogPosition {
   readonly event: vedette.v1.IEvent;
@@ -35,7 +39,7 @@ export interface Conflation {
   /** Counts rows that another broker has skipped. */
   addSkipped(rows: number): void;
   /** Adds rows. @param catchingUp see invariant 2. */
-  put(rows: HostRows, place: LogPosition, catchingUp: boolean, nowMs: Millis): void;
+  put(rows: Piece, place: LogPosition, catchingUp: boolean, nowMs: Millis): void;
   putEvent(event: vedette.v1.IEvent, place: LogPosition): void;
   /** Takes about `maxBytes` of the rows that are due. */
   takeRows(nowMs: Millis, maxBytes: number): WaitingRow[];
@@ -46,8 +50,11 @@ export interface Conflation {
   holdBack(indexes: LogIndex[]): void;
 }
 
-/** The size of a row without its values. */
-const ROW_BYTES = 96;
+/** The partial rows of a host, and the position of the first one. */
+interface WaitingSamples {
+  readonly samples: NewestSamples;
+  readonly place: LogPosition;
+}
 
 const timeOf = ({ timestamps }: WaitingRow): Millis => timestamps[0] ?? 0;
 const sizeOf = (rows: readonly WaitingRow[]): number =>
@@ -58,8 +65,11 @@ export function createConflation(rateHz: number): Conflation {
   const periodMs = rateHz > 0 ? 1000 / rateHz : 0;
   const newest = new Map<HostId, WaitingRow[]>();
   const events = new Map<string, WaitingEvent>();
-  /** With a rate: rows of a backfill that are due, in order. */
-  let thinnedRows: WaitingRow[] = [];
+  const partial = new Map<HostId, WaitingSamples>();
+  /** With a rate: for each host, when its partial rows are due next, and the timestamp at which they were due last. */
+  const partialSent = new Map<HostId, { readonly dueAt: Millis; readonly time: Millis }>();
+  /** Rows that are due, in order: those of a backfill with a rate, and partial ones. */
+  let dueRows: WaitingRow[] = [];
   /** With a rate: for each host, when its next row is due, and the timestamp of its last row. */
   const dueAt = new Map<HostId, Millis>();
   const lastTime = new Map<HostId, Millis>();
@@ -79,13 +89,34 @@ export function createConflation(rateHz: number): Conflation {
     // A row may come in parts, with the same time.
     const isDue = last === undefined || timeOf(row) === last || timeOf(row) >= last + periodMs;
     if (periodMs > 0 && catchingUp && isDue) {
-      thinnedRows.push(row);
+      dueRows.push(row);
       bytes += sizeOf([row]);
       markSent(row, nowMs);
       return;
     }
     newest.set(host, [...(newest.get(host) ?? []), row]);
     bytes += sizeOf([row]);
+  }
+
+  function putPartial(piece: Piece, place: LogPosition, catchingUp: boolean, nowMs: Millis): void {
+    const { host } = piece;
+    piece.timestamps.forEach((time, row) => {
+      const waiting = cached(partial, host, () => ({ samples: new NewestSamples(host), place }));
+      bytes -= waiting.samples.bytes;
+      skipped += waiting.samples.put(piece, row);
+      bytes += waiting.samples.bytes;
+      const last = partialSent.get(host)?.time;
+      const isDue = last === undefined || time === last || time >= last + periodMs;
+      if (periodMs > 0 && catchingUp && isDue) release(host, waiting, nowMs);
+    });
+  }
+
+  /** Makes the partial rows of a host due. */
+  function release(host: HostId, { samples, place }: WaitingSamples, nowMs: Millis): void {
+    const rows = samples.rows();
+    partial.delete(host);
+    for (const row of rows) dueRows.push({ ...row, ...place });
+    if (periodMs > 0) partialSent.set(host, { dueAt: nowMs + periodMs, time: rows.at(-1)?.timestamps[0] ?? 0 });
   }
 
   function drop(host: HostId): void {
@@ -103,7 +134,7 @@ export function createConflation(rateHz: number): Conflation {
 
   return {
     get size() {
-      return newest.size + thinnedRows.length + events.size;
+      return newest.size + partial.size + dueRows.length + events.size;
     },
     get bytes() {
       return bytes;
@@ -117,6 +148,7 @@ export function createConflation(rateHz: number): Conflation {
       skipped += rows;
     },
     put(rows, place, catchingUp, nowMs) {
+      if (rows.isPartial === true) return putPartial(rows, place, catchingUp, nowMs);
       const { timestamps, packed } = rows;
       // The timestamps ascend, so only the last row is needed, unless a backfill is being thinned out.
       const from = periodMs > 0 && catchingUp ? 0 : timestamps.length - 1;
@@ -135,13 +167,21 @@ export function createConflation(rateHz: number): Conflation {
       const taken: WaitingRow[] = [];
       let size = 0;
       let at = 0;
-      for (; at < thinnedRows.length && size < maxBytes; at++) {
-        const row = thinnedRows[at];
+      // Rows that are due can no longer be replaced, so only about one response of them is made due at a time.
+      let released = dueRows.length === 0 ? 0 : maxBytes;
+      for (const [host, waiting] of partial) {
+        if (released >= maxBytes) break;
+        if ((partialSent.get(host)?.dueAt ?? nowMs) > nowMs) continue;
+        released += waiting.samples.bytes;
+        release(host, waiting, nowMs);
+      }
+      for (; at < dueRows.length && size < maxBytes; at++) {
+        const row = dueRows[at];
         if (row === undefined) break;
         taken.push(row);
         size += sizeOf([row]);
       }
-      if (at > 0) thinnedRows = thinnedRows.slice(at);
+      if (at > 0) dueRows = dueRows.slice(at);
       for (const [host, rows] of newest) {
         if (size >= maxBytes) break;
         if ((dueAt.get(host) ?? nowMs) > nowMs) continue;
@@ -161,13 +201,16 @@ export function createConflation(rateHz: number): Conflation {
     nextDue() {
       let next: Millis | null = null;
       for (const host of newest.keys()) next = Math.min(next ?? Number.POSITIVE_INFINITY, dueAt.get(host) ?? 0);
+      for (const host of partial.keys())
+        next = Math.min(next ?? Number.POSITIVE_INFINITY, partialSent.get(host)?.dueAt ?? 0);
       return next;
     },
     holdBack(indexes) {
       const hold = ({ shard, before }: LogPosition) => {
         indexes[shard] = Math.min(indexes[shard] ?? NOT_BEGUN, before);
       };
-      thinnedRows.forEach(hold);
+      dueRows.forEach(hold);
+      for (const { place } of partial.values()) hold(place);
       for (const rows of newest.values()) rows.forEach(hold);
       for (const event of events.values()) hold(event);
     },

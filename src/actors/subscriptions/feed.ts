@@ -4,10 +4,15 @@ import type { HostRows } from '../../core/frame.ts';
 import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { vedette } from '../../core/proto.ts';
 
+/** Rows of one host. */
+export interface Piece extends HostRows {
+  /** True if other pieces may have more samples of the same series list and times. That is so for samples of other programs. */
+  readonly isPartial?: boolean;
+}
+
 /** The smallest unit of delivery: the rows of one log entry, or one response of another broker. */
 export interface FeedItem {
-  /** Each piece has rows of one host. */
-  readonly pieces: readonly HostRows[];
+  readonly pieces: readonly Piece[];
   readonly events: readonly vedette.v1.IEvent[];
   readonly bytes: number;
   /** A time range whose rows cannot be delivered. */

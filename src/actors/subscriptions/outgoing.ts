@@ -48,6 +48,7 @@ export function createOutgoing(ports: OutgoingPorts): Outgoing {
   const encoder = createRowEncoder();
   let stopped = false;
   let idleTimer: Timer | null = null;
+  let sentCursor = cursor();
 
   function cursor(): string {
     const shards = conflation.size === 0 ? positions.indexes : [...positions.indexes];
@@ -61,11 +62,16 @@ export function createOutgoing(ports: OutgoingPorts): Outgoing {
   }
 
   function deliver(): boolean {
-    const response = outgoing.draft.finish(cursor());
+    let room = true;
+    for (const schemas of outgoing.draft.schemasAhead) room = sink.send({ cursor: sentCursor, schemas }) && room;
+    sentCursor = cursor();
+    const response = outgoing.draft.finish(sentCursor);
+    const retired = encoder.retire(clock.monotonic());
+    if (retired.length > 0) response.retiredSchemaIds = retired;
     outgoing.draft = new ResponseDraft(encoder);
     outgoing.hasResponded = true;
     restartIdleTimer();
-    if (sink.send(response)) return true;
+    if (sink.send(response) && room) return true;
     ports.onFull();
     return false;
   }

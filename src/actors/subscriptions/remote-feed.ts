@@ -8,11 +8,11 @@ import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Source } from '../../streams/sink.ts';
-import type { HostRows, Schema } from '../../core/frame.ts';
+import type { Schema } from '../../core/frame.ts';
 import { seriesFromProto } from '../../core/series-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
-import type { Feed, FeedItem, Positions } from './feed.ts';
+import type { Feed, FeedItem, Piece, Positions } from './feed.ts';
 import { bytesOf } from './selection.ts';
 
 export interface RemoteFeedPorts {
@@ -143,7 +143,7 @@ export class RemoteFeed implements Feed {
   #keep(response: vedette.v1.SubscribeResponse): void {
     for (const { schemaId, series } of response.schemas)
       this.#schemas.set(schemaId ?? 0, this.#ports.schemas.intern((series ?? []).map(seriesFromProto)));
-    const pieces = response.frames.map(({ hostId, schemaId, timestampsMs, packed }): HostRows => {
+    const pieces = response.frames.map(({ hostId, schemaId, timestampsMs, packed, partial }): Piece => {
       const schema = this.#schemas.get(schemaId ?? 0);
       if (schema === undefined)
         throw new VedetteError('INTERNAL', `${this.broker} sent a frame with schema ${schemaId}, but not the schema`);
@@ -152,8 +152,10 @@ export class RemoteFeed implements Feed {
         schema,
         timestamps: timestampsMs ?? [],
         packed: packed ?? new Uint8Array(0),
+        isPartial: partial === true,
       };
     });
+    for (const id of response.retiredSchemaIds) this.#schemas.delete(id);
     const { events, conflatedRows, cursor } = response;
     const bytes = pieces.reduce((sum, piece) => sum + bytesOf(piece), 64 * (1 + events.length));
     this.#answers.push({

@@ -1,17 +1,19 @@
 // Builds one response of a subscription.
-import type { HostRows } from '../../core/frame.ts';
+import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
-import type { FeedItem } from './feed.ts';
+import { seriesBytes } from '../../core/series-codec.ts';
+import type { FeedItem, Piece } from './feed.ts';
 import type { RowEncoder } from './row-encoder.ts';
 
-/** The size of a series in a schema: its name, labels and unit. */
-const SERIES_BYTES = 80;
 const REASONS_MAX = 3;
 
 export class ResponseDraft {
   readonly #encoder: RowEncoder;
   readonly #frames: vedette.v1.IHostFrame[] = [];
-  readonly #schemas: vedette.v1.ISchema[] = [];
+  #schemas: vedette.v1.ISchema[] = [];
+  #schemaBytes = 0;
+  /** Schemas that go ahead in responses of their own. The labels for one log entry may be more than a client accepts in a message. */
+  readonly schemasAhead: vedette.v1.ISchema[][] = [];
   readonly #events: vedette.v1.IEvent[] = [];
   readonly #gaps: vedette.v1.IGap[] = [];
   #conflatedRows = 0;
@@ -39,7 +41,7 @@ export class ResponseDraft {
     this.#bytes += item.bytes;
   }
 
-  addRow(row: HostRows): void {
+  addRow(row: Piece): void {
     this.#addFrame(row);
     this.#bytes += row.packed.length;
   }
@@ -68,10 +70,17 @@ export class ResponseDraft {
     return gap === null ? response : { ...response, gap };
   }
 
-  #addFrame(rows: HostRows): void {
+  #addFrame(rows: Piece): void {
     const schemasBefore = this.#schemas.length;
     this.#frames.push(this.#encoder.frame(rows, this.#schemas));
-    if (this.#schemas.length > schemasBefore) this.#bytes += SERIES_BYTES * rows.schema.series.length;
+    if (this.#schemas.length === schemasBefore) return;
+    const bytes = seriesBytes(rows.schema.series);
+    this.#bytes += bytes;
+    this.#schemaBytes += bytes;
+    if (this.#schemaBytes < limits.subscriptions.responseBytes) return;
+    this.schemasAhead.push(this.#schemas);
+    this.#schemas = [];
+    this.#schemaBytes = 0;
   }
 }
 

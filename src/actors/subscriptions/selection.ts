@@ -1,15 +1,16 @@
 // Selects the hosts and series that a subscriber wants. Those who want the same ones share one selection, so that the rows of an entry are
 // filtered only once for all of them.
-import { rowsOfEntry } from '../../core/series/sample-record.ts';
 import { cached } from '../../core/cached.ts';
 import type { AppliedEntry, HostRows, Schema, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
 import { createSeriesFilter } from '../../core/series-filter.ts';
+import type { Piece } from './feed.ts';
+import { createRecordRows } from './record-rows.ts';
 
 export interface SelectedRows {
-  readonly pieces: readonly HostRows[];
+  readonly pieces: readonly Piece[];
   readonly bytes: number;
 }
 
@@ -54,7 +55,9 @@ const NOTHING: SelectedRows = { pieces: [], bytes: 0 };
 /** @throws VedetteError INVALID_ARGUMENT that names the field. */
 function createSelection(hosts: readonly string[], metrics: readonly string[], intern: Intern): Selection {
   const matchesHost = matchHosts(hosts);
-  const selectSeries = createSeriesFilter(matchSeries(metrics), intern);
+  const isWanted = matchSeries(metrics);
+  const selectSeries = createSeriesFilter(isWanted, intern);
+  const rowsOfRecord = createRecordRows(isWanted, intern);
   const hostMatches = new Map<HostId, boolean>();
   const picked = new WeakMap<AppliedEntry, SelectedRows>();
 
@@ -63,9 +66,8 @@ function createSelection(hosts: readonly string[], metrics: readonly string[], i
   }
 
   function pick(entry: AppliedEntry): SelectedRows {
-    const pieces = [...rowsOfEntry(entry)].flatMap((hostRows) =>
-      wantsHost(hostRows.host) ? (selectSeries(hostRows) ?? []) : [],
-    );
+    const pieces: Piece[] = entry.rows.flatMap((rows) => (wantsHost(rows.host) ? (selectSeries(rows) ?? []) : []));
+    for (const record of entry.samples) if (wantsHost(record.host)) pieces.push(...rowsOfRecord(record));
     if (pieces.length === 0) return NOTHING;
     return { pieces, bytes: pieces.reduce((sum, piece) => sum + bytesOf(piece), 0) };
   }

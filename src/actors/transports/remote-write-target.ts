@@ -41,10 +41,17 @@ export function openRemoteWriteTarget(text: string): RemoteWriteTarget {
         );
       const reason = `HTTP ${response.status}: ${answer}`;
       throw response.status >= 500 || RETRIED.has(response.status)
-        ? unavailable(reason)
+        ? unavailable(reason, retryAfterOf(response))
         : invalidArgument('body', reason);
     },
   };
+}
+
+/** The header has seconds or a date. A date is compared with the receiver's own clock. */
+function retryAfterOf({ headers }: Response): number {
+  const text = headers.get('retry-after')?.trim() ?? '';
+  const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.parse(headers.get('date') ?? '');
+  return ms > 0 ? ms : 0;
 }
 
 /** Reads only as much of the body as an error message shows. Never rejects. */

@@ -42,10 +42,24 @@ export const remoteWrite = {
   /** A request is sent when it has this many samples, or when its first row has waited for `collectMs`. */
   samplesPerRequest: 20_000,
   collectMs: 2_000,
+  /** Samples whose labels take more are sent in several requests. Encoding and compressing one holds the broker for some tens of milliseconds. */
+  requestBytes: 512 * KIB,
   requestMs: 30_000,
   /** Backoff after a failure. */
   retryBaseMs: 250,
   retryMaxMs: 5_000,
+  /** A receiver's `Retry-After` is obeyed up to this time, so that one wrong answer cannot stop the sending for days. */
+  retryAfterMaxMs: 60 * 60_000,
+  /** An older stale marker is not sent. The receiver has ended the series by then, and Prometheus refuses samples that are an hour old. */
+  markerAgeMaxMs: 30 * 60_000,
+  /** Files are read from this long before the entries that have left the log, to find samples that arrived late. */
+  lateMs: 10 * 60_000,
+  /** The same for a new leader, which does not know what was sent, and so repeats these samples. */
+  overlapMs: 60_000,
+  /** Files are read in slices of time with up to this many samples, which take 8 MB. The length of a slice adapts within these bounds. */
+  sliceSamples: 500_000,
+  sliceMinMs: 1_000,
+  sliceMaxMs: 8 * 60_000,
   /** How often a shard saves the position of the last rows it sent. After a failover, the rows after that position are sent again. */
   savePositionMs: 5_000,
 } as const;

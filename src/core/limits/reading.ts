@@ -35,6 +35,10 @@ export const subscriptions = {
   /** The assumed maximum of clock differences between brokers, and of a replica's lag. Used to find "now" in a log by time. */
   skewMs: 2_000,
   rateHzMax: 1_000,
+  /** A stream retires a schema that it has not used for one to two times this long. Prometheus ends a series after the same time. */
+  schemaIdleMs: 5 * 60_000,
+  /** If the schemas of a stream have more series, it retires them all, and announces again those that it needs. The largest host fits twice. */
+  announcedSeriesMax: 1_000_000,
   /** After this many failed reads of the log in a row, the stream ends with UNAVAILABLE, so that the client tries another broker. */
   readFailuresMax: 5,
   readRetryMs: 100,

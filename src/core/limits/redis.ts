@@ -37,6 +37,17 @@ export const redis = {
   inflightBytesMax: 16 * MIB,
   /** About how many values one batch of a shard has. A single log entry may have more. */
   batchValues: 8_000,
+  /**
+   * A batch with a part of a host's series waits a millisecond for so many of them, up to the second value. That is about as long as writing the
+   * row again would take.
+   */
+  gatherSeriesPerMs: 100,
+  gatherMaxMs: 1_000,
+  /**
+   * The names and values of one row, and the descriptions of a host's series. It suffices for 200,000 series with names of 300 characters. A larger
+   * row only says that it is too large, and further descriptions are left out. The broker warns of both.
+   */
+  rowBytesMax: 64 * MIB,
   /** The maximum backoff between attempts to write a shard's rows. */
   writeRetryMaxMs: 2_000,
   /** The interval at which the positions of all hosts are compared. Only this finds lost rows of hosts that are silent. */
@@ -46,6 +57,11 @@ export const redis = {
   readMs: 300,
   /** Seconds of one host in one response. The next page has the rest. */
   readSecondsMax: 1_000,
+  /** Queries parse what they read without a pause. So they read about this many values at once, and leave Redis out for a host with more series, … */
+  readValuesMax: 60_000,
+  readSeriesMax: 20_000,
+  /** … or if the rows or the descriptions are longer than this. */
+  readBytesMax: 16 * MIB,
   /** The interval at which expired hosts are removed from the index of all hosts. */
   tidyMs: 10_000,
   /** If another cluster wrote a host's rows, but has not seen the host for this time, this cluster takes over. */

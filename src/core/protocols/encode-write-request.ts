@@ -1,14 +1,15 @@
-// Encodes rows as a WriteRequest for Prometheus's remote write.
+// Encodes samples as WriteRequests for Prometheus's remote write.
 //
 //   series of a host: | labels before `instance` | instance | labels after it | samples |
 //
-// The labels are encoded once for each schema: the list of a host's series. Hosts with the same schema differ only in `instance`.
+// The labels are encoded once for each definition of a series. Hosts with the same series differ only in `instance`.
 import { cached } from '../cached.ts';
-import type { HostRows, Schema, SeriesDefinition } from '../frame.ts';
+import type { SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
 import { instanceOf, toPromqlLabels } from '../prometheus/series.ts';
 import { prometheus } from '../proto.ts';
-import { unpack } from '../series-codec.ts';
+import { isMeasured, STALE } from '../series/sample-record.ts';
 
 interface EncodedLabels {
   readonly before: Uint8Array;
@@ -16,13 +17,9 @@ interface EncodedLabels {
 }
 
 const { TimeSeries } = prometheus;
-const encoded = new WeakMap<Schema, readonly EncodedLabels[]>();
+const encoded = new WeakMap<SeriesDefinition, EncodedLabels>();
 
-/** The labels of all series of a schema, sorted by name as Prometheus wants them. */
-function encodedLabels(schema: Schema): readonly EncodedLabels[] {
-  return cached(encoded, schema, () => schema.series.map(encodeLabels));
-}
-
+/** The labels are sorted by name, as Prometheus wants them. */
 function encodeLabels(series: SeriesDefinition): EncodedLabels {
   const labels = Object.entries(toPromqlLabels('', series))
     .map(([name, value]) => ({ name, value }))
@@ -33,76 +30,73 @@ function encodeLabels(series: SeriesDefinition): EncodedLabels {
   return { before: part((name) => name < 'instance'), after: part((name) => name > 'instance') };
 }
 
+const encodeInstance = (host: HostId): Uint8Array =>
+  TimeSeries.encode({ labels: Object.entries(instanceOf(host)).map(([name, value]) => ({ name, value })) }).finish();
+
 /** A sample has a tag and a length, a value with its tag, and a timestamp with its tag. */
 const SAMPLE_BYTES = 18;
 const TIMESTAMP_BYTES = 6;
 
-/** Collects the rows of several log entries, so that the labels of a series are sent once for all its samples. */
+/** Prometheus tells a stale marker from other NaNs by its bits. */
+const STALE_BITS = 0x7ff0000000000002n;
+const NAN_BITS = 0x7ff8000000000001n;
+
+/** The same object stands for the same series. */
+export interface HostSeries {
+  readonly host: HostId;
+  readonly definition: SeriesDefinition;
+}
+
+export interface WriteRequest {
+  readonly body: Uint8Array;
+  /** The rows (hosts and times) that begin in this request. */
+  readonly rows: number;
+}
+
+/** Collects the samples of several log entries, so that the labels of a series are sent once for all its samples. */
 export class WriteRequestDraft {
-  readonly #rows = new Map<HostId, HostRows[]>();
-  /** The number of samples so far, including missing ones. */
-  samples = 0;
-  rows = 0;
-
-  add(rows: HostRows): void {
-    const blocks = this.#rows.get(rows.host);
-    if (blocks === undefined) this.#rows.set(rows.host, [rows]);
-    else blocks.push(rows);
-    this.rows += rows.timestamps.length;
-    this.samples += rows.packed.length / 8;
-  }
-
-  encode(): Uint8Array {
-    const writer = new ByteWriter(this.samples * (SAMPLE_BYTES + 8));
-    for (const [host, blocks] of this.#rows) {
-      const labels = Object.entries(instanceOf(host)).map(([name, value]) => ({ name, value }));
-      const instance = TimeSeries.encode({ labels }).finish();
-      for (const {
-        labels: { before, after },
-        samples,
-      } of seriesOf(blocks)) {
-        if (samples.size === 0) continue;
-        writer.tag(1, before.length + instance.length + after.length + samples.size * SAMPLE_BYTES);
-        for (const part of [before, instance, after]) writer.bytes(part);
-        for (const [time, value] of [...samples].sort(([a], [b]) => a - b)) writer.sample(time, value);
-      }
-    }
-    return writer.finish();
-  }
-}
-
-interface Series {
-  readonly labels: EncodedLabels;
   /** Values by their time. If two have the same time, the later one counts. */
-  readonly samples: Map<Millis, number>;
-}
+  readonly #series = new Map<HostSeries, Map<Millis, number>>();
+  samples = 0;
 
-/** Collects each series of a host from all schemas that have it. Prometheus refuses a whole request if one series goes back in time. */
-function seriesOf(blocks: readonly HostRows[]): Iterable<Series> {
-  const byKey = new Map<string, Series>();
-  for (const { schema, timestamps, packed } of blocks) {
-    const values = unpack(packed);
-    encodedLabels(schema).forEach((labels, column) => {
-      const key = schema.keys[column] ?? '';
-      const series = byKey.get(key) ?? { labels, samples: new Map() };
-      byKey.set(key, series);
-      timestamps.forEach((time, row) => {
-        const value = values[column * timestamps.length + row] ?? Number.NaN;
-        if (!Number.isNaN(value)) series.samples.set(time, value);
-      });
-    });
+  /** @param value may be NaN or `STALE`. */
+  add(series: HostSeries, time: Millis, value: number): void {
+    cached(this.#series, series, () => new Map()).set(time, value);
+    this.samples++;
   }
-  return byKey.values();
+
+  /** Encodes each request when it is needed. A series is in one of them, in order: Prometheus refuses a whole request if one goes back in time. */
+  *requests(): Generator<WriteRequest, void> {
+    const hosts = new Map<HostId, { readonly instance: Uint8Array; readonly times: Set<Millis> }>();
+    let writer = new ByteWriter();
+    let rows = 0;
+    for (const [{ host, definition }, samples] of this.#series) {
+      const { instance, times } = cached(hosts, host, () => ({ instance: encodeInstance(host), times: new Set() }));
+      const { before, after } = cached(encoded, definition, encodeLabels);
+      writer.tag(1, before.length + instance.length + after.length + samples.size * SAMPLE_BYTES);
+      for (const part of [before, instance, after]) writer.bytes(part);
+      rows -= times.size;
+      for (const [time, value] of [...samples].sort(([a], [b]) => a - b)) {
+        writer.sample(time, value);
+        if (value !== STALE) times.add(time);
+      }
+      rows += times.size;
+      if (writer.length < limits.remoteWrite.requestBytes) continue;
+      yield { body: writer.finish(), rows };
+      writer = new ByteWriter();
+      rows = 0;
+    }
+    if (writer.length > 0) yield { body: writer.finish(), rows };
+  }
 }
 
 class ByteWriter {
-  #buffer: Uint8Array;
-  #view: DataView;
+  #buffer = new Uint8Array(1 << 14);
+  #view = new DataView(this.#buffer.buffer);
   #at = 0;
 
-  constructor(size: number) {
-    this.#buffer = new Uint8Array(Math.max(size, 1024));
-    this.#view = new DataView(this.#buffer.buffer);
+  get length(): number {
+    return this.#at;
   }
 
   tag(field: number, length: number): void {
@@ -120,7 +114,8 @@ class ByteWriter {
     this.#buffer[this.#at++] = (2 << 3) | 2;
     this.#buffer[this.#at++] = SAMPLE_BYTES - 2;
     this.#buffer[this.#at++] = (1 << 3) | 1;
-    this.#view.setFloat64(this.#at, value, true);
+    if (isMeasured(value)) this.#view.setFloat64(this.#at, value, true);
+    else this.#view.setBigUint64(this.#at, value === STALE ? STALE_BITS : NAN_BITS, true);
     this.#at += 8;
     this.#buffer[this.#at++] = 2 << 3;
     this.#varint(time, TIMESTAMP_BYTES);

@@ -94,7 +94,7 @@ export function createHostRows(keepSeconds: number): HostRows {
     add({ timestamps, series, value }) {
       const added = timestamps.map((timestamp) => timestamp / 1000);
       if ((added[0] ?? 0) > (times.at(-1) ?? 0)) append(added);
-      else makeRoom(added);
+      else if (added.some((time) => times[indexOf(times, time)] !== time)) makeRoom(added);
       const rows = added.map((time) => indexOf(times, time));
       keysOf(series).forEach((key, s) => {
         const definition = series[s];
@@ -106,7 +106,8 @@ export function createHostRows(keepSeconds: number): HostRows {
         }
         const { values } = column;
         rows.forEach((at, r) => {
-          values[at] = value(s, r);
+          // A row may arrive in several parts, so a gap in one must not erase the sample of another.
+          if (!Number.isNaN(value(s, r))) values[at] = value(s, r);
         });
       });
       trim();

@@ -63,6 +63,7 @@ export function createDecoder(repeats: Repeats): Decode {
         value: (s, r) => view.getFloat64((s * timestampsMs.length + r) * 8, true),
       });
     }
+    for (const id of response.retiredSchemaIds) schemas.delete(id);
     return { cursor: response.cursor, rows, events: response.events, rowsLeftOut: response.conflatedRows };
   };
 }

@@ -1,0 +1,71 @@
+// Reads the samples of a shard from the files, for the time whose entries left the log before remote write could send them. It reads slices of
+// time, oldest first, because a receiver takes the samples of a series only in order.
+import type { FoundSamples } from '../../core/history/found-series.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { BrokerHistory } from '../history/broker-history.ts';
+import type { Gap } from '../shard/shard-reader.ts';
+import type { Shard } from '../shard/shard.ts';
+
+export interface Slice {
+  /** Null if the slice could not be read. */
+  readonly found: FoundSamples | null;
+  /** Its last millisecond. */
+  readonly endMs: Millis;
+  /** A part of it whose samples are missing; null if none are. */
+  readonly lost: Gap | null;
+}
+
+export interface FiledSamples {
+  readonly gap: Gap;
+  /** Null after the last slice. After an error, the next call reads the same slice. */
+  next(): Promise<Slice | null>;
+}
+
+export interface FiledSamplesPorts {
+  readonly history: Pick<BrokerHistory, 'samples'>;
+  readonly shard: Pick<Shard, 'id' | 'hosts'>;
+  readonly gap: Gap;
+  /** The time of the first sample to read. It is before the gap, because a sample is older than its entry. */
+  readonly startMs: Millis;
+  readonly signal: AbortSignal;
+}
+
+const { sliceSamples, sliceMinMs, sliceMaxMs } = limits.remoteWrite;
+
+export function readFiledSamples({ history, shard, gap, signal, ...ports }: FiledSamplesPorts): FiledSamples {
+  // The clock of a host may be ahead.
+  const lastMs = gap.toMs + limits.frames.futureMaxMs;
+  let { startMs } = ports;
+  let lengthMs = sliceMaxMs / 8;
+
+  async function next(): Promise<Slice | null> {
+    if (startMs > lastMs) return null;
+    // A new leader may repeat samples from before the gap. They have slices of their own, so a refusal costs no others.
+    const endMs = Math.min(startMs + lengthMs - 1, startMs <= gap.fromMs ? gap.fromMs : lastMs);
+    const hosts = [...shard.hosts.values()]
+      .filter(({ state }) => state !== 'retired')
+      .map(({ host, forgottenIndex, firstSeenMs }) => ({
+        host,
+        sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
+      }));
+    const isShortest = lengthMs <= sliceMinMs;
+    const max = isShortest ? limits.history.samplesMax : sliceSamples;
+    const query = { shards: [shard.id], hosts, matchers: [], startMs, endMs, seriesMax: max, samplesMax: max };
+    const found = await history.samples(query, signal);
+    if (found.kind === 'tooMany' && !isShortest) {
+      lengthMs = Math.max(sliceMinMs, Math.floor(lengthMs / 4));
+      return next();
+    }
+    const fromMs = startMs;
+    startMs = endMs + 1;
+    if (found.kind === 'tooMany')
+      return { found: null, endMs, lost: { fromMs, toMs: endMs, reason: `there are more than ${max} samples` } };
+    if (found.times.length < sliceSamples / 4) lengthMs = Math.min(sliceMaxMs, 2 * lengthMs);
+    const toMs = Math.min(found.missingThroughMs ?? 0, endMs);
+    const reason = 'their files have expired or are damaged';
+    return { found, endMs, lost: toMs < Math.max(fromMs, gap.fromMs) ? null : { fromMs, toMs, reason } };
+  }
+
+  return { gap, next };
+}

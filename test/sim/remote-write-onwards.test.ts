@@ -1,0 +1,106 @@
+// Samples that go on to another system by remote write: whole brokers on virtual time, and a receiver that is as strict as Prometheus.
+import { strict as assert } from 'node:assert';
+import { test } from 'uvu';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
+import { cached } from '../../src/core/cached.ts';
+import { invalidArgument, unavailable } from '../../src/core/errors.ts';
+import type { SeriesDefinition } from '../../src/core/frame.ts';
+import { STALE, timeAt } from '../../src/core/series/sample-record.ts';
+import { reportFromRemoteWrite } from '../support/remote-write.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
+import { allReady, commit } from '../support/scenes.ts';
+
+const gauge = (metric: string): SeriesDefinition => ({ metric, labels: {}, unit: '', kind: 'gauge' });
+const [A, B] = [gauge('a'), gauge('b')];
+
+async function open(options: Partial<WorldOptions> = {}) {
+  const stored = new Map<string, [time: number, value: number][]>();
+  const receiver = { stored, bodies: [] as Buffer[], calls: 0, refused: 0, error: null as Error | null };
+  async function send(body: Uint8Array): Promise<void> {
+    receiver.calls++;
+    if (receiver.error !== null) throw receiver.error;
+    receiver.bodies.push(Buffer.from(body));
+    const samples = reportFromRemoteWrite(body).records.flatMap((record) =>
+      Array.from(record.values, (value, at) => {
+        const name = `${record.host} ${record.schema.series[record.columns[at] ?? 0]?.metric}`;
+        return { known: cached(stored, name, () => []), time: timeAt(record, at), value };
+      }),
+    );
+    if (samples.some(({ known, time }) => time <= (known.at(-1)?.[0] ?? 0))) {
+      receiver.refused++;
+      throw invalidArgument('body', 'out of order sample');
+    }
+    for (const { known, time, value } of samples) known.push([time, value]);
+  }
+  const remoteWrite = { name: 'prometheus', send };
+  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, remoteWrite, ...options });
+  for (const id of world.ids) world.start(id);
+  await world.until('the broker is ready', allReady(world));
+  return { world, receiver, now: world.clock.now() };
+}
+
+test('NaN and stale markers go on with the bits that Prometheus uses', async () => {
+  const { world, receiver, now } = await open();
+  const samples = [1, Number.NaN, STALE].map((value, at) => [0, now + at, value] as const);
+  await commit(world, sampleRecord('h', [A, B], samples));
+  await world.until('they are sent', () => receiver.stored.size > 0);
+  assert.deepEqual([...receiver.stored], [['h a', samples.map(([, time, value]) => [time, value])]]);
+  assert.ok(receiver.bodies[0]?.includes(Buffer.from('020000000000f07f', 'hex')));
+});
+
+test('a series that leaves the rows of its host gets a marker, and the others do not', async () => {
+  const { world, receiver, now } = await open();
+  await commit(world, hostRows('h', [A, B], [now - 30_000, now - 29_000], [1, 2, 3, 4]));
+  await commit(world, hostRows('h', [A], [now - 28_000, now], [5, 6]));
+  await world.until('they are sent', () => receiver.stored.size > 0);
+  assert.deepEqual(receiver.stored.get('h b')?.at(-1), [now - 28_999, STALE]);
+  assert.deepEqual(receiver.stored.get('h a')?.at(-1), [now, 6]);
+});
+
+test('no shard sends before the time that the receiver has named', async () => {
+  const { world, receiver, now } = await open({ shards: 2 });
+  receiver.error = unavailable('HTTP 429', 20_000);
+  await commit(world, hostRows('a', [A], [now], [1]));
+  await world.until('it is refused', () => receiver.calls > 0);
+  receiver.error = null;
+  await commit(world, ...['b', 'c', 'd'].map((host) => hostRows(host, [A], [now], [1])));
+  await world.advance(19_000);
+  assert.equal(receiver.calls, 1);
+  await world.until('all are sent', () => receiver.stored.size === 4);
+});
+
+test('what leaves the log during an outage comes from the files, in order and once', async () => {
+  // The outage lasts beyond the full hour, at which a file is written.
+  const startMs = Date.UTC(2026, 11, 17, 12, 59, 30);
+  const snapshots = { everyBytes: 200, tailBytesMin: 0, tailBytesMax: 200, horizonMs: 0 };
+  const { world, receiver } = await open({ history: true, startMs, snapshots });
+  const times: number[] = [];
+  async function report(rounds: number): Promise<void> {
+    for (let round = 0; round < rounds; round++) {
+      const time = world.clock.now() - 3_000;
+      times.push(time);
+      await commit(world, hostRows('agent', [A], [time], [1]), sampleRecord('exporter', [A], [[0, time, 1]]));
+      // Readers that keep up have the newest megabyte in memory.
+      const wide = Array.from({ length: 2_000 }, (_, at) => gauge(`m${at}`));
+      const rows = [0, 1, 2, 3, 4, 5, 6, 7].map((at) => time + at);
+      await commit(world, hostRows('wide', wide, rows, Array(16_000).fill(Number.NaN).fill(1, 0, 8)));
+      await world.advance(4_000);
+    }
+  }
+  await report(2);
+  receiver.error = unavailable('no route to host');
+  await report(18);
+  receiver.error = null;
+  await report(2);
+  await world.advance(5_000);
+  assert.match(world.warnings.join('\n'), /have left the log, and are sent from the history files/);
+  assert.equal(receiver.refused, 0);
+  for (const name of ['agent a', 'exporter a'])
+    assert.deepEqual(
+      receiver.stored.get(name)?.flatMap(([time, value]) => (value === STALE ? [] : time)),
+      times,
+    );
+});
+
+test.run();
