@@ -86,10 +86,15 @@ async function runStorage(values: Values): Promise<number> {
     progress.say('reading the list of hosts');
     const hosts = await retryWhileUnavailable(() => allHosts(brokers));
     if (hosts.length > 0) await retryWhileUnavailable(() => checkStorage(redis, brokerStorage));
+    let pages = 0;
     const ask = createComparison({
       cluster,
       store: redis.store,
-      ask: (request) => brokers.call((client, deadlineMs) => client.getMetrics(request, { deadlineMs })),
+      async ask(request) {
+        const page = await brokers.call((client, deadlineMs) => client.getMetrics(request, { deadlineMs }));
+        pages++;
+        return page;
+      },
     });
     const findings = await compareHosts({
       ...ask,
@@ -101,7 +106,17 @@ async function runStorage(values: Values): Promise<number> {
       },
       pause: () => sleep(PAUSE_MS),
       progress: progress.say,
-      withTimeout: (result) => withTimeout(clock, HOST_MS, `no result within ${HOST_MS / 1000} s`, result),
+      // A large host takes minutes, so the wait goes on for as long as rows arrive.
+      async withTimeout(result) {
+        for (;;) {
+          const before = pages;
+          try {
+            return await withTimeout(clock, HOST_MS, `no result within ${HOST_MS / 1000} s`, result);
+          } catch (error) {
+            if (pages === before) throw error;
+          }
+        }
+      },
     });
     progress.end();
     const report: Report = { storage: storageName(storage), hosts: hosts.length, ...findings };

@@ -27,7 +27,8 @@ import {
   type TooMany,
 } from '../../../src/core/history/found-series.ts';
 import { type SeriesRun, seriesRuns } from '../../../src/core/history/series-runs.ts';
-import { rowsOfRecord } from '../../../src/core/series/sample-record.ts';
+import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
+import { pack } from '../../../src/core/series-codec.ts';
 import type { HostId, Millis, ShardId } from '../../../src/core/ids.ts';
 import { matchSeries } from '../../../src/core/names.ts';
 
@@ -160,3 +161,19 @@ const recordsOf = (hosts: readonly StoredHost[]): Map<HostId, HostRecord> =>
       { host, state: 'online', labels, firstSeenMs: 0, lastSeenMs: 0, clockSkewMs: 0 },
     ]),
   );
+
+/** The measured samples as rows of the whole schema, one block for each time. */
+function* rowsOfRecord(record: SampleRecord): Iterable<HostRows> {
+  const { host, schema, columns, values } = record;
+  for (let at = 0; at < values.length; ) {
+    const time = timeAt(record, at);
+    let row: Float64Array | null = null;
+    for (; at < values.length && timeAt(record, at) === time; at++) {
+      const value = values[at] ?? Number.NaN;
+      if (!isMeasured(value)) continue;
+      row ??= new Float64Array(schema.series.length).fill(Number.NaN);
+      row[columns[at] ?? 0] = value;
+    }
+    if (row !== null) yield { host, schema, timestamps: [time], packed: pack(row) };
+  }
+}

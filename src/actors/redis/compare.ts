@@ -1,4 +1,5 @@
 // Compares a host's rows in Redis with those of the brokers, second by second, and rewrites those that differ.
+import { cached } from '../../core/cached.ts';
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { ClusterId, HostId, Millis } from '../../core/ids.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -36,6 +37,11 @@ export interface Range {
   readonly toSecond: number;
 }
 
+interface Section extends Range {
+  readonly rows: ReadonlyMap<number, Uint8Array>;
+  readonly isComplete: boolean;
+}
+
 const PAGE_SECONDS = 1_000;
 /**
  * The number of seconds that one write repairs. Larger writes would delay others, and would more often fail because the shard's leader
@@ -47,61 +53,76 @@ export const differs = ({ missing, different, extra }: Difference): boolean =>
   missing.length + different.length + extra.length > 0;
 
 export function createComparison({ cluster, store, ask }: ComparePorts) {
-  /** The brokers' rows in the format of Redis, and the first second from which they are complete. */
-  async function ownRows(host: HostId, { fromSecond, toSecond }: Range) {
+  /**
+   * The brokers' rows in the format of Redis, in sections that together cover the range. All rows of a large host would not fit into memory.
+   * The rows of a section are valid until the next one.
+   */
+  async function* ownRows(host: HostId, range: Range): AsyncIterable<Section> {
+    const encoder = createRowEncoder();
     const pieces = new Map<number, Samples[]>();
-    let isComplete = true;
+    let { fromSecond } = range;
     let pageToken = '';
     do {
       const answer = await ask({
         hostId: host,
-        startTime: { seconds: fromSecond },
-        endTime: { seconds: toSecond, nanos: 999_000_000 },
+        startTime: { seconds: range.fromSecond },
+        endTime: { seconds: range.toSecond, nanos: 999_000_000 },
         ownRows: true,
         pageToken,
       });
-      isComplete &&= answer.complete;
-      for (const samples of samplesOf(answer.frame)) {
-        const second = Math.floor((samples.timestamps[samples.from] ?? 0) / 1000);
-        pieces.set(second, [...(pieces.get(second) ?? []), samples]);
-      }
       pageToken = answer.nextPageToken;
+      for (const samples of samplesOf(answer.frame))
+        cached(pieces, Math.floor((samples.timestamps[samples.from] ?? 0) / 1000), () => []).push(samples);
+      // The next page may have more of the last second.
+      const toSecond = pageToken === '' ? range.toSecond : ([...pieces.keys()].at(-1) ?? fromSecond) - 1;
+      const rows = new Map<number, Uint8Array>();
+      encoder.reset();
+      for (const [second, some] of pieces) if (second <= toSecond) rows.set(second, encoder.encode(some, null));
+      for (const second of rows.keys()) pieces.delete(second);
+      yield { fromSecond, toSecond, rows, isComplete: answer.complete };
+      fromSecond = toSecond + 1;
     } while (pageToken !== '');
-    const encoder = createRowEncoder();
-    const rows = new Map(Array.from(pieces, ([second, some]) => [second, encoder.encode(some, null)]));
-    // Redis may have the only copy of older rows, so they are neither compared nor deleted.
-    let oldest = toSecond + 1;
-    for (const second of rows.keys()) oldest = Math.min(oldest, second);
-    // Part of the oldest second may have left the brokers' memory.
-    return { rows, oldest: isComplete ? oldest : oldest + 1, isComplete };
   }
 
   async function storedRows(host: HostId, { fromSecond, toSecond }: Range): Promise<Map<number, string>> {
     const rows = new Map<number, string>();
-    for (let from = fromSecond; ; ) {
+    for (let from = fromSecond; from <= toSecond; ) {
       const page = await toPromise<readonly RowOfSecond[]>((done) =>
         store.range(host, from, toSecond, PAGE_SECONDS, done),
       );
       for (const { second, data } of page) rows.set(second, data);
-      const last = page.at(-1);
-      if (last === undefined) return rows;
-      from = last.second + 1;
+      from = (page.at(-1)?.second ?? toSecond) + 1;
     }
+    return rows;
   }
 
   /** @param since the brokers' oldest second, if it is known from an earlier comparison. */
   async function compare(host: HostId, range: Range, since?: number): Promise<Comparison> {
-    const [own, stored] = await Promise.all([ownRows(host, range), storedRows(host, range)]);
-    const firstSecond = own.isComplete && since !== undefined ? since : Math.max(own.oldest, since ?? 0);
+    /** For each second, null if both sides agree. */
+    const compared = new Map<number, { readonly data: Uint8Array | null; readonly isStored: boolean } | null>();
+    let oldest = range.toSecond + 1;
+    let isComplete = true;
+    for await (const own of ownRows(host, range)) {
+      isComplete &&= own.isComplete;
+      for (const second of own.rows.keys()) oldest = Math.min(oldest, second);
+      // Redis may have the only copy of older rows, so they are neither compared nor deleted.
+      const stored = await storedRows(host, { ...own, fromSecond: Math.max(own.fromSecond, since ?? oldest) });
+      for (const second of [...new Set([...own.rows.keys(), ...stored.keys()])].sort((a, b) => a - b)) {
+        const row = own.rows.get(second);
+        const data = row === undefined ? null : Buffer.from(row);
+        const isSame = data !== null && stored.get(second) === data.toString();
+        compared.set(second, isSame ? null : { data, isStored: stored.has(second) });
+      }
+    }
+    // Part of the oldest second may have left the brokers' memory.
+    const firstSecond = isComplete ? (since ?? oldest) : Math.max(oldest + 1, since ?? 0);
     const correctRows = new Map<number, Uint8Array | null>();
     const found = { missing: [] as number[], different: [] as number[], extra: [] as number[] };
-    const seconds = [...new Set([...own.rows.keys(), ...stored.keys()])].filter((second) => second >= firstSecond);
-    for (const second of seconds.sort((a, b) => a - b)) {
-      const data = own.rows.get(second) ?? null;
-      const storedData = stored.get(second);
-      if (data !== null && storedData === Buffer.from(data).toString()) continue;
-      found[data === null ? 'extra' : storedData === undefined ? 'missing' : 'different'].push(second);
-      correctRows.set(second, data);
+    const seconds = [...compared].filter(([second]) => second >= firstSecond);
+    for (const [second, difference] of seconds) {
+      if (difference === null) continue;
+      found[difference.data === null ? 'extra' : difference.isStored ? 'different' : 'missing'].push(second);
+      correctRows.set(second, difference.data);
     }
     return { host, seconds: seconds.length, firstSecond, correctRows, ...found };
   }

@@ -71,7 +71,10 @@ export class WriteRequestDraft {
     let writer = new ByteWriter();
     let rows = 0;
     for (const [{ host, definition }, samples] of this.#series) {
-      const { instance, times } = cached(hosts, host, () => ({ instance: encodeInstance(host), times: new Set() }));
+      const { instance, times } = cached(hosts, host, () => ({
+        instance: encodeInstance(host),
+        times: new Set<Millis>(),
+      }));
       const { before, after } = cached(encoded, definition, encodeLabels);
       writer.tag(1, before.length + instance.length + after.length + samples.size * SAMPLE_BYTES);
       for (const part of [before, instance, after]) writer.bytes(part);
