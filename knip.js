@@ -37,7 +37,7 @@ export default ({ production = false }) => ({
     'lab/*.{ts,tsx}!',
   ],
   ignoreDependencies: ['node-api-headers'],
-  ignoreBinaries: ['cc', 'ip', 'journalctl', 'timedatectl', 'etcd', 'setpriv', 'openssl'],
+  ignoreBinaries: ['cc', 'ip', 'journalctl', 'timedatectl', 'etcd', 'setpriv', 'openssl', 'prometheus-node-exporter'],
   // A test may import what its own file also uses.
   ignoreExportsUsedInFile: production,
   exclude: ['types'],

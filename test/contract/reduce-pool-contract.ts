@@ -60,8 +60,8 @@ export function reducePoolContract(name: string, create: () => ReducePool, faili
     };
     const { reduce } = createReader({ budget, pool: { ...pool, run } });
     const shard = { id: 0, window, series: emptyStore(), hosts: new Map() };
-    const stopped = await reduce([{ ...shard, isStopped: true }], request).catch(String);
-    assert.match(String(stopped), /shard 0 has left this broker/);
+    const stopped = await reduce([{ ...shard, isStopped: true }], request).then(() => '', String);
+    assert.match(stopped, /shard 0 has left this broker/);
     const reducing = reduce([shard], request);
     const { groups, rest } = finish(merge(request, [await reducing]));
     assert.equal([groups[0]?.key, [...(groups[0]?.values ?? [])], [...(rest?.values ?? [])]], [['h2'], [5], [3]]);
