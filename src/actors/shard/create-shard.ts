@@ -80,7 +80,6 @@ export function createShard(ports: ShardPorts): Shard {
   let storedBefore: Millis = Number.NEGATIVE_INFINITY;
   /** The samples of other programs in the last snapshot. */
   let savedSamples = 0;
-  let sweepTimer = clock.after(sweepEveryMs, sweep);
 
   const raft = ports.raft({
     apply: (entries) => entries.forEach(apply),
@@ -117,6 +116,7 @@ export function createShard(ports: ShardPorts): Shard {
     announce: (update) => proposer.announce(update),
   });
 
+  let sweepTimer = clock.after(sweepEveryMs, sweep);
   let serving = false;
   let stopped = false;
   const statusSubscription = consume(raft.statusChanges, (status) => {
