@@ -171,7 +171,7 @@ test('beyond the limit rows are refused, but other requests are still accepted',
 });
 
 test('received rows are proposed to the local replica; unreadable ones are refused', () => {
-  const rows: RowProposal = { rows: [], hosts: [{ host: 'h' as HostId, labels: { zone: 'z' } }] };
+  const rows: RowProposal = { rows: [], samples: [], hosts: [{ host: 'h' as HostId, labels: { zone: 'z' } }] };
   const raft = createFakeRaft('shard-0', [id('a')], { apply() {} });
   const proposed: RowProposal[] = [];
   const propose: Shard['propose'] = (proposal, done) => {

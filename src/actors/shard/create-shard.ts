@@ -13,7 +13,7 @@ import { nextStamp } from '../../core/trusted-time.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { LostTime } from '../../machines/host-session.ts';
 import { consume } from '../../streams/channel.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
+import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
@@ -80,6 +80,7 @@ export function createShard(ports: ShardPorts): Shard {
   let storedBefore: Millis = Number.NEGATIVE_INFINITY;
   /** The samples of other programs in the last snapshot. */
   let savedSamples = 0;
+  let sweepTimer = null as Timer | null;
 
   const raft = ports.raft({
     apply: (entries) => entries.forEach(apply),
@@ -116,7 +117,8 @@ export function createShard(ports: ShardPorts): Shard {
     announce: (update) => proposer.announce(update),
   });
 
-  let sweepTimer = clock.after(sweepEveryMs, sweep);
+  // A snapshot that was restored meanwhile has already started the timer.
+  sweepTimer ??= clock.after(sweepEveryMs, sweep);
   let serving = false;
   let stopped = false;
   const statusSubscription = consume(raft.statusChanges, (status) => {
@@ -218,7 +220,7 @@ export function createShard(ports: ShardPorts): Shard {
         ({ lastStamp, rowsApplied, samplesApplied } = parts.totals);
         appliedIndex = position;
         // Series that had ended in silence are active again, and would count against the limits.
-        sweepTimer.cancel();
+        sweepTimer?.cancel();
         sweepTimer = clock.after(sweepPauseMs, sweep);
         restored.next();
       },
@@ -310,7 +312,7 @@ export function createShard(ports: ShardPorts): Shard {
       applied.complete();
       restored.complete();
       window.takeOver(createHotWindow(ports.budget));
-      sweepTimer.cancel();
+      sweepTimer?.cancel();
       series.clear();
     },
   };
