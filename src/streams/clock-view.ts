@@ -14,6 +14,8 @@ export interface ClockViewOptions {
   readonly driftPpm?: number;
   /** Allows `leap`, which needs a list of all running timers. */
   readonly leaps?: boolean;
+  /** Makes `now` return whole milliseconds, as the real clock does. Timestamps are stored and shown as it returns them. */
+  readonly wholeMs?: boolean;
 }
 
 export interface ClockView extends Clock {
@@ -50,6 +52,7 @@ export function createClockView(base: Clock, options: ClockViewOptions = {}): Cl
 class View implements ClockView {
   readonly #base: Clock;
   readonly #turn: (run: () => void) => void;
+  readonly #wholeMs: boolean;
   #rate: number;
   #wallBegan: Millis;
   #began: Millis;
@@ -62,9 +65,11 @@ class View implements ClockView {
   readonly #held: (() => void)[] = [];
   readonly #running: Set<ViewTimer> | null;
 
-  constructor(base: Clock, { turn = (run) => run(), skewMs = 0, driftPpm = 0, leaps = false }: ClockViewOptions) {
+  constructor(base: Clock, options: ClockViewOptions) {
+    const { turn = (run) => run(), skewMs = 0, driftPpm = 0, leaps = false, wholeMs = false } = options;
     this.#base = base;
     this.#turn = turn;
+    this.#wholeMs = wholeMs;
     this.#rate = rateOf(driftPpm);
     this.#wallBegan = base.now() + skewMs;
     this.#began = base.monotonic();
@@ -73,7 +78,8 @@ class View implements ClockView {
   }
 
   now(): Millis {
-    return this.#wallBegan + this.#jumped + this.#elapsed();
+    const now = this.#wallBegan + this.#jumped + this.#elapsed();
+    return this.#wholeMs ? Math.floor(now) : now;
   }
 
   monotonic(): Millis {

@@ -27,3 +27,9 @@ export function timeRange(clock: Clock): TimeRange {
   const now = clock.now();
   return { earliestMs: now, latestMs: now };
 }
+
+/** True while a broker doubts its clock. */
+export function isInDoubt(clock: Clock): boolean {
+  const { earliestMs, latestMs } = timeRange(clock);
+  return earliestMs !== latestMs;
+}

@@ -90,6 +90,8 @@ export interface LoadReport {
   readonly lostForwarder: boolean;
   /** True while it tells the receivers of the overload by itself. */
   readonly isAnnouncing: boolean;
+  /** True while it warns of its own clock (actors/broker/checked-clock.ts). */
+  readonly doubtsClock: boolean;
 }
 
 /** Agents that report under one host's id at the same time. */

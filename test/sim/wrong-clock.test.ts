@@ -2,9 +2,13 @@
 // watchdog: 180s
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createProcessFaults } from '../../src/actors/faults/process-faults.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { hostRows } from '../support/rows.ts';
@@ -156,6 +160,63 @@ for (const skewMs of [MONTH_MS, -MONTH_MS])
     await restart(cluster, FIRST, { skewMs: 0 });
     assert.is((await readRows(cluster, 'web-1', 0)).length, rows);
   });
+
+const alerted = (cluster: World) =>
+  cluster
+    .broker(FIRST)
+    .alerts.list()
+    .alerts.map(({ hostId }) => hostId);
+
+for (const skewMs of [MONTH_MS, -MONTH_MS])
+  test(`a broker whose clock jumps by ${skewMs / DAY_MS} days blames no host, and measures again afterwards`, async () => {
+    const cluster = await start();
+    const { agent } = startAgent(cluster, 'web-1', 1);
+    const skewAfter = async (jumpMs: number) => {
+      cluster.clockOf(FIRST).jump(jumpMs);
+      await cluster.advance(limits.shard.lastSeenEveryMs + 6_000);
+      return Math.round(Math.abs((await listHosts(cluster))[0]?.clockSkewMs ?? Number.NaN) / 1000);
+    };
+    await cluster.advance(A_WHILE);
+    assert.is(await skewAfter(skewMs), 0);
+    // A difference of a minute causes no doubt.
+    assert.is(await skewAfter(60_000 - skewMs), 60);
+    agent.stop();
+  });
+
+test('an alert and the status name the broker whose clock has jumped, until it is set', async () => {
+  const cluster = await start({ brokers: 3 });
+  const wrong = cluster.broker(FIRST).view.status().leader === FIRST ? SECOND : FIRST;
+  cluster.clockOf(wrong).jump(MONTH_MS);
+  await cluster.until('it fires', () => alerted(cluster).includes(wrong), 20_000);
+  await cluster.advance(A_WHILE);
+  assert.match(cluster.warnings.join(), `alert: The clock of ${wrong} may be wrong`);
+  for (const id of cluster.ids) assert.equal(cluster.broker(id).view.status().doubtedClocks, [wrong]);
+  cluster.clockOf(wrong).jump(-MONTH_MS);
+  await cluster.until('it is over', () => !alerted(cluster).includes(wrong), 90_000);
+  assert.is(cluster.broker(FIRST).view.status().doubtedClocks, undefined);
+});
+
+test('a stop of some hours is no reason for an alert', async () => {
+  const cluster = await start();
+  await cluster.advance(A_WHILE);
+  await restart(cluster, FIRST, { skewMs: 3 * HOUR_MS });
+  assert.is(cluster.broker(FIRST).view.status().doubtedClocks, undefined);
+});
+
+test('the clock of a broker that allows faults shows whole milliseconds', () => {
+  const base = createVirtualClock({ startMs: START });
+  const ports = {
+    address: 'a',
+    random: createRandom('1'),
+    disk: createNodeDisk(),
+    freeMemory: () => 0,
+    die() {},
+    say() {},
+  };
+  const { clock } = createProcessFaults({ ...ports, clock: base });
+  base.advance(1.75);
+  assert.is(clock.now(), START + 1);
+});
 
 test('silences and recording rules go on when the clock is right again', async () => {
   const cluster = await start();

@@ -77,6 +77,7 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
       state: { brokers, events: createClusterEvents() },
       leaderlessShards: () => 0,
       overloadedBrokers: () => 0,
+      clocks: () => ({ heard: [B1], doubtedClocks: [] }),
       others: () => [],
       receivers: () => new Map(),
       outcomes: () => new Map(),

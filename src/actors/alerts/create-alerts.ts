@@ -71,6 +71,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     state,
     leaderlessShards: ports.leaderlessShards,
     overloadedBrokers: () => ports.trouble().overloaded.length,
+    clocks: () => ports.trouble(),
     others: ports.others,
     slackMs: ports.slackMs,
     receivers: documents.receivers,

@@ -13,10 +13,12 @@ import type { Clock } from '../../streams/clock.ts';
 
 /** The trouble of the brokers, as one of them sees it. Times are monotonic. */
 export interface ClusterTrouble {
-  /** The brokers that were heard lately, including this one. Both lists are sorted. */
+  /** The brokers that were heard lately, including this one. All lists are sorted. */
   readonly heard: readonly BrokerId[];
   readonly hearsMajority: boolean;
   readonly overloaded: readonly BrokerId[];
+  /** The brokers that warn that their clock may be wrong. */
+  readonly doubtedClocks: readonly BrokerId[];
   /** True if the work of some broker waits. That may be the start of an overload. */
   readonly isLagging: boolean;
   /** The last time at which a broker was telling the receivers of an overload by itself (overload-alarm.ts). */

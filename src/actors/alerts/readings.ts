@@ -18,6 +18,7 @@ import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import type { ClusterTrouble } from './excuses.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { ruleSamples, subjectSeries } from './rule-samples.ts';
 
@@ -56,6 +57,7 @@ export interface ReadingsPorts {
   /** The number of shards whose leader this broker does not know. */
   readonly leaderlessShards: () => number;
   readonly overloadedBrokers: () => number;
+  readonly clocks: () => Pick<ClusterTrouble, 'heard' | 'doubtedClocks'>;
   /** Clients of the brokers to which this one is connected. */
   readonly others: () => readonly MonitorClient[];
   /** The time to add to the timeout of a call to one of them, because the links are slow. */
@@ -165,6 +167,15 @@ export function createReadings(ports: ReadingsPorts): Readings {
     return clusterReading(Math.min(leaderless, ...answers.map(({ missingShards }) => missingShards.length)));
   }
 
+  /** A broker that is not heard has no value, so its alert stays as it is. */
+  function clockReading(): Reading {
+    const { heard, doubtedClocks } = ports.clocks();
+    return {
+      values: new Map(heard.map((id) => [id, Number(doubtedClocks.includes(id))])),
+      isGone: (subject) => ![...state.brokers.keys()].some((id) => id === subject),
+    };
+  }
+
   function receiverReading(): Reading {
     const receivers = ports.receivers();
     const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
@@ -222,6 +233,8 @@ export function createReadings(ports: ReadingsPorts): Readings {
         return hostReading(rule, ({ duplicates }) => Math.max(1, duplicates.length));
       case 'vedette.broker.down':
         return brokerReading();
+      case 'vedette.broker.clock_in_doubt':
+        return clockReading();
       case 'vedette.receiver.failing':
         return receiverReading();
       case 'vedette.cluster.elections': {

@@ -20,6 +20,8 @@ export interface CheckedClockPorts {
 export interface CheckedClock extends Clock {
   /** A new broker has no count, so it begins with the time of its cluster: that of the newest log entry. Other brokers ignore this. */
   beginWith(clusterMs: Millis): void;
+  /** True from the warning about the clock until it is trusted again. A stop of some hours causes doubt, but no warning. */
+  hasWarned(): boolean;
   stop(): void;
 }
 
@@ -32,7 +34,8 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
   let countedAt = clock.monotonic();
   /** The difference between the clock and the count that the operator was last told. */
   let toldMs = 0;
-  let tellsEnd = warn;
+  let isWarning = true;
+  const tell = (message: string): void => (isWarning ? warn : say)(message);
 
   function range(): TimeRange {
     const [now, at] = [clock.now(), clock.monotonic()];
@@ -48,12 +51,12 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
     if (Math.abs(leadMs - toldMs) <= toleranceMs) return;
     toldMs = leadMs;
     const now = new Date(clock.now()).toISOString();
-    if (leadMs === 0) return tellsEnd(`the clock is trusted again: it is ${now}`);
+    if (leadMs === 0) return tell(`the clock is trusted again: it is ${now}`);
     // A broker that was stopped for some hours is nothing to worry about.
-    tellsEnd = isStart && isAhead && leadMs < waitMs ? say : warn;
+    isWarning = !(isStart && isAhead && leadMs < waitMs);
     const difference = `${ageText(Math.abs(leadMs))} ${isAhead ? 'later' : 'earlier'} than this broker expected`;
     const advice = isStart && isAhead ? 'Unless the broker was stopped for that long' : 'If that is wrong';
-    tellsEnd(
+    tell(
       `the clock says ${now}, which is ${difference}. ${advice}, set the clock. ` +
         `Retention goes by the earlier time until the clock is back, or has stayed like this for ${ageText(waitMs)}`,
     );
@@ -77,6 +80,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
       check(true);
       clockFile.write(time);
     },
+    hasWarned: () => toldMs !== 0 && isWarning,
     stop: () => saving.cancel(),
   };
 }

@@ -249,6 +249,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     queue: rowQueue,
     sessions: () => ingest.trouble,
     isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
+    doubtsClock: () => clock.hasWarned(),
     heartbeatMs: () => control.config['agents.heartbeatMs'],
     clock,
     inspector,
@@ -288,6 +289,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     lostDisks,
     links: links.status,
     overloaded: () => overload.trouble().overloaded,
+    doubtedClocks: () => overload.trouble().doubtedClocks,
   });
   const admin = createAdminService({
     control,

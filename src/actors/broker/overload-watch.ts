@@ -38,6 +38,8 @@ export interface OverloadWatchPorts {
   readonly sessions: () => Ingest['trouble'];
   /** True while this broker tells the receivers of the overload by itself (alerts/unrecorded-alarm.ts). */
   readonly isAnnouncing: () => boolean;
+  /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
+  readonly doubtsClock: () => boolean;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly clock: Clock;
@@ -120,6 +122,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       losesAgents: waitMs >= limits.agent.connectTimeoutMs || at - endedAt < 2 * reconnectMs,
       lostForwarder: at - lostAt < reconnectMs,
       isAnnouncing: ports.isAnnouncing(),
+      doubtsClock: ports.doubtsClock(),
     };
   }
 
@@ -223,6 +226,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
         heard: [...heard.keys()].sort(),
         hearsMajority: isMajority(heard.size),
         overloaded: where(isOverloaded),
+        doubtedClocks: where((report) => report.doubtsClock),
         isLagging: where(isBehind).length > 0,
         announcedAt,
         overloadedAt,

@@ -38,6 +38,7 @@ export interface ClusterViewPorts {
   readonly lostDisks: Pick<LostDisks, 'uncertainOf'>;
   readonly links: () => LinkStatus[];
   readonly overloaded: () => readonly BrokerId[];
+  readonly doubtedClocks: () => readonly BrokerId[];
 }
 
 const EVENTS_SHOWN = 20;
@@ -56,6 +57,7 @@ export function createClusterView({
   lostDisks,
   links,
   overloaded,
+  doubtedClocks,
 }: ClusterViewPorts): ClusterView {
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
@@ -114,6 +116,7 @@ export function createClusterView({
     status() {
       const { term, leader } = control.raft.status;
       const overloadedIds = [...overloaded()];
+      const doubtedIds = [...doubtedClocks()];
       const expires = certificateExpiresMs();
       return {
         clusterId: directory.clusterId,
@@ -134,6 +137,7 @@ export function createClusterView({
           };
         }),
         ...(overloadedIds.length === 0 ? {} : { overloaded: overloadedIds }),
+        ...(doubtedIds.length === 0 ? {} : { doubtedClocks: doubtedIds }),
         storage: storage(),
         events: events()
           .filter(({ kind }) => kind === 'cluster')

@@ -41,7 +41,7 @@ export function createProcessFaults(ports: {
   readonly say: (message: string) => void;
 }): ProcessFaults {
   const { address, say } = ports;
-  const clock = createClockView(ports.clock, { leaps: true });
+  const clock = createClockView(ports.clock, { leaps: true, wholeMs: true });
   const links = createLinkFaults(clock, ports.random.fork('links'));
   const disks = createDiskFaults();
   const memory = createMemoryFaults();

@@ -13,7 +13,7 @@ import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
 import { type ReportSessionEffect, reportSessionMachine } from '../../machines/report-session.ts';
 import { consume } from '../../streams/channel.ts';
-import type { Clock } from '../../streams/clock.ts';
+import { type Clock, isInDoubt } from '../../streams/clock.ts';
 import type { HostHeartbeat, HostDuplicate } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine } from '../../streams/run-machine.ts';
@@ -98,6 +98,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   let heartbeatAt: Millis = Number.POSITIVE_INFINITY;
   /** The time at which the stream was first paused since the last heartbeat. */
   let pausedAt: Millis = Number.POSITIVE_INFINITY;
+  /** How far the agent's clock is ahead. */
+  let skewMs: Millis = 0;
   let waitingBytes = 0;
   /** Requests that have arrived, but wait for their turn. */
   let queuedRequests = 0;
@@ -191,12 +193,14 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     // If the agent gives no bound, only the waiting at this broker is known.
     const earliestMs = serverTimeMs || clock.now() - Math.max(ports.recentWaitMs(), heartbeatAt - pausedAt);
     const skew = sentAtMs ? Math.round(clockSkew(sentAtMs, earliestMs, clock.now())) : 0;
+    // A broker that doubts its own clock may clear a host, but not blame it.
+    if (Math.abs(skew) <= Math.abs(skewMs) || !isInDoubt(clock)) skewMs = skew;
     pausedAt = isPaused() ? heartbeatAt : Number.POSITIVE_INFINITY;
     const sessionHost = greeting.hostId ?? '';
     for (const id of sessionHost === '' ? (hostIds ?? []) : [sessionHost, ...(hostIds ?? [])]) {
       const host = parseReportedHostId(id, 'heartbeat.host_ids');
       checkHost(host);
-      noteBeat(host, skew, greeting);
+      noteBeat(host, skewMs, greeting);
     }
     answer({ serverTimeMs: clock.now(), echoSentAtMs: sentAtMs ?? 0 });
   }

@@ -35,7 +35,12 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${movesLine(shards)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
+}
+
+function clocksLine({ doubtedClocks = [] }: ClusterStatus): string {
+  if (doubtedClocks.length === 0) return '';
+  return paint('yellow', `check the clock of ${doubtedClocks.join(', ')}: if it is wrong, set it within a day\n`);
 }
 
 function overloadLine({ overloaded = [] }: ClusterStatus): string {

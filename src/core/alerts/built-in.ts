@@ -8,6 +8,7 @@ export const BUILT_IN_METRICS = [
   'vedette.host.clock_skew',
   'vedette.host.agents',
   'vedette.broker.down',
+  'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
   'vedette.cluster.elections',
   'vedette.cluster.leaderless_shards',
@@ -102,6 +103,12 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     for: '1m',
     message: 'Broker {host} does not answer',
     why: 'The cluster works without it, but tolerates one failure less.',
+  },
+  'broker-clock-in-doubt': {
+    metric: 'vedette.broker.clock_in_doubt',
+    threshold: 0.5,
+    message: 'The clock of broker {host} may be wrong: check it within a day',
+    why: 'It has jumped, or the broker was stopped for long. If it is wrong, set it: after a day the broker believes it, and removes the history that has expired by it. If it is right, this alert ends by then.',
   },
   [OVERLOAD_RULE]: {
     metric: OVERLOAD_METRIC,

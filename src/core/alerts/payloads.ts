@@ -59,7 +59,8 @@ function linkOf({ dashboard }: Receiver, { subject, rule, firedMs }: NotifiedAle
   if (dashboard === '') return '';
   // The subject of a query without `instance` is a set of labels, such as zone=eu.
   if (rule === 'receiver-failing' || subject.includes('=')) return `${dashboard}/alerts`;
-  if (subject === 'cluster' || rule === 'broker-down') return `${dashboard}/cluster`;
+  if (subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt')
+    return `${dashboard}/cluster`;
   const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
   return `${dashboard}/hosts/${encodeURIComponent(subject)}?from=${from}&to=${to}`;
 }

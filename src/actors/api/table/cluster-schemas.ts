@@ -62,6 +62,10 @@ const ClusterStatus = z.object({
     .array(text)
     .exactOptional()
     .describe('The brokers whose work keeps waiting for the processor. Missing if there are none.'),
+  doubtedClocks: z
+    .array(text)
+    .exactOptional()
+    .describe('The brokers that warn that their clock may be wrong. Missing if there are none.'),
   storage: StorageStatus.describe('The storage of the broker that responds.'),
   events: z
     .array(z.object({ atMs: time, subject: text, state: text, message: text }))

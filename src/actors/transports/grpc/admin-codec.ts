@@ -20,11 +20,12 @@ const MEMBERSHIPS = ['joining', 'away', 'leaving'] as const;
 export function adminAnswers(admin: AdminService) {
   return {
     getStatus: async (): Promise<vedette.v1.IClusterStatus> => {
-      const { brokers, shards, events, overloaded = [], formats, ...rest } = admin.status();
+      const { brokers, shards, events, overloaded = [], doubtedClocks = [], formats, ...rest } = admin.status();
       return {
         ...rest,
         events: [...events],
         overloaded: [...overloaded],
+        doubtedClocks: [...doubtedClocks],
         ...(formats && {
           formats: { enabled: [...formats.enabled], pending: [...formats.pending], obstacles: [...formats.obstacles] },
         }),
@@ -103,6 +104,7 @@ export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus
       ...(moving ? { moving: { to: moving.to ?? [], from: moving.from ?? [], fetching: moving.fetching ?? [] } } : {}),
     })),
     ...(status.overloaded.length === 0 ? {} : { overloaded: status.overloaded }),
+    ...(status.doubtedClocks.length === 0 ? {} : { doubtedClocks: status.doubtedClocks }),
     storage: storageFromProto(status.storage),
     events: status.events.map(({ atMs, subject, state, message }) => ({
       atMs: atMs ?? 0,

@@ -142,6 +142,7 @@ export function decodePeerMessage(
           losesAgents: load.losesAgents === true,
           lostForwarder: load.lostForwarder === true,
           isAnnouncing: load.isAnnouncing === true,
+          doubtsClock: load.doubtsClock === true,
         },
       }),
     };
