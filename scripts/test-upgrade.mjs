@@ -10,7 +10,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { startSending } from './upgrade-samples.mjs';
+import { INSTANCES, startSending } from './upgrade-samples.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const work = mkdtempSync(join(tmpdir(), 'vedette-upgrade-'));
@@ -189,7 +189,7 @@ const written = await samples.check(DASHBOARD);
 
 const { hosts } = await getJson(DASHBOARD, '/api/v1/hosts');
 // One of the synthetic hosts fails now and then.
-const steady = hosts.filter(({ hostId }) => hostId !== 'web-2' && hostId !== AGENT);
+const steady = hosts.filter(({ hostId }) => hostId !== 'web-2' && hostId !== AGENT && !INSTANCES.includes(hostId));
 const results = await Promise.all(steady.map(({ hostId }) => missing(hostId)));
 const rows = results.reduce((sum, result) => sum + result.rows, 0);
 const lost = results.reduce((sum, result) => sum + result.missing, 0);

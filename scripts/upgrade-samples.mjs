@@ -2,7 +2,7 @@
 // one that is refused as wrong. Afterwards it reads every sample back.
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const INSTANCES = ['exporter-1:9100', 'exporter-2:9100', 'exporter-3:9100'];
+export const INSTANCES = ['exporter-1:9100', 'exporter-2:9100', 'exporter-3:9100'];
 const SERIES_EACH = 20;
 const EVERY_MS = 500;
 const METRIC = 'upgrade_sample';
