@@ -25,6 +25,7 @@ const clock = createRealClock();
 const HEAVY = Array(30).fill('quantile_over_time(0.5, vector(time() % 977)[5h:1s])').join(' + ');
 const RANGE = { start: '1000000', end: '1010000', step: '1' };
 let received = 0;
+let isFrozen = false;
 
 const promql = createPromql({ clock } as unknown as PromqlPorts);
 const api = createPrometheusApi(promql, clock, () => ({}) as RuleSources);
@@ -32,7 +33,7 @@ const service: Pick<MonitorService, 'prometheus' | 'listBrokers'> = {
   listBrokers: async () => ({ brokers: [{ state: 'up' }] }),
   prometheus(request, { signal }) {
     received++;
-    return api(request, signal);
+    return isFrozen ? new Promise(() => {}) : api(request, signal);
   },
 };
 const base = await freePortBase(2);
@@ -49,7 +50,7 @@ const brokers = await Promise.all(
 );
 const clients = createMonitorClients();
 const pool = createBrokerPool({ seeds, clients: clients.get, clock, random: createRandom('limits') });
-const dashboard = await startHttpServer({ address: '127.0.0.1:0', routes: prometheusRoutes(pool) });
+const dashboard = await startHttpServer({ address: '127.0.0.1:0', routes: prometheusRoutes(pool, clock) });
 
 async function ask(parameters: Record<string, string>, signal: AbortSignal | null = null) {
   const body = new URLSearchParams({ ...RANGE, ...parameters });
@@ -61,6 +62,7 @@ async function ask(parameters: Record<string, string>, signal: AbortSignal | nul
 
 test.before.each(() => {
   received = 0;
+  isFrozen = false;
 });
 
 test('a query ends at its timeout as in Prometheus, and no other broker is asked', async () => {
@@ -72,6 +74,22 @@ test('a query ends at its timeout as in Prometheus, and no other broker is asked
     errorType: 'bad_data',
     error: 'invalid parameter "timeout": cannot parse "soon" to a valid duration',
   });
+});
+
+test('a timeout must be positive', async () => {
+  for (const timeout of ['0', '-1'])
+    assert.equal(await ask({ query: '1', timeout }), {
+      status: 400,
+      errorType: 'bad_data',
+      error: `invalid parameter "timeout": "${timeout}" must be at least 1ms`,
+    });
+});
+
+test('if the brokers are frozen, the dashboard ends the query itself', async () => {
+  isFrozen = true;
+  const { status, errorType, error } = await ask({ query: '1', timeout: '10ms' });
+  assert.equal([status, errorType], [503, 'timeout']);
+  assert.match(error ?? '', /^query timed out after 10 ?ms: no broker answered in time$/);
 });
 
 test('while heavy queries fill the queue, rules are evaluated; when their callers leave, the next query runs', async () => {

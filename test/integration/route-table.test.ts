@@ -126,7 +126,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('GET /api/v1/alerts/rules/{name}', { params });
   await call('POST /api/v1/alerts/test', { body: { metric: METRIC, threshold: 0, since: '5m' } });
   await call('POST /api/v1/silences', { body: silence });
-  await call('PUT /api/v1/silences/{name}', { params, body: { rules: ['own'], for: '1h' } });
+  await call('PUT /api/v1/silences/{id}', { params: { id: params.name }, body: { rules: ['own'], for: '1h' } });
   await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
   await call('GET /api/v1/recording-rules/{name}', { params });
   await until('an alert is active', async () => (await call('GET /api/v1/alerts')).alerts.length > 0, 30_000);
@@ -134,8 +134,9 @@ async function manageAlerts({ call }: Client): Promise<void> {
     await call(`GET /api/v1/${list}`);
   await call('GET /prometheus/api/v1/rules');
   await call('GET /prometheus/api/v1/alerts');
-  for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
+  for (const list of ['alerts/receivers', 'alerts/rules', 'recording-rules'] as const)
     await call(`DELETE /api/v1/${list}/{name}`, { params });
+  await call('DELETE /api/v1/silences/{id}', { params: { id: params.name } });
 }
 
 async function speakProtocols({ server, call, post, form }: Client): Promise<void> {

@@ -45,6 +45,7 @@ test('a leader with a full disk hands over; tokens are revoked and silences set 
   world.diskFaults(full).inject({ kind: 'full' });
   await world.advance(1_500);
   assert.deepEqual(leads(world, full), []);
+  for (const at of world.ids) assert.deepEqual(world.broker(at).admin.status().fullDisks, [full]);
 
   await revokeEverywhere(world);
   for (const at of world.ids) {

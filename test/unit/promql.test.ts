@@ -78,6 +78,7 @@ test('a query that could not end in time is refused before it starts, but panels
     [`x{${'a=~"(a.){999}",'.repeat(100)}}`, /instructions; at most 40000/],
     [`label_replace(vector(1), "a", "", "", "(?i)${'[B-\\\\x{1e942}]'.repeat(100)}")`, /instructions; at most 8000/],
     [`${'-'.repeat(2_500)}x`, /more than 600 levels/],
+    [`${'('.repeat(5_000)}1${')'.repeat(5_000)}`, /more than 600 levels/],
   ] as const;
   for (const [text, message] of table) assert.throws(() => query(text, 10_000_000, 1_000), message);
   const [month, step] = [30 * 86_400_000, 3_600_000];

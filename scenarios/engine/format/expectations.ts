@@ -173,7 +173,7 @@ export const expectation: Codec<Expectation> = {
     if (second !== undefined)
       throw new FieldError([...path, second], `needs its own item in the list; this item is ${name}`);
     const parts = Object.entries(value).map(([key, setting]) =>
-      setting === true ? key : `${key}: ${String(setting)}`,
+      setting === true ? key : `${key}: ${Array.isArray(setting) && setting.length === 0 ? '[]' : String(setting)}`,
     );
     return { expect: name, ...shapes[name].read(value, path), text: parts.join(', ') } as Expectation;
   },

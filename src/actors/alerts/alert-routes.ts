@@ -51,10 +51,8 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     }),
     route('GET /api/v1/silences', () => ({ silences: alerts.silences() })),
     route('POST /api/v1/silences', ({ body }) => putSilence(null, body)),
-    route('PUT /api/v1/silences/{name}', ({ params, body }) => putSilence(params.name, body)),
-    route('DELETE /api/v1/silences/{name}', ({ params: { name: id } }) =>
-      alerts.deleteSilence(id).then(() => ({ id })),
-    ),
+    route('PUT /api/v1/silences/{id}', ({ params, body }) => putSilence(params.id, body)),
+    route('DELETE /api/v1/silences/{id}', ({ params: { id } }) => alerts.deleteSilence(id).then(() => ({ id }))),
   ];
 }
 

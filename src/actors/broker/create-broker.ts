@@ -283,6 +283,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     layouts,
     claimOf: (shard) => leads.claimOf(shard),
     storage: storage.status,
+    isDiskFull: raft.isDiskFull,
     events: clusterEvents.all,
     retention: ports.history?.retention ?? null,
     certificateExpiresMs: ports.certificateExpiresMs ?? (() => null),

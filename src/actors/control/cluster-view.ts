@@ -30,6 +30,7 @@ export interface ClusterViewPorts {
   readonly directory: Directory;
   readonly layouts: Pick<Layouts, 'current'>;
   readonly storage: () => ClusterStatus['storage'];
+  readonly isDiskFull: (broker: BrokerId) => boolean;
   readonly events: () => readonly AgreedEvent[];
   readonly retention: Retention | null;
   readonly certificateExpiresMs: () => Millis | null;
@@ -50,6 +51,7 @@ export function createClusterView({
   directory,
   layouts,
   storage,
+  isDiskFull,
   events,
   retention,
   certificateExpiresMs,
@@ -118,6 +120,7 @@ export function createClusterView({
       const overloadedIds = [...overloaded()];
       const doubtedIds = [...doubtedClocks()];
       const expires = certificateExpiresMs();
+      const fullDisks = directory.brokers.map(({ id }) => id).filter(isDiskFull);
       return {
         clusterId: directory.clusterId,
         term,
@@ -143,6 +146,7 @@ export function createClusterView({
           .filter(({ kind }) => kind === 'cluster')
           .slice(-EVENTS_SHOWN)
           .map(({ atMs, subject, state, message }) => ({ atMs, subject, state, message })),
+        ...(fullDisks.length === 0 ? {} : { fullDisks }),
         ringVersion: layouts.current.version,
         formats: formats(),
         ...(retention === null

@@ -44,6 +44,8 @@ export interface BrokerHeartbeats {
   linkState(leader: BrokerId, group: GroupId, term: Term, heardAt: Millis): LinkState;
   /** The longest round trip to another broker; about 0 on a quick network. */
   roundTripMs(): Millis;
+  /** True if a peer is heard, and says that its disk is full. */
+  isFull(peer: BrokerId): boolean;
   stop(): void;
 }
 
@@ -341,6 +343,10 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
       };
     },
     roundTripMs: () => longestRoundTripMs,
+    isFull(peer) {
+      const state = peers.get(peer);
+      return state !== undefined && state.isHeard && state.isFull;
+    },
     stop() {
       stopped = true;
       timer.cancel();

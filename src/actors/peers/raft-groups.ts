@@ -27,6 +27,8 @@ export interface RaftGroups {
   peerClosed(peer: BrokerId): void;
   /** The longest round trip to another broker; about 0 on a quick network. Timeouts of requests between brokers grow with it. */
   readonly roundTripMs: () => Millis;
+  /** True if the disk of a broker has no space for proposals, as far as this broker knows. */
+  readonly isDiskFull: (broker: BrokerId) => boolean;
   /** Stops the routing and the heartbeats, but not the groups. */
   stop(): void;
 }
@@ -161,6 +163,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
       for (const group of groups.values()) group.peerClosed(peer);
     },
     roundTripMs: () => heartbeats.roundTripMs(),
+    isDiskFull: (broker) => (broker === self ? log.full : heartbeats.isFull(broker)),
     stop() {
       receiving.unsubscribe();
       byGroup.stop();

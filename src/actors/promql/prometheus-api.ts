@@ -159,8 +159,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
         signal,
       });
     const read = Object.hasOwn(reading, path) ? reading[path] : undefined;
-    // As in Prometheus, only queries have the parameter `timeout`.
-    const timeoutMs = path === 'query' || path === 'query_range' ? durationFrom(parameters, 'timeout') : null;
+    const timeoutMs = timeoutFrom(path, parameters);
     if (read !== undefined) return promql.run((warnings) => read(parameters, warnings), { signal, timeoutMs });
     const other = Object.hasOwn(others, path) ? others[path] : undefined;
     if (other === undefined) throw new VedetteError('NOT_FOUND', `/prometheus/api/v1/${path} is not supported`);
@@ -236,6 +235,15 @@ function durationFrom(parameters: URLSearchParams, name: string): Millis | null 
   const ms = Math.round(promqlDuration(text) ?? Number(text) * 1000);
   if (!Number.isFinite(ms)) throw notDuration(name, text);
   return ms;
+}
+
+/** The time that a call may take. As in Prometheus, only queries have the parameter `timeout`. */
+export function timeoutFrom(path: string, parameters: URLSearchParams): Millis {
+  const { deadlineMs } = limits.promql;
+  const asked = path === 'query' || path === 'query_range' ? durationFrom(parameters, 'timeout') : null;
+  if (asked === null || asked > 0) return Math.min(asked ?? deadlineMs, deadlineMs);
+  const text = JSON.stringify(parameters.get('timeout'));
+  throw invalidArgument('timeout', `invalid parameter "timeout": ${text} must be at least 1ms`);
 }
 
 function rangeFrom(parameters: URLSearchParams) {

@@ -1,23 +1,36 @@
 // The routes below /prometheus/api/v1, on the dashboard and on every broker.
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { durationText } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { withDeadline } from '../../streams/run-work.ts';
 import { reply, type Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
-import { errorJson } from './prometheus-api.ts';
+import { errorJson, timeoutFrom } from './prometheus-api.ts';
 import { relayRoute } from '../api/route.ts';
 import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
 import { fillPath } from '../api/http-path.ts';
 
 const PREFIX = '/prometheus/api/v1/';
 
-export function prometheusRoutes(pool: QueryPool): Route[] {
+export function prometheusRoutes(pool: QueryPool, clock: Clock): Route[] {
   async function ask(path: string, parameters: URLSearchParams, signal?: AbortSignal): Promise<unknown> {
     try {
-      const { status, body } = await pool.call(
-        (client, deadlineMs, cancelled) =>
-          client.prometheus({ path, parameters: parameters.toString() }, { deadlineMs, signal: cancelled }),
-        limits.promql.callTimeoutFactor,
-        { signal, hedges: false },
+      const limitMs = timeoutFrom(path, parameters);
+      const timedOut = () =>
+        new VedetteError(
+          'DEADLINE_EXCEEDED',
+          `query timed out after ${durationText(limitMs)}: no broker answered in time`,
+        );
+      // A broker ends the query itself, with better advice, but not if it is frozen or cut off.
+      const deadline = { timeoutMs: limitMs + limits.promql.answerGraceMs, timedOut, signal };
+      const { status, body } = await withDeadline(clock, deadline, (ended) =>
+        pool.call(
+          (client, deadlineMs, cancelled) =>
+            client.prometheus({ path, parameters: parameters.toString() }, { deadlineMs, signal: cancelled }),
+          limits.promql.callTimeoutFactor,
+          { signal: ended, hedges: false },
+        ),
       );
       return reply({ status, body });
     } catch (error) {

@@ -9,5 +9,5 @@ import type { QueryPool } from '../api/query-client.ts';
 export const queryRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   ...hostMetricsRoutes(pool, clock),
   ...aggregateRoutes(pool, clock),
-  ...prometheusRoutes(pool),
+  ...prometheusRoutes(pool, clock),
 ];

@@ -215,7 +215,7 @@ async function unsilence(values: Values, [id, extra]: readonly string[]): Promis
       'vedette alerts unsilence takes the id of a silence; vedette alerts silences lists them',
     );
   const ask = await findBrokers(values);
-  const answer = await ask('DELETE /api/v1/silences/{name}', { params: { name: id } });
+  const answer = await ask('DELETE /api/v1/silences/{id}', { params: { id } });
   print(values.switch('json') ? jsonLine(answer) : `the silence ${id} has ended\n`);
   return 0;
 }

@@ -35,7 +35,7 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
 }
 
 function clocksLine({ doubtedClocks = [] }: ClusterStatus): string {
@@ -50,6 +50,12 @@ function overloadLine({ overloaded = [] }: ClusterStatus): string {
 function formatsLine({ formats }: ClusterStatus): string {
   if (formats === undefined || formats.obstacles.length === 0) return '';
   return paint('yellow', `new formats (${formats.pending.join(', ')}) are off: ${formats.obstacles.join('; ')}\n`);
+}
+
+function fullDisksLine({ fullDisks = [] }: ClusterStatus): string {
+  if (fullDisks.length === 0) return '';
+  const names = fullDisks.join(', ');
+  return paint('yellow', `the disk is full (${names}): such a broker hands over what it leads; free some space\n`);
 }
 
 function expiryLine({ certificateExpiresMs = Number.POSITIVE_INFINITY }: ClusterStatus): string {

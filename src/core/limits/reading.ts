@@ -179,6 +179,8 @@ export const promql = {
   /** A query that takes longer is ended. Calls for PromQL wait a little longer: `callTimeoutFactor` times the usual timeout. */
   deadlineMs: 30_000,
   callTimeoutFactor: 16,
+  /** A route waits this much longer than the query may take, so that the broker's own answer has time to arrive. */
+  answerGraceMs: 1_000,
   /**
    * Queries that a broker evaluates at the same time. More wait, and beyond `waitingMax` they are refused with RESOURCE_EXHAUSTED. Rules have
    * a queue of their own, with the same limits.

@@ -9,7 +9,7 @@ import { checkTypes } from './check.ts';
 import { isFunction, UNSUPPORTED_FUNCTIONS } from './functions.ts';
 import type { Expr } from './syntax.ts';
 import { createReader, onlyChild, type QueryTimes } from './read-tree.ts';
-import { promqlError, unsupported } from './syntax-errors.ts';
+import { promqlError, tooDeep, unsupported } from './syntax-errors.ts';
 
 const { lengthMax } = limits.promql;
 
@@ -61,6 +61,8 @@ function* parseStrictly(text: string, readable: string): Work<Tree> {
     return yield* treeOf(strictParser.startParse(readable));
   } catch (error) {
     const at = Number(/\d+$/.exec(describeError(error))?.[0] ?? 0);
+    // The parser gives up at some thousand levels, before the reader can count them.
+    if (openParentheses(readable.slice(0, at)) > limits.promql.depthMax) throw tooDeep(text, { from: at });
     (yield* treeOf(parser.startParse(readable.slice(0, at + REREAD)))).iterate({
       enter: ({ type, from, to }) => {
         if (type.isError) throw syntaxError(text, from, to);
@@ -68,6 +70,11 @@ function* parseStrictly(text: string, readable: string): Work<Tree> {
     });
     throw syntaxError(text, at, at);
   }
+}
+
+function openParentheses(text: string): number {
+  const code = text.replace(UNREADABLE, '');
+  return code.split('(').length - code.split(')').length;
 }
 
 function syntaxError(text: string, from: number, to: number): VedetteError {

@@ -7,7 +7,7 @@ import { mapped, type Work } from '../work.ts';
 import { promqlNumber, unquote } from './literals.ts';
 import type { Binary, Expr, Matcher, Matching, SourceRange, Selector, Shift, Subquery } from './syntax.ts';
 import { COMPARISONS, SET_OPERATORS } from './syntax.ts';
-import { promqlError, unsupported } from './syntax-errors.ts';
+import { promqlError, tooDeep, unsupported } from './syntax-errors.ts';
 
 type Node = ReturnType<typeof parser.parse>['topNode'];
 
@@ -201,9 +201,7 @@ export function createReader(text: string, times: QueryTimes) {
   let depth = 0;
 
   function* read(node: Node): Work<Expr> {
-    const { depthMax } = limits.promql;
-    if (++depth > depthMax)
-      throw fail(node, `the query has more than ${depthMax} levels of operators and parentheses: split it up`);
+    if (++depth > limits.promql.depthMax) throw tooDeep(text, node);
     const expr = yield* readNode(node);
     depth--;
     yield 500;

@@ -1,4 +1,5 @@
 import { invalidArgument, VedetteError } from '../errors.ts';
+import { limits } from '../limits.ts';
 import type { SourceRange } from './syntax.ts';
 
 /** `1:5`, the line and column, as Prometheus writes them. */
@@ -14,3 +15,10 @@ export const unsupported = (what: string, reason = ''): VedetteError =>
   new VedetteError('UNIMPLEMENTED', `${what} is not supported${reason === '' ? '' : `: ${reason}`}`, {
     field: 'query',
   });
+
+export const tooDeep = (text: string, place: Pick<SourceRange, 'from'>): VedetteError =>
+  promqlError(
+    text,
+    place,
+    `the query has more than ${limits.promql.depthMax} levels of operators and parentheses: split it up`,
+  );

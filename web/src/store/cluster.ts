@@ -97,11 +97,16 @@ async function ask(): Promise<ClusterHealth> {
 
 async function watch(): Promise<void> {
   let before = unknown;
+  let timer: ReturnType<typeof setTimeout> | undefined;
   for (;;) {
     const askedAt = Date.now();
-    const timer = setTimeout(() => setSlow(true), SLOW_MS);
+    timer ??= setTimeout(() => setSlow(true), SLOW_MS);
     const health = await ask();
-    clearTimeout(timer);
+    // The wait goes on if no broker answered: a request to frozen brokers fails just before it would count as slow.
+    if (health.state !== 'silent') {
+      clearTimeout(timer);
+      timer = undefined;
+    }
     // A request that fails does not show that the brokers are quick.
     if (answeredAt >= askedAt) setSlow(Date.now() - askedAt >= SLOW_MS);
     // A problem is shown only if the next request confirms it, because elections take just a fraction of a second.

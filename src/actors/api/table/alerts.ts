@@ -6,7 +6,7 @@ const change = { at: 'forwarded', access: 'admin' } as const;
 const save = { ...change, isParsedByHandler: true } as const;
 const ofRule = { params: { name: 'The name of the rule.' } } as const;
 const ofReceiver = { params: { name: 'The name of the receiver.' } } as const;
-const ofSilence = { params: { name: 'The id of the silence.' } } as const;
+const ofSilence = { params: { id: 'The id of the silence.' } } as const;
 const ofRecording = { params: { name: 'The name of the metric that the rule records.' } } as const;
 
 export const alerts = {
@@ -70,14 +70,14 @@ export const alerts = {
     answer: 'SavedSilence',
     ifOutcomeUnknown: '"vedette alerts silences" shows whether the silence was created',
   },
-  'PUT /api/v1/silences/{name}': {
+  'PUT /api/v1/silences/{id}': {
     summary: 'Saves a silence under an id.',
     ...save,
     ...ofSilence,
     body: 'NewSilence',
     answer: 'SavedSilence',
   },
-  'DELETE /api/v1/silences/{name}': { summary: 'Ends a silence.', ...change, ...ofSilence, answer: 'DeletedId' },
+  'DELETE /api/v1/silences/{id}': { summary: 'Ends a silence.', ...change, ...ofSilence, answer: 'DeletedId' },
 
   'GET /api/v1/recording-rules': { summary: 'Lists the recording rules.', ...read, answer: 'RecordingRuleList' },
   'GET /api/v1/recording-rules/{name}': {

@@ -70,6 +70,7 @@ const ClusterStatus = z.object({
   events: z
     .array(z.object({ atMs: time, subject: text, state: text, message: text }))
     .describe('Recent events of the brokers, oldest first.'),
+  fullDisks: z.array(text).exactOptional().describe('The brokers whose disk is full. Missing if there are none.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
   formats: z
     .object({

@@ -20,9 +20,19 @@ const MEMBERSHIPS = ['joining', 'away', 'leaving'] as const;
 export function adminAnswers(admin: AdminService) {
   return {
     getStatus: async (): Promise<vedette.v1.IClusterStatus> => {
-      const { brokers, shards, events, overloaded = [], doubtedClocks = [], formats, ...rest } = admin.status();
+      const {
+        brokers,
+        shards,
+        events,
+        overloaded = [],
+        doubtedClocks = [],
+        fullDisks = [],
+        formats,
+        ...rest
+      } = admin.status();
       return {
         ...rest,
+        fullDisks: [...fullDisks],
         events: [...events],
         overloaded: [...overloaded],
         doubtedClocks: [...doubtedClocks],
@@ -92,6 +102,7 @@ function movingToProto({ to, from, fetching }: ShardMove): vedette.v1.IShardMove
 export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus {
   return {
     clusterId: status.clusterId || null,
+    ...(status.fullDisks.length === 0 ? {} : { fullDisks: status.fullDisks }),
     term: status.term,
     leader: status.leader || null,
     brokers: status.brokers.map(brokerFromProto),

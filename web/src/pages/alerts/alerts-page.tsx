@@ -32,8 +32,7 @@ function Alerts() {
   const silencesOf = ({ hostId, rule }: Alert) =>
     data.silences().filter(({ hosts, rules }) => hosts.join() === hostId && [rule, ''].includes(rules.join()));
   async function endSilences(alert: Alert): Promise<void> {
-    for (const { id } of silencesOf(alert))
-      await data.change('DELETE /api/v1/silences/{name}', { params: { name: id } });
+    for (const { id } of silencesOf(alert)) await data.change('DELETE /api/v1/silences/{id}', { params: { id } });
   }
 
   const silencedUntil = () =>

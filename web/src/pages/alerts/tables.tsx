@@ -159,7 +159,7 @@ export function Silences(props: { data: AlertsData }) {
               class="plain"
               {...onlyAdmin()}
               aria-label={`End the silence of ${all(hosts, 'all hosts')}`}
-              onClick={() => void props.data.change('DELETE /api/v1/silences/{name}', { params: { name: id } })}
+              onClick={() => void props.data.change('DELETE /api/v1/silences/{id}', { params: { id } })}
             >
               ×
             </button>
