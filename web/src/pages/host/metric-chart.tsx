@@ -9,7 +9,7 @@ import type { Table } from '../../store/host-rows.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { marksOfMetric } from './alert-marks.ts';
 import { metricLines, type MetricFacts, metricScale } from './metric-lines.ts';
-import { askMetric, type PastRange, pastRange } from './past.ts';
+import { askFacts, askMetric, type PastRange, pastRange } from './past.ts';
 
 /** The shortest step of a chart, in seconds. A live chart requests new values once per step. */
 const STEP = 5;
@@ -39,14 +39,20 @@ async function askAnswer(hostId: string, name: string, isCounter: boolean, asked
 export function MetricChart(props: {
   hostId: string;
   name: string;
-  facts: MetricFacts;
+  /** True if its name shows that it is a counter, whatever its kind says. */
+  isTotal: boolean;
   view: TimeView;
-  onAlert: () => void;
+  onAlert: (fn: 'rate' | 'avg') => void;
 }) {
   let place!: HTMLDivElement;
   const [isVisible, setVisible] = createSignal(false);
   const [answer, setAnswer] = createSignal<Answer | null>(null);
   const [problem, setProblem] = createSignal('');
+  const [reported, setReported] = createSignal<MetricFacts | null>(null);
+  const facts = (): MetricFacts => ({
+    unit: reported()?.unit ?? '',
+    isCounter: props.isTotal || reported()?.isCounter === true,
+  });
 
   onMount(() =>
     watchVisible(place, (visible) => {
@@ -74,7 +80,9 @@ export function MetricChart(props: {
       asked = neededRange();
       if (asked === null) break;
       try {
-        setAnswer(await askAnswer(props.hostId, props.name, props.facts.isCounter, asked));
+        if (reported() === null) setReported(await askFacts(props.hostId, props.name, asked));
+        if (reported() === null) setAnswer({ table: EMPTY, extremes: null, asked });
+        else setAnswer(await askAnswer(props.hostId, props.name, facts().isCounter, asked));
         setProblem('');
       } catch (error) {
         setProblem(messageOf(error));
@@ -110,14 +118,14 @@ export function MetricChart(props: {
         <LineChart
           title={title()}
           form={isSigned() ? 'signed' : 'lines'}
-          scale={metricScale(props.name, props.facts)}
+          scale={metricScale(props.name, facts())}
           times={answer()?.table.times ?? []}
           loaded={answer()?.asked}
           lines={shown().lines}
           bands={shown().bands}
           view={props.view}
-          alerts={marksOfMetric(props.name, props.facts.isCounter, props.hostId)}
-          onAlert={props.onAlert}
+          alerts={marksOfMetric(props.name, facts().isCounter, props.hostId)}
+          onAlert={() => props.onAlert(facts().isCounter ? 'rate' : 'avg')}
         />
       </Show>
     </div>

@@ -6,18 +6,25 @@ import { query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import type { RuleDraft } from '../../parts/rule-dialog.tsx';
 import { MetricChart } from './metric-chart.tsx';
-import type { MetricFacts } from './metric-lines.ts';
 import { askMetricNames } from './past.ts';
 
 const RELOAD_MS = 60_000;
+/** The delay after a first failure. It doubles with each further one, up to `RELOAD_MS`. */
+const RETRY_MS = 2_000;
 /** Metrics are listed if they have a sample in the visible range, which is first widened to a multiple of this many seconds. */
 const ROUND_TO_SECONDS = 10 * 60;
 /** Most exporters also report these metrics about themselves. They come last. */
 const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
 
-export type MetricList = ReadonlyMap<string, MetricFacts>;
+export type MetricList = ReadonlySet<string>;
 
-/** The metrics of the visible range, by name. Null until they are known. */
+/** Remote write does not say that the sum and the count of a histogram or summary are counters. */
+function isTotal(metric: string, names: MetricList): boolean {
+  const base = /^(.+)_(?:sum|count)$/.exec(metric)?.[1];
+  return base !== undefined && names.has(`${base}_count`) && (names.has(base) || names.has(`${base}_bucket`));
+}
+
+/** The names of the metrics of the visible range. Null until they are known. */
 export function useMetricList(hostId: string, view: TimeView, isWanted: (metric: string) => boolean) {
   const [found, setFound] = createSignal<MetricList | null>(null);
   const fixedEnd = createMemo(() =>
@@ -31,17 +38,21 @@ export function useMetricList(hostId: string, view: TimeView, isWanted: (metric:
     const end = fixedEnd();
     const within = length();
     let isOutdated = false;
-    const load = () =>
-      void askMetricNames(hostId, end, within).then(
-        (all) => !isOutdated && setFound(new Map([...all].filter(([name]) => isWanted(name)))),
-        // The next request may work. Meanwhile the page shows the metrics that are known.
-        () => {},
-      );
-    load();
-    const timer = setInterval(load, RELOAD_MS);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    async function load(retryMs: number): Promise<void> {
+      // After a failure, the page shows the metrics that are known.
+      const all = await askMetricNames(hostId, end, within).catch(() => null);
+      if (isOutdated) return;
+      if (all === null) timer = setTimeout(() => void load(Math.min(2 * retryMs, RELOAD_MS)), retryMs);
+      else {
+        timer = setTimeout(() => void load(RETRY_MS), RELOAD_MS);
+        setFound(new Set(all.filter(isWanted)));
+      }
+    }
+    void load(RETRY_MS);
     onCleanup(() => {
       isOutdated = true;
-      clearInterval(timer);
+      clearTimeout(timer);
     });
   });
   return found;
@@ -56,7 +67,7 @@ export function OtherMetrics(props: {
 }) {
   const search = () => query('metric') ?? '';
   const names = createMemo(() =>
-    [...props.metrics.keys()].sort().sort((a, b) => Number(ABOUT_EXPORTER.test(a)) - Number(ABOUT_EXPORTER.test(b))),
+    [...props.metrics].sort().sort((a, b) => Number(ABOUT_EXPORTER.test(a)) - Number(ABOUT_EXPORTER.test(b))),
   );
   const shown = createMemo(() => {
     const words = search().toLowerCase().split(/\s+/);
@@ -87,18 +98,15 @@ export function OtherMetrics(props: {
       </Show>
       <div class="metric-charts">
         <For each={shown()}>
-          {(name) => {
-            const facts = () => props.metrics.get(name) ?? { unit: '', isCounter: false };
-            return (
-              <MetricChart
-                hostId={props.hostId}
-                name={name}
-                facts={facts()}
-                view={props.view}
-                onAlert={() => props.onAlert({ metric: name, fn: facts().isCounter ? 'rate' : 'avg' })}
-              />
-            );
-          }}
+          {(name) => (
+            <MetricChart
+              hostId={props.hostId}
+              name={name}
+              isTotal={isTotal(name, props.metrics)}
+              view={props.view}
+              onAlert={(fn) => props.onAlert({ metric: name, fn })}
+            />
+          )}
         </For>
       </div>
     </section>

@@ -53,23 +53,22 @@ export const askMetric = (
   { start, end, step }: PastRange,
 ) => ask(hostId, { fn, step: `${step}s`, metrics: name }, start, end);
 
-/** All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for now. */
-export async function askMetricNames(
-  hostId: string,
-  end: number | null,
-  within: number,
-): Promise<Map<string, MetricFacts>> {
+/**
+ * All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for now. The answer has one group for
+ * each metric, because a host may have too many series to list.
+ */
+export async function askMetricNames(hostId: string, end: number | null, within: number): Promise<string[]> {
   const range = end === null ? { start: `-${within}s` } : between(end - within, end);
-  const { columns } = await askColumns(hostId, { fn: 'last', ...range });
-  const names = new Set(columns.map(({ metric }) => metric));
-  /** Remote write does not say that the sum and the count of a histogram or summary are counters. */
-  const isTotal = (metric: string) => {
-    const base = /^(.+)_(?:sum|count)$/.exec(metric)?.[1];
-    return base !== undefined && names.has(`${base}_count`) && (names.has(base) || names.has(`${base}_bucket`));
-  };
-  return new Map(
-    columns.map(({ metric, unit, kind }) => [metric, { unit, isCounter: kind === 'counter' || isTotal(metric) }]),
-  );
+  const query = { metric: '*', hosts: hostId, by: 'metric', fn: 'count', ...range };
+  const { series } = await request('GET /api/v1/aggregate', { query });
+  return series.flatMap(({ group }) => group['metric'] ?? []);
+}
+
+/** The unit and kind of one metric. Null if it has no sample in the range. */
+export async function askFacts(hostId: string, name: string, { start, end }: PastRange): Promise<MetricFacts | null> {
+  const { columns } = await askColumns(hostId, { fn: 'last', metrics: name, ...between(start, end) });
+  const last = columns.at(-1);
+  return last === undefined ? null : { unit: last.unit, isCounter: last.kind === 'counter' };
 }
 
 export async function askExtremes(hostId: string, { start, end, step }: PastRange): Promise<Extremes> {
@@ -94,7 +93,7 @@ async function ask(hostId: string, query: Query, start: number, end: number): Pr
 }
 
 /** Converts seconds to a range that leaves out its end. */
-const between = (start: number, end: number): Query => ({ start: `${start * 1000}`, end: `${end * 1000 - 1}` });
+const between = (start: number, end: number) => ({ start: `${start * 1000}`, end: `${end * 1000 - 1}` });
 
 const askColumns = (id: string, query: Query) => request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query });
 
