@@ -52,6 +52,8 @@ const ATTEMPTS = 5;
 const CONNECT_MS = 10_000;
 /** The timeout for comparing or repairing one host. */
 const HOST_MS = 30_000;
+/** A page of a large host takes seconds. This many times the usual timeout of a call is still less than `HOST_MS`. */
+const PAGE_TIMEOUT_FACTOR = 12;
 const LINE_EVERY_MS = 5_000;
 
 interface Report extends Findings {
@@ -91,7 +93,11 @@ async function runStorage(values: Values): Promise<number> {
       cluster,
       store: redis.store,
       async ask(request) {
-        const page = await brokers.call((client, deadlineMs) => client.getMetrics(request, { deadlineMs }));
+        const page = await brokers.call(
+          (client, deadlineMs, signal) => client.getMetrics(request, { deadlineMs, signal }),
+          PAGE_TIMEOUT_FACTOR,
+          { hedges: false },
+        );
         pages++;
         return page;
       },
