@@ -6,7 +6,8 @@
 //   2. The reader is never behind `through`. If it is ahead, a batch is being gathered or written, has failed or was refused.
 //
 // A row is one value in the store, so each batch that adds to it writes it whole. The second of a large host arrives in hundreds of entries. So a
-// batch with such a host grows, and waits a moment, until it has as many samples as the host has series.
+// batch with such a host grows, and waits a moment, until it has as many samples as the host has series. If the samples arrive slowly, it waits
+// several times as long as the last merge took, so that writing the row again and again leaves most of the processor to ingest.
 import { cached } from '../../core/cached.ts';
 import type { AppliedEntry } from '../../core/frame.ts';
 import type { ClusterId, HostId, LogIndex, Millis } from '../../core/ids.ts';
@@ -53,6 +54,8 @@ const {
   batchValues,
   gatherMaxMs,
   gatherSeriesPerMs,
+  restFactor,
+  restSeriesPerMs,
   rowBytesMax,
   retryBaseMs,
   writeRetryMaxMs,
@@ -90,6 +93,8 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
   let through: LogIndex = 0;
   let gathered: Gathered | null = null;
   let gatherTimer: Timer | null = null;
+  /** The monotonic time until which a batch with a part of a large host waits for more. */
+  let restUntil: Millis = 0;
   let batch: Batch = { hosts: [], after: 0 };
   const stopping = new AbortController();
   const warnedOfSize = new Set<HostId>();
@@ -186,7 +191,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       reader.take();
     }
     if (next.drafts.size > 0) {
-      const waitMs = next.since + Math.min(gatherMaxMs, next.series / gatherSeriesPerMs) - clock.monotonic();
+      const waitMs = gatherUntil(next) - clock.monotonic();
       if (next.values < next.series && (reader.isBehind || waitMs > 0)) return gatherMore(next, waitMs);
       batch = { hosts: [...next.drafts.values()], after: reader.position };
       return sendEvent('taken');
@@ -196,6 +201,11 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     waitingSince = null;
     if (machine.failures() > 0) sendEvent('idle');
     for (const check of [...waiting]) check();
+  }
+
+  function gatherUntil({ since, series }: Gathered): Millis {
+    const usual = since + Math.min(gatherMaxMs, series / gatherSeriesPerMs);
+    return Math.max(usual, Math.min(restUntil, since + series / restSeriesPerMs));
   }
 
   function gatherMore(next: Gathered, waitMs: Millis): void {
@@ -241,7 +251,13 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       if (next.done === true) return send();
       units += next.value;
     }
-    runWork(work, clock, stopping.signal).then(send).catch(fail);
+    const began = clock.monotonic();
+    runWork(work, clock, stopping.signal)
+      .then(() => {
+        send();
+        restUntil = Math.max(restUntil, clock.monotonic() + restFactor * (clock.monotonic() - began));
+      })
+      .catch(fail);
   }
 
   function* mergeAll(existing: readonly (string | null)[]): Work<void> {

@@ -44,6 +44,12 @@ export const redis = {
   gatherSeriesPerMs: 100,
   gatherMaxMs: 1_000,
   /**
+   * After a long merge, such a batch waits so many times as long as the merge took, which leaves nine tenths of the time to other work. It waits
+   * at most a millisecond for so many series: 20 s for the largest host, and hardly at all for a small one.
+   */
+  restFactor: 9,
+  restSeriesPerMs: 10,
+  /**
    * The names and values of one row, and the descriptions of a host's series. It suffices for 200,000 series with names of 300 characters. A larger
    * row only says that it is too large, and further descriptions are left out. The broker warns of both.
    */
