@@ -41,6 +41,8 @@ function clientOf(server: Server) {
       method: splitKey(key)[0],
       redirect: 'manual',
       ...(body !== undefined && { headers: { 'Content-Type': type }, body }),
+    }).catch((cause: unknown) => {
+      throw new Error(`${key} got no answer:\n${cluster.output()}`, { cause });
     });
     const text = await response.text();
     assert.ok(statuses.includes(response.status), `${key}: ${response.status} ${text}`);
