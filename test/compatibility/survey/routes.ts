@@ -7,7 +7,7 @@ import { fieldsOf, type Names } from './names.ts';
 export const HOST = 'web-1';
 export const METRIC = 'system.memory.utilization';
 /** This rule fires at once. */
-export const FIRING = { metric: METRIC, hosts: [HOST], threshold: 0, fn: 'max', window: '1m' };
+export const FIRING = { metric: METRIC, hosts: [HOST], threshold: 0, fn: 'max', window: '1m', why: 'a reason' };
 
 const RULE = {
   ...{ metric: METRIC, threshold: '99.9 %', when: 'above', fn: 'max', window: '1m', hosts: ['web-*'] },
