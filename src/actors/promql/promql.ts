@@ -34,6 +34,8 @@ export interface PromqlRange {
   readonly endMs: Millis;
   /** 0: evaluate once, at `startMs`. */
   readonly stepMs: Millis;
+  /** Prometheus's `lookback_delta`; positive. Other brokers get it as the range of each selection. */
+  readonly lookbackMs?: Millis | undefined;
 }
 
 export interface PromqlAnswer<Value> {

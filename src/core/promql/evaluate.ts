@@ -70,11 +70,12 @@ export interface Query {
   readonly endMs: Millis;
   /** 0: evaluate once, at `startMs`. */
   readonly stepMs: Millis;
+  /** The greatest age at which a sample counts as the current value. The default is five minutes. */
+  readonly lookbackMs?: Millis | undefined;
   /** Called with warnings about the query. */
   readonly warn: (warning: Warning) => void;
 }
 
-/** The greatest age at which a sample counts as the current value. */
 const LOOKBACK_MS = 5 * 60_000;
 const SUBQUERY_STEP_MS = 60_000;
 const NONE = new Float64Array(0);
@@ -91,7 +92,7 @@ export function* evaluate(query: Query): Evaluation<QueryValue> {
   return { type: 'vector', series: yield* joinEqual(yield* evaluator.vector(expr, steps), true) };
 }
 
-function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
+function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_MS, warn }: Query) {
   const note: AddWarning = (at, kind, message) => warn({ kind, message: `${message} (${positionOf(text, at)})` });
 
   const atOf = ({ at }: Shift): Millis | null => (at === 'start' ? startMs : at === 'end' ? endMs : at);
@@ -242,7 +243,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
   function* computeVector(expr: Expr, steps: Steps, grouping?: Grouping): Evaluation<StepSeries[]> {
     switch (expr.type) {
       case 'selector':
-        return yield* selected({ ...select(expr, steps, 'value', LOOKBACK_MS), grouping }, false);
+        return yield* selected({ ...select(expr, steps, 'value', lookbackMs), grouping }, false);
       case 'paren':
         return yield* vector(expr.expr, steps, grouping);
       case 'unary': {
@@ -330,7 +331,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, warn }: Query) {
     if (Object.hasOwn(RANGE_FUNCTIONS, fn)) return yield* overRange(expr, fn, steps, grouping);
     const inner = first === undefined ? undefined : withoutParens(first);
     if (fn === 'timestamp' && inner?.type === 'selector')
-      return yield* selected(select(inner, steps, 'timestamp', LOOKBACK_MS), true);
+      return yield* selected(select(inner, steps, 'timestamp', lookbackMs), true);
 
     const texts = args.flatMap((arg) => (typeOf(arg) === 'string' ? [stringOf(arg)] : []));
     const scalars: Float64Array[] = [];
