@@ -2,14 +2,14 @@
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
 import { type AgreedAlert, alertId, PAST_KEPT } from '../../core/alerts/alert-log.ts';
 import { builtInAlerts, builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
-import { type NotifiedAlert, payloadOf, TEST_RULE } from '../../core/alerts/payloads.ts';
+import { type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
 import { maskedUrl, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
 import { checkName, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
 import { parseSilence, type Silence } from '../../core/alerts/silence.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { DocumentKind } from '../../core/control/documents.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -28,6 +28,7 @@ import { createOverloadAlarm } from './overload-alarm.ts';
 import { queryWarnings } from './promql-values.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
 import type { SendMessage } from './send-message.ts';
+import { createSender } from './sender.ts';
 import { createRuleTester } from './test-rule.ts';
 import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
@@ -59,7 +60,8 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
 }
 
 export function createAlerts(ports: AlertsPorts): Alerts {
-  const { self, control, change, caughtUp, pool, promql, clock, send, warn, inspector } = ports;
+  const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
+  const send = createSender(ports.send);
   const { state } = control;
   const stored = createStoredDocuments({ state, change, caughtUp, warn });
   const { put, remove } = stored;
@@ -264,9 +266,9 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         firedMs: now,
         endedMs: null,
       };
-      await send(receiver, payloadOf(receiver, [alert])).catch((error: unknown) => {
-        throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${describeError(error)}`);
-      });
+      const outcome = await send(receiver, [alert]);
+      if (outcome.type !== 'sent')
+        throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
     },
     async test(written, sinceMs, signal) {
       const rule = parseRule('test', written);

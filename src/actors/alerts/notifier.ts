@@ -9,18 +9,17 @@
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //   2. If an alert ends before a receiver could be reached, the receiver gets one message that says so, unless that takes more than a day.
 import { type AgreedAlert, alertId, type AlertLog, awaitingEnd } from '../../core/alerts/alert-log.ts';
-import { payloadOf, toNotification } from '../../core/alerts/payloads.ts';
+import { toNotification } from '../../core/alerts/payloads.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
-import { PartlyRefused, type SendMessage } from './send-message.ts';
+import type { SendAlerts } from './sender.ts';
 
 export interface NotifierPorts {
   readonly isLeading: () => boolean;
@@ -31,7 +30,7 @@ export interface NotifierPorts {
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
-  readonly send: SendMessage;
+  readonly send: SendAlerts;
   readonly clock: Clock;
   readonly random: Random;
   readonly warn: (message: string) => void;
@@ -84,9 +83,9 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     return [...fired, ...ended].filter((alert) => !ports.isAnnounced(alert));
   }
 
-  function noteFailure(name: string, receiver: Receiver, outbox: Outbox, reason: string): void {
+  function noteFailure(name: string, receiver: Receiver, outbox: Outbox, reason: string, afterMs: Millis | null): void {
     const wait = backoffDelay(++outbox.failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
-    outbox.dueAt = clock.monotonic() + wait;
+    outbox.dueAt = clock.monotonic() + (afterMs ?? wait);
     if (outbox.failures === 1)
       ports.warn(`alerts cannot be sent to ${name} (${maskedUrl(receiver.url)}), trying again: ${reason}`);
   }
@@ -95,21 +94,14 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     if (outbox.unrecorded === null) {
       const began = clock.monotonic();
       const alerts = due.map((alert) => toNotification(name, alert, ports.rules().get(alert.rule)));
-      try {
-        await ports.send(receiver, payloadOf(receiver, alerts));
-        outcomes.set(name, null);
-        partlyRefused.delete(name);
-      } catch (error) {
-        const reason = describeError(error);
-        outcomes.set(name, reason);
-        if (error instanceof PartlyRefused) {
-          if (partlyRefused.get(name) !== receiver)
-            ports.warn(`alerts do not reach everybody through ${name} (${maskedUrl(receiver.url)}): ${reason}`);
-          partlyRefused.set(name, receiver);
-        } else {
-          noteFailure(name, receiver, outbox, reason);
-          return;
-        }
+      const outcome = await ports.send(receiver, alerts);
+      outcomes.set(name, outcome.type === 'sent' ? null : outcome.reason);
+      if (outcome.type === 'retry') return noteFailure(name, receiver, outbox, outcome.reason, outcome.afterMs);
+      if (outcome.type === 'sent') partlyRefused.delete(name);
+      else {
+        if (partlyRefused.get(name) !== receiver)
+          ports.warn(`alerts do not reach everybody through ${name} (${maskedUrl(receiver.url)}): ${outcome.reason}`);
+        partlyRefused.set(name, receiver);
       }
       const idsOf = (isEnded: boolean) => due.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
       outbox.failures = 0;

@@ -1,15 +1,14 @@
 // Notifies people of a problem that keeps the cluster from recording alerts, such as the loss of the quorum. So this alert works
 // differently: of the brokers that still reach each other, the one with the lowest id sends it, and keeps its state in memory. If they are
 // split, each part sends one.
-import { lateText, type NotifiedAlert, payloadOf } from '../../core/alerts/payloads.ts';
+import { lateText, type NotifiedAlert } from '../../core/alerts/payloads.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
-import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
-import { PartlyRefused, type SendMessage } from './send-message.ts';
+import type { SendAlerts } from './sender.ts';
 
 export interface UnrecordedProblem {
   /** The name of the alert, as if it had a rule. */
@@ -29,7 +28,7 @@ export interface UnrecordedAlarmPorts {
   readonly hasLowestId: () => boolean;
   readonly silences: () => readonly Silence[];
   readonly receivers: () => ReadonlyMap<string, Receiver>;
-  readonly send: SendMessage;
+  readonly send: SendAlerts;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
@@ -67,14 +66,12 @@ export function createUnrecordedAlarm(
     const [receiver, message] = [ports.receivers().get(name), unsent.get(name)];
     if (stopped || receiver === undefined || message === undefined || sending.has(name)) return;
     sending.add(name);
-    try {
-      await ports.send(receiver, payloadOf(receiver, [message.alert]));
-    } catch (error) {
-      if (!message.hasFailed) warn(`${name} could not be notified (${text}): ${describeError(error)}`);
+    const outcome = await ports.send(receiver, [message.alert]);
+    sending.delete(name);
+    if (outcome.type !== 'sent') {
+      if (!message.hasFailed) warn(`${name} could not be notified (${text}): ${outcome.reason}`);
       message.hasFailed = true;
-      if (!(error instanceof PartlyRefused)) return;
-    } finally {
-      sending.delete(name);
+      if (outcome.type === 'retry') return;
     }
     if (unsent.get(name) === message) unsent.delete(name);
   }

@@ -14,6 +14,10 @@ export interface NotifiedAlert extends Pick<AgreedAlert, 'rule' | 'subject' | 'v
   readonly endedMs: Millis | null;
   /** The reason why the alert matters. */
   readonly why: string;
+  /** Why a firing alert is sent now, if not because it has just fired: the receiver's `repeat`, or its `after`. */
+  readonly occasion?: 'reminder' | 'escalation';
+  /** Who has acknowledged the alert. PagerDuty gets such an alert as an acknowledgement. */
+  readonly acknowledged?: { readonly by: string; readonly atMs: Millis } | null;
 }
 
 export interface Payload {
