@@ -148,7 +148,7 @@ test('samples survive a killed leader, an installed snapshot, a move and a resto
   await cluster.until('it serves alone', isReady(cluster, FOUR));
   assert.equal(valuesAt(cluster, FOUR), { a: sent });
   assert.equal([...shardAt(cluster, FOUR).series.hosts.keys()], ['h']);
-  assert.equal(formatsAt(cluster, FOUR)?.enabled, ['samples']);
+  assert.equal(formatsAt(cluster, FOUR)?.enabled, ['samples', 'alerts']);
   assert.equal(cluster.failures, []);
 });
 
@@ -159,7 +159,7 @@ test('new formats stay off until the last member allows them, even if it is down
   cluster.crash(THREE);
   await cluster.advance(2_000);
   const obstacles = ['broker-3 runs with --hold-formats'];
-  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: ['samples'], obstacles });
+  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: ['samples', 'alerts'], obstacles });
   assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, []);
 
   cluster.start(THREE);
@@ -169,7 +169,7 @@ test('new formats stay off until the last member allows them, even if it is down
   cluster.crash(THREE);
   cluster.start(THREE, { fresh: true, holdsFormats: true });
   await cluster.until('all brokers are ready', allReady(cluster));
-  assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, ['samples']);
+  assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, ['samples', 'alerts']);
 });
 
 test('a snapshot with a format that is too new stops the broker, and stays as it is', async () => {

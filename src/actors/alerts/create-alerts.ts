@@ -1,14 +1,15 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
-import { type AgreedAlert, alertId, PAST_KEPT } from '../../core/alerts/alert-log.ts';
+import { type AgreedAlert, alertId, hostOrSubject, PAST_KEPT } from '../../core/alerts/alert-log.ts';
 import { builtInAlerts, builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
 import { maskedUrl, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
-import { checkName, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { checkName, NEW_FIELDS, parseRule, type Rule, ruleJson, storedRule } from '../../core/alerts/rule.ts';
 import { parseSilence, type Silence } from '../../core/alerts/silence.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { DocumentKind } from '../../core/control/documents.ts';
+import { needsNewFormats } from '../../core/control/features.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
@@ -42,7 +43,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   readonly unackedForMs: () => Millis;
   readonly trouble: () => ClusterTrouble;
   readonly self: BrokerId;
-  readonly control: Pick<ControlGroup, 'raft' | 'state'>;
+  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features'>;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
   readonly change: (change: ControlChange) => Promise<number>;
   /** Resolves when this broker knows everything that was agreed on before. */
@@ -185,10 +186,10 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   function alertJson(alert: AgreedAlert): AlertJson {
-    const { subject, firedIndex: _, endedIndex: __, ...facts } = alert;
+    const { subject: _subject, firedIndex: _, endedIndex: __, ...facts } = alert;
     const rule = documents.rules().get(alert.rule);
     const ruleNow = rule === undefined ? null : ruleJson(rule);
-    return { id: alertId(alert), hostId: subject, ...facts, why: rule?.why ?? '', ruleNow };
+    return { id: alertId(alert), hostId: hostOrSubject(alert), ...facts, why: rule?.why ?? '', ruleNow };
   }
 
   const receiverAnswer = (name: string, { kind, url, dashboard }: Receiver, version: number): ReceiverAnswer => ({
@@ -221,11 +222,14 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       }),
     async putRule(name, written, version) {
       const rule = parseRule(name, withBuiltIn(name, written));
+      const body = storedRule(rule);
+      const newField = NEW_FIELDS.find((field) => field in body);
+      if (newField !== undefined && !control.features.has('alerts')) throw needsNewFormats(newField);
       const warnings = [
         ...warningsAbout(rule, await namesFor(rule)),
         ...(await queryWarnings(promql, rule, clock.now())),
       ];
-      return ruleAnswer(rule, await put('rule', name, ruleJson(rule), version), warnings);
+      return ruleAnswer(rule, await put('rule', name, body, version), warnings);
     },
     async deleteRule(name) {
       if (builtInRules.has(name) && state.documents.get('rule', name) === undefined)

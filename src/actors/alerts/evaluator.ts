@@ -10,10 +10,10 @@
 //      (excuses.ts).
 
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { type Alert, alertKey, type AgreedAlert } from '../../core/alerts/alert-log.ts';
+import { type Alert, alertKey, type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import { DEFAULT_SEVERITY, isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
 import { alertText } from '../../core/alerts/text.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
@@ -55,6 +55,9 @@ interface WatchedAlert {
   firedMs: Millis;
   value: number;
   text: string;
+  host: string;
+  severity: string;
+  annotations: Readonly<Record<string, string>>;
   labels: Readonly<Record<string, string>>;
   /** The time at which the problem first seemed to be over; null while it persists. */
   seemsOverMs: Millis | null;
@@ -77,13 +80,16 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   function watch(rule: string, subject: string, before: AgreedAlert | null): WatchedAlert {
     const now = clock.now();
-    const { beganMs, sinceMs, firedMs, value, text, labels } = before ?? {
+    const { beganMs, sinceMs, firedMs, value, text, labels, host, severity, annotations } = before ?? {
       beganMs: now,
       sinceMs: now,
       firedMs: 0,
       value: 0,
       text: '',
       labels: {},
+      host: '',
+      severity: DEFAULT_SEVERITY,
+      annotations: {},
     };
     let phase: AlertPhase = before === null || before.state === 'ended' ? 'inactive' : before.state;
     const machine = runMachine(alertMachine, {
@@ -112,6 +118,9 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       value,
       text,
       labels,
+      host,
+      severity,
+      annotations,
       seemsOverMs: null,
     };
     watched.set(alertKey(alert), alert);
@@ -161,6 +170,10 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       if (level === 'breached') {
         const facts = { reason: reasons?.get(subject) ?? '', labels: labels?.get(subject) ?? {} };
         alert.text = alertText(rule, subject, value, facts);
+        alert.severity = rule.severity;
+        const isHost =
+          subject !== 'cluster' && !subject.includes('=') && !/^vedette\.(broker|receiver)\./.test(rule.metric);
+        alert.host = isHost ? subject : '';
         // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
         if (alert.firedMs === 0 || alert.machine.snapshot.value === 'inactive') alert.labels = facts.labels;
       }
@@ -217,10 +230,11 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   ): Promise<void> {
     const isSilenced = silencer(ports.silences(), clock.now());
     const alerts = [...watched.values()].filter(isMeant);
-    for (const { rule, subject, machine } of alerts) {
+    for (const alert of alerts) {
+      const { rule, machine } = alert;
       const at = clock.monotonic();
       if (rules.get(rule)?.off !== false) machine.send({ type: 'gone', at });
-      machine.send({ type: isSilenced(rule, subject) ? 'silenced' : 'unsilenced', at });
+      machine.send({ type: isSilenced(rule, hostOrSubject(alert)) ? 'silenced' : 'unsilenced', at });
     }
     await save(alerts);
   }

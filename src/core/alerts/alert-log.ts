@@ -9,13 +9,19 @@ import type { LogIndex, Millis } from '../ids.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
+import { DEFAULT_SEVERITY } from './rule.ts';
 
 export type AlertState = 'pending' | 'firing' | 'recovering' | 'silenced' | 'ended';
 
 export interface Alert {
   readonly rule: string;
-  /** The subject of the alert: a host, a broker, a receiver, a set of labels, or `cluster`. */
+  /** Tells the alerts of a rule apart: a host, a series of a host, a broker, a receiver, a set of labels, or `cluster`. */
   readonly subject: string;
+  /** The id of the host that the alert is about; '' if there is none. */
+  readonly host: string;
+  readonly severity: string;
+  /** The annotations of the rule, with their templates filled in. */
+  readonly annotations: Readonly<Record<string, string>>;
   readonly state: AlertState;
   /** The time at which the condition was first met. */
   readonly beganMs: Millis;
@@ -54,6 +60,9 @@ export const PAST_KEPT = 200;
 const { activeMax, giveUpAfterMs } = limits.alerts;
 
 export const alertKey = ({ rule, subject }: Pick<Alert, 'rule' | 'subject'>): string => `${rule}/${subject}`;
+
+/** What the `hosts` of a silence match, and what the API calls the host of an alert. */
+export const hostOrSubject = ({ host, subject }: Pick<Alert, 'host' | 'subject'>): string => host || subject;
 
 /** The labels by which Prometheus and Alertmanager know an alert. An alert about the cluster has no `instance`. */
 export const alertLabels = ({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>) => ({
@@ -128,14 +137,23 @@ export function createAlertLog(
 export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   ...alert,
   labels: { ...alert.labels },
+  annotations: { ...alert.annotations },
   notified: [...alert.notified],
   notifiedOfEnd: [...alert.notifiedOfEnd],
 });
+
+/** Release 0.1.0 recorded only the subject. These of its rules are about brokers and receivers. */
+const ABOUT_OTHERS = ['broker-down', 'broker-clock-in-doubt', 'receiver-failing'];
+const formerHost = ({ rule, subject }: vedette.v1.IAlert): string =>
+  !subject || subject === 'cluster' || subject.includes('=') || ABOUT_OTHERS.includes(rule ?? '') ? '' : subject;
 
 export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
   return {
     rule: saved.rule ?? '',
     subject: saved.subject ?? '',
+    host: saved.severity ? (saved.host ?? '') : formerHost(saved),
+    severity: saved.severity || DEFAULT_SEVERITY,
+    annotations: saved.annotations ?? {},
     state: (saved.state ?? 'ended') as AlertState,
     beganMs: saved.beganMs ?? 0,
     sinceMs: saved.sinceMs ?? 0,

@@ -43,6 +43,8 @@ export interface Rule {
   readonly message: string;
   /** The reason why the alert matters. */
   readonly why: string;
+  /** Any word. Receivers can choose alerts by it. */
+  readonly severity: string;
   /** Receivers to notify. Empty notifies all. */
   readonly to: readonly string[];
   /** The rule is kept, but not evaluated. */
@@ -51,6 +53,8 @@ export interface Rule {
 
 /** The threshold of a query without one: every value is above it. */
 export const THRESHOLD_NONE = Number.NEGATIVE_INFINITY;
+
+export const DEFAULT_SEVERITY = 'warning';
 
 /** The metric of rules that are PromQL queries. The pages show it like the other metrics of vedette itself. */
 const PROMQL_METRIC = 'vedette.promql';
@@ -73,6 +77,7 @@ const FIELDS = [
   'ahead',
   'message',
   'why',
+  'severity',
   'to',
   'off',
 ] as const;
@@ -161,6 +166,7 @@ export function parseStoredRule(name: string, written: unknown): Rule {
     aheadMs: spanOf(json, 'ahead', 0),
     message,
     why: shortTextOf(json, 'why'),
+    severity: shortTextOf(json, 'severity').trim() || DEFAULT_SEVERITY,
     to: listOf(json, 'to'),
     off: switchOf(json, 'off'),
   };
@@ -193,6 +199,15 @@ export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, re
   };
 }
 
+/** Leaves out the fields that release 0.1.0 does not know, if they have their defaults. So that release can read the rule. */
+export function storedRule(rule: Rule): RuleJson {
+  const { severity, ...json } = ruleJson(rule);
+  return severity === DEFAULT_SEVERITY ? json : { ...json, severity };
+}
+
+/** The fields that need the feature `alerts` (core/control/features.ts). */
+export const NEW_FIELDS: readonly Field[] = ['severity'];
+
 /** @throws VedetteError INVALID_ARGUMENT naming an unknown field and the nearest right one. */
 export function checkFields(written: unknown, known: readonly string[], what: string): RuleJson {
   if (!isObject(written)) throw invalidArgument('body', `a ${what} is an object with the fields ${known.join(', ')}`);
@@ -217,7 +232,7 @@ function switchOf(json: RuleJson, field: Field): boolean {
 }
 
 /** The length is limited, because services refuse long messages. */
-function shortTextOf(json: RuleJson, field: 'message' | 'why'): string {
+function shortTextOf(json: RuleJson, field: Field): string {
   const text = textOf(json, field);
   const { textMax } = limits.alerts;
   if (text.length <= textMax) return text;

@@ -1,7 +1,11 @@
 // A feature is a set of formats that older brokers cannot read. A cluster turns it on once, for good (actors/control/feature-switch.ts).
+import { VedetteError } from '../errors.ts';
 
-/** `samples`: records of samples in proposals, log entries and snapshots (core/series). */
-export const FEATURES = ['samples'] as const;
+/**
+ * `samples`: records of samples in proposals, log entries and snapshots (core/series).
+ * `alerts`: the fields of rules, alerts, silences and receivers that release 0.1.0 would misread or drop.
+ */
+export const FEATURES = ['samples', 'alerts'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
@@ -18,3 +22,11 @@ export interface BrokerFeatures {
 /** Returns those of the features that a broker cannot read. */
 export const unreadable = (features: readonly string[], broker: BrokerFeatures | undefined): string[] =>
   features.filter((feature) => broker?.readable.includes(feature) !== true);
+
+/** The error for a field that cannot be stored until the cluster has turned on its feature. */
+export const needsNewFormats = (field: string, what = field): VedetteError =>
+  new VedetteError(
+    'FAILED_PRECONDITION',
+    `${what} needs the new formats, because older brokers cannot read it. Upgrade every broker; "vedette cluster status" names those that are in the way`,
+    { field },
+  );

@@ -22,6 +22,7 @@ const Rule = z.object({
   ahead: duration.exactOptional().describe('Compares the value that the trend predicts this far ahead.'),
   message: text,
   why: text,
+  severity: text.describe('Any word; `warning` by default.'),
   to: texts.describe('The receivers to notify. Empty notifies all.'),
   off: z.boolean(),
 });
@@ -47,7 +48,10 @@ const RuleTest = z.object({
 const Alert = z.object({
   id: text,
   hostId: text.describe('The subject of the alert: a host, a broker, a receiver, a set of labels, or `cluster`.'),
+  host: text.describe('The host that the alert is about; empty if there is none.'),
   rule: text,
+  severity: text,
+  annotations: labels,
   state: z.enum(['pending', 'firing', 'recovering', 'silenced', 'ended']),
   beganMs: time.describe('The time at which the condition was first met.'),
   sinceMs: time.describe('The time at which the alert entered its current state.'),
