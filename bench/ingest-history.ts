@@ -25,7 +25,7 @@ const DAY_MS = 86_400_000 - 600_000;
 const WINDOWS = 3;
 /** The start of a window is not measured, because work of the last one is still under way. */
 const SETTLE_MS = 2_000;
-/** Memory holds this many chunks of each host. As with the default settings, a row is in a file before it leaves memory. */
+/** Memory has room for this many plain chunks of each host. As with the default settings, a row is in a file before it leaves memory. */
 const CHUNKS = 6;
 const MEMORY_MS = CHUNKS * CHUNK_ROWS * 1_000;
 const WARM_UP_MS = 10_000;

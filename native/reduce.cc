@@ -59,6 +59,8 @@ class Reducer {
     int32_t schema, rows;
     double first, last, interval;
     int32_t next;
+    /** As in `Piece`. */
+    const uint8_t* packed_end;
   };
 
   bool IsGrowth() const { return job_.kind == Kind::kRate || job_.kind == Kind::kIncrease; }
@@ -96,26 +98,37 @@ class Reducer {
         const int32_t* schema = &job_.schemas[3 * header.schema];
         if (schema[1] == schema[2] || !slab.Holds(header, schema[0])) continue;
         const double* begin = slab.numbers + header.at;
+        const auto* packed_end = header.packed ? reinterpret_cast<const uint8_t*>(slab.numbers + slab.length) : nullptr;
         by_host->Append(chunks, header.host,
-                        {begin, header.schema, header.rows, header.first, header.last, header.interval, -1});
+                        {begin, header.schema, header.rows, header.first, header.last, header.interval, -1, packed_end});
       }
     }
   }
 
   /** Lets the processor load the host's chunks into its cache in parallel, instead of one after the other. */
-  static void Prefetch(const double* numbers, int32_t count) {
-    for (int32_t line = 0; line < count; line += 8) __builtin_prefetch(numbers + line);
+  static void Prefetch(const Chunk& chunk, const uint8_t* column) {
+    // Most packed columns are shorter than a line of the cache, but may begin near its end.
+    const int32_t bytes = chunk.packed_end != nullptr ? 65 : 8 * chunk.rows;
+    for (int32_t line = 0; line < bytes; line += 64) __builtin_prefetch(column + line);
+  }
+
+  /** Column 0 has the times. */
+  static const uint8_t* ColumnOf(const Chunk& chunk, int32_t column) {
+    const auto* begin = reinterpret_cast<const uint8_t*>(chunk.begin);
+    if (chunk.packed_end != nullptr) return PackedColumn(begin, column, chunk.packed_end);
+    return begin + sizeof(double) * kChunkRows * column;
   }
 
   void FindPieces(const Chunk& chunk, std::vector<Piece>* pieces, Lists* by_series, std::vector<int32_t>* found) const {
     const int32_t* schema = &job_.schemas[3 * chunk.schema];
-    if (needs_times_ && !(chunk.interval > 0)) Prefetch(chunk.begin, chunk.rows);
+    const uint8_t* times = chunk.interval > 0 ? nullptr : ColumnOf(chunk, 0);
+    if (needs_times_ && times != nullptr) Prefetch(chunk, times);
     for (int32_t at = schema[1]; at < schema[2]; at++) {
       const int32_t series = job_.columns[2 * at + 1];
-      const double* values = chunk.begin + (1 + job_.columns[2 * at]) * kChunkRows;
-      Prefetch(values, chunk.rows);
+      const uint8_t* values = ColumnOf(chunk, 1 + job_.columns[2 * at]);
+      Prefetch(chunk, values);
       if (by_series->First(series) < 0) found->push_back(series);
-      by_series->Append(pieces, series, {chunk.begin, values, chunk.rows, chunk.first, chunk.last, chunk.interval, -1});
+      by_series->Append(pieces, series, {times, values, chunk.rows, chunk.first, chunk.last, chunk.interval, -1, chunk.packed_end});
     }
   }
 

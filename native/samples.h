@@ -8,20 +8,25 @@
 #include <utility>
 #include <vector>
 
+#include "packed.h"
+#include "slab.h"
+
 namespace vedette {
 
 /** One series in one chunk. */
 struct Piece {
   /** Not read if `interval` is set. */
-  const double* times;
-  const double* values;
+  const void* times;
+  const void* values;
   int32_t rows;
   /** The first and the last time, and the time between rows if it is constant, else 0. */
   double first, last, interval;
   /** The index of the next piece of this series; -1 if there is none. */
   int32_t next;
+  /** Null if the times and values are doubles. If they are packed, the end of their slab. */
+  const uint8_t* packed_end;
 
-  double Time(int32_t row) const { return interval > 0 ? first + row * interval : times[row]; }
+  double Time(int32_t row) const { return interval > 0 ? first + row * interval : static_cast<const double*>(times)[row]; }
 
   /** The first row at or after `time`. */
   int32_t RowAt(double time) const {
@@ -51,7 +56,7 @@ size_t Copy(const Piece& piece, int32_t from, int32_t to, size_t at, Samples* sa
   double* times = kWithTimes ? samples->times.data() + at : nullptr;
   size_t count = 0;
   for (int32_t row = from; row < to; row++) {
-    const double value = piece.values[row];
+    const double value = static_cast<const double*>(piece.values)[row];
     values[count] = value;
     if constexpr (kWithTimes) times[count] = piece.Time(row);
     count += value == value;
@@ -94,7 +99,20 @@ inline void Gather(const std::vector<Piece>& pieces, int32_t first, double start
   samples->times.resize(with_times ? rows : 0);
   size_t count = 0;
   for (int32_t at = first; at >= 0; at = pieces[at].next) {
-    const Piece& piece = pieces[at];
+    Piece piece = pieces[at];
+    double times[kChunkRows];
+    if (piece.packed_end != nullptr) {
+      double* into = samples->values.data() + count;
+      const bool has_no_gaps = Unpack(static_cast<const uint8_t*>(piece.values), piece.packed_end, piece.rows, into);
+      if (has_no_gaps && !with_times && piece.first >= start && piece.last <= end) {
+        count += piece.rows;
+        continue;
+      }
+      if (!(piece.interval > 0)) Unpack(static_cast<const uint8_t*>(piece.times), piece.packed_end, piece.rows, times);
+      piece.times = times;
+      // `Copy` moves values only towards the front, so it can work in place.
+      piece.values = into;
+    }
     const int32_t from = piece.first < start ? piece.RowAt(start) : 0;
     // Times are integers.
     const int32_t to = piece.last > end ? piece.RowAt(std::floor(end) + 1) : piece.rows;

@@ -9,10 +9,12 @@ namespace vedette {
 
 constexpr int32_t kChunkRows = 32;
 constexpr size_t kHeaderNumbers = 5;
+constexpr int32_t kPackedFlag = 256;
 
 struct Header {
   double first, last, interval;
   int32_t host, schema, at, rows;
+  bool packed;
 };
 
 struct Slab {
@@ -27,6 +29,8 @@ struct Slab {
     Header header;
     // Read the number of rows first: that many rows are completely written.
     header.rows = __atomic_load_n(words + 3, __ATOMIC_ACQUIRE);
+    header.packed = (header.rows & kPackedFlag) != 0;
+    header.rows &= ~kPackedFlag;
     __atomic_load(at, &header.first, __ATOMIC_RELAXED);
     __atomic_load(at + 1, &header.last, __ATOMIC_RELAXED);
     __atomic_load(at + 2, &header.interval, __ATOMIC_RELAXED);
@@ -36,10 +40,11 @@ struct Slab {
     return header;
   }
 
-  /** True if the whole chunk lies within the slab. */
+  /** True if the whole chunk lies within the slab. For a packed chunk, this checks only its table of positions. */
   bool Holds(const Header& header, int32_t series) const {
     if (header.at < 0 || header.rows < 0 || header.rows > kChunkRows || series < 0) return false;
-    return static_cast<size_t>(header.at) + (static_cast<size_t>(series) + 1) * kChunkRows <= length;
+    const size_t columns = static_cast<size_t>(series) + 1;
+    return static_cast<size_t>(header.at) + (header.packed ? (columns + 1) / 2 : columns * kChunkRows) <= length;
   }
 };
 

@@ -31,8 +31,8 @@ export interface QueryBench {
 export const RANGE_SECONDS = 300;
 
 /** Adds one row of each host every second, as agents do. */
-function fill({ flags, report }: QueryBench, endMs: number) {
-  const budget = createWindowBudget(() => Number.POSITIVE_INFINITY);
+function fill({ flags, report }: QueryBench, endMs: number, seconds: number, memoryBytes: number) {
+  const budget = createWindowBudget(() => memoryBytes);
   const shards = Array.from({ length: flags.shards }, (_, id) => ({
     id,
     window: createHotWindow(budget),
@@ -42,8 +42,8 @@ function fill({ flags, report }: QueryBench, endMs: number) {
   const fleet = createFleet(flags.hosts, flags.metrics);
   const schema = schemaOf(fleet.metrics.map((metric) => ({ metric, labels: {}, unit: '1', kind: 'gauge' })));
   const allHosts = Array.from({ length: flags.hosts }, (_, host) => host);
-  for (let second = RANGE_SECONDS - 1; second >= 0; second--) {
-    report.progress(`filling the windows: ${RANGE_SECONDS - second} of ${RANGE_SECONDS} s`);
+  for (let second = seconds - 1; second >= 0; second--) {
+    report.progress(`filling the windows: ${seconds - second} of ${seconds} s`);
     const { timestamps, hosts } = fleet.report(allHosts, [endMs - second * 1_000]);
     hosts.forEach(({ host, values }, at) =>
       shards[at % shards.length]?.window.add({ host: host as HostId, schema, timestamps, packed: pack(values) }),
@@ -56,7 +56,9 @@ function fill({ flags, report }: QueryBench, endMs: number) {
 export async function benchEngine(bench: QueryBench): Promise<void> {
   const { flags, report } = bench;
   const endMs = Math.floor(Date.now() / 1_000) * 1_000;
-  const { budget, shards } = fill(bench, endMs);
+  const plain = fill(bench, endMs, RANGE_SECONDS, Number.POSITIVE_INFINITY);
+  // With twice the rows in the same memory, the ones that are queried are packed.
+  const packed = fill(bench, endMs + RANGE_SECONDS * 1_000, 2 * RANGE_SECONDS, plain.budget.used);
   const top10 = { k: 10, lowest: false, rest: false };
   const request = (fn: string, by: string[], stepMs: number | null, top: ReduceRequest['top']): ReduceRequest => ({
     fn: parseFunction(fn),
@@ -70,20 +72,22 @@ export async function benchEngine(bench: QueryBench): Promise<void> {
     endMs,
   });
   const threads = createThreadPool({ clock: createRealClock() });
-  const QUERIES: readonly (readonly [string, ReducePool, ReduceRequest])[] = [
+  const QUERIES: readonly (readonly [string, ReducePool, ReduceRequest, typeof packed?])[] = [
     ['top 10 by average', threads, request('avg', ['host'], null, top10)],
     ['top 10 by p95', threads, request('p95', ['host'], null, top10)],
     ['top 10 by rate', threads, request('rate', ['host'], null, top10)],
     ['average of all, every 10 s', threads, request('avg', [], 10_000, null)],
     ['average of each host, every 10 s', threads, request('avg', ['host'], 10_000, null)],
     ['top 10 by average, in TypeScript, in the loop', createInlinePool(reduce), request('avg', ['host'], null, top10)],
+    ['packed rows: top 10 by average', threads, request('avg', ['host'], null, top10), packed],
+    ['packed rows: top 10 by rate', threads, request('rate', ['host'], null, top10), packed],
   ];
 
   report.heading(
     `${flags.hosts.toLocaleString('en')} hosts × ${flags.metrics} metrics, ${RANGE_SECONDS} s`,
     '   median       p99   in the loop',
   );
-  for (const [name, pool, query] of QUERIES) {
+  for (const [name, pool, query, { budget, shards } = plain] of QUERIES) {
     const { reduce: run } = createReader({ budget, pool });
     const latencies: number[] = [];
     const inLoop: number[] = [];

@@ -1,11 +1,11 @@
 // Aggregates and top k of random fleets, compared with brute force, for both implementations. Rows have gaps, arrive late, repeat, and correct
-// earlier rows. The shards are spread over two brokers.
+// earlier rows. The shards are spread over two brokers, and one of them has packed its older rows.
 import type { Arbitrary } from 'fast-check';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { plan } from '../../src/actors/reader/plan.ts';
 import { nativeReduce } from '../../src/actors/stores/native-functions.ts';
-import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
+import { createHotWindow, type WritableWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
@@ -67,9 +67,20 @@ const block = fc.record({
 });
 type Block = typeof block extends Arbitrary<infer T> ? T : never;
 
+/** More than the blocks of a test need. */
+const MEMORY = 5 * SLAB;
+const WIDE = schemaOf(Array.from({ length: 40 }, (_, at) => define(`wide${at}`)));
+
+/** Fills the memory for a moment, with rows that pack to nearly nothing. */
+function packAll(window: WritableWindow): void {
+  const times = Array.from({ length: 9 * 32 }, (_, at) => 100_000 + at);
+  window.add(hostRows('wide', WIDE, times, new Array<number>(40 * times.length).fill(0)));
+  window.forget('wide' as HostId);
+}
+
 /** Stores the rows at two brokers, and also returns their samples as a plain list. */
 function fleetOf(blocks: readonly Block[]) {
-  const budgets = [createWindowBudget(() => 1e9, SLAB), createWindowBudget(() => 1e9, SLAB)] as const;
+  const budgets = [createWindowBudget(() => MEMORY, SLAB), createWindowBudget(() => 1e9, SLAB)] as const;
   const shards = budgets.map((budget) => ({
     id: 0,
     series: emptyStore(),
@@ -78,7 +89,8 @@ function fleetOf(blocks: readonly Block[]) {
     hosts: new Map<HostId, HostRecord>(),
   }));
   const samples: Omit<Sample, 'group'>[] = [];
-  for (const { host, schema, times, values } of blocks) {
+  for (const [n, { host, schema, times, values }] of blocks.entries()) {
+    if (n === Math.floor(0.7 * blocks.length) && shards[0] !== undefined) packAll(shards[0].window);
     const shard = shards[HOSTS.indexOf(host) % 2];
     const region = REGIONS[host];
     shard?.hosts.set(host as HostId, hostRecord(host, 'online', 0, { labels: region === undefined ? {} : { region } }));
@@ -321,7 +333,8 @@ test('corrupt input does not crash the native function', () => {
         const slab = job.slabs[at % Math.max(1, job.slabs.length)];
         const headers = slab === undefined ? new Int32Array(0) : new Int32Array(slab).subarray(-30);
         const tables = [job.headers, job.hosts, job.schemas, job.columns, job.groupOfSeries];
-        const chosen = tables[table] ?? headers;
+        const firstChunk = slab === undefined ? headers : new Int32Array(slab, 0, 30);
+        const chosen = tables[table] ?? (table < 8 ? headers : firstChunk);
         if (chosen.length > 0) chosen[at % chosen.length] = value;
       }
       try {

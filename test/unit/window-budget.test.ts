@@ -1,14 +1,17 @@
-// Reads the rows in memory while others are added and evicted.
+// Reads the rows in memory while others are added, packed and evicted.
+import { isDeepStrictEqual } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { plan } from '../../src/actors/reader/plan.ts';
+import { nativeReduce } from '../../src/actors/stores/native-functions.ts';
 import { createHotWindow, type WritableWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
-import { parseFunction } from '../../src/core/compute/functions.ts';
+import { KINDS, parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
 import { reduce } from '../../src/core/compute/reduce.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
+import type { HostId } from '../../src/core/ids.ts';
 import { finish } from '../../src/core/work.ts';
 import { series } from '../support/fake-shard.ts';
 import { emptyStore, hostRows } from '../support/rows.ts';
@@ -45,7 +48,7 @@ function sumsOf(windows: readonly WritableWindow[], endMs: number): Record<strin
   return Object.fromEntries(sums.filter(([, sum]) => sum > 0));
 }
 
-test('a query sees the same rows until it ends, whatever is added, evicted or dropped meanwhile', () => {
+test('a query sees the same rows until it ends, whatever is added, packed, evicted or dropped meanwhile', () => {
   const operation = fc.oneof(
     {
       weight: 8,
@@ -62,8 +65,8 @@ test('a query sees the same rows until it ends, whatever is added, evicted or dr
     { weight: 2, arbitrary: fc.record({ kind: fc.constant('end' as const), reader: fc.nat(10) }) },
   );
   fc.assert(
-    fc.property(fc.array(operation, { maxLength: 120, size: 'max' }), (operations) => {
-      const budget = createWindowBudget(() => SLAB, SLAB);
+    fc.property(fc.array(operation, { maxLength: 120, size: 'max' }), fc.boolean(), (operations, packs) => {
+      const budget = createWindowBudget(() => SLAB, packs ? SLAB / 8 : SLAB);
       const windows = [createHotWindow(budget), createHotWindow(budget)];
       const readers: { readonly check: () => void; readonly end: () => void }[] = [];
       let time = 0;
@@ -119,6 +122,121 @@ test('memory stays within the limit plus a few slabs when windows are replaced a
   assert.ok(budget.used > limit / 2 && budget.used <= limit);
   assert.is(budget.numbers, 16, 'host numbers are reused');
   assert.ok(slabs.size < 40, `${slabs.size} slabs were allocated; they should be reused`);
+});
+
+const MEMORY = 100 * SLAB;
+const T0 = 1_798_000_000_000;
+const H0 = 'h0' as HostId;
+/** One series for each way to pack a column. */
+const SHAPES: readonly ((second: number) => number)[] = [
+  (second) => ((second * 7_919) % 1_000) / 100,
+  (second) => -second * 123_456,
+  (second) => (second % 2) * 2 ** 47 + second,
+  (second) => (second % 50 === 0 ? Number.NaN : second),
+  (second) => (second % 200 < 100 ? Number.NaN : 1 / (second + 3)),
+  () => -0,
+  () => Number.POSITIVE_INFINITY,
+  ...Array.from({ length: 13 }, (_, at) => (second: number) => 50 + ((second * at) % 7)),
+];
+const AGENT = schemaOf(SHAPES.map((_, at) => series(`s${at}`)));
+
+function brokerWith(limit: () => number) {
+  const budget = createWindowBudget(limit, 8 * SLAB);
+  const window = createHotWindow(budget);
+  let second = 0;
+  /** Every second host has a clock that jitters. */
+  function report(hosts: number, rows: number, everyMs = 1_000): void {
+    for (const end = second + rows; second < end; second++)
+      for (let host = 0; host < hosts; host++) {
+        const time = T0 + second * everyMs + (host % 2) * (second % 3);
+        window.add(
+          hostRows(
+            `h${host}`,
+            AGENT,
+            [time],
+            SHAPES.map((shape) => shape(second + host)),
+          ),
+        );
+      }
+  }
+  function jobOf(request: ReduceRequest) {
+    const memory = budget.read(request.startMs, request.endMs);
+    memory.release();
+    return finish(plan(request, [{ id: 0, window, series: emptyStore(), hosts: new Map() }], memory, budget.numbers))
+      .job;
+  }
+  const rowsOf = (host: HostId) => window.read(host, 0, Number.MAX_SAFE_INTEGER, () => true, 1e6);
+  return { budget, window, report, jobOf, rowsOf };
+}
+
+test('when memory is short, packed rows give the same answers as plain ones', () => {
+  const [short, ample] = [brokerWith(() => MEMORY), brokerWith(() => 1e9)];
+  for (const { report, window } of [short, ample]) {
+    report(20, 500);
+    // A correction of a row that is packed by now.
+    window.add(
+      hostRows(
+        'h1',
+        AGENT,
+        [T0 + 9_000],
+        SHAPES.map(() => 42),
+      ),
+    );
+  }
+  assert.ok(ample.budget.used > 2 * MEMORY && short.budget.used <= MEMORY);
+  assert.is(short.window.bytes, short.budget.used);
+  const answers = ({ window, rowsOf, jobOf }: typeof short) => ({
+    rows: [...window.hosts.keys()].map(rowsOf),
+    series: window.series(
+      'h1' as HostId,
+      T0 + 5_500,
+      T0 + 400_000,
+      () => [0, 3, 4],
+      ({ metric }) => metric,
+    ),
+    values: [T0 + 9_000, T0 + 10_001, T0 + 10_000].map((time) =>
+      AGENT.keys.map((key) => window.valuesAt('h1' as HostId, time)?.(key)),
+    ),
+    snapshot: window.capture().map(({ blocks }) => blocks.map((block) => block())),
+    reduced: KINDS.flatMap((kind) =>
+      [reduce, nativeReduce ?? reduce].flatMap((run) => {
+        const request = {
+          ...sumUntil(T0 + 200_500),
+          startMs: T0 + 5_500,
+          by: ['metric'],
+          fn: parseFunction(kind === 'quantile' ? 'p90' : kind),
+        };
+        const top = { ...request, metrics: ['s0'], by: ['host'], top: { k: 3, lowest: false, rest: true } };
+        return [run(jobOf({ ...request, stepMs: 60_000 })), run(jobOf(request)), run(jobOf(top))];
+      }),
+    ),
+  });
+  const expected = new Map(Object.entries(answers(ample)));
+  // A list of the differences would take minutes.
+  for (const [name, answer] of Object.entries(answers(short)))
+    assert.ok(isDeepStrictEqual(answer, expected.get(name)), name);
+});
+
+test('a snapshot keeps rows that are packed and evicted while it is written, and leaves out packed rows that are stored', () => {
+  const [short, ample] = [brokerWith(() => MEMORY), brokerWith(() => 1e9)];
+  const [early, expected] = [short, ample].map(({ report, window }) => {
+    report(20, 100);
+    return window.capture();
+  });
+  short.report(20, 1_200);
+  assert.ok((short.rowsOf(H0).missingThroughMs ?? 0) > T0 + 100_000, 'they have left memory');
+  const rowsIn = (hosts: typeof early) => hosts?.map(({ blocks }) => blocks.map((block) => block()));
+  assert.ok(isDeepStrictEqual(rowsIn(early), rowsIn(expected)));
+  const [stored] = short.window.capture(0, T0 + 1_000_000);
+  assert.is(stored?.floor, T0 + 991_000);
+  assert.is(stored?.blocks[0]?.().timestamps[0], T0 + 992_000);
+});
+
+test('a small fleet, whose rows stay in memory for hours anyway, packs nothing', () => {
+  const { report, rowsOf } = brokerWith(() => MEMORY);
+  report(1, 7_000, 2_000);
+  const { timestamps } = rowsOf(H0);
+  assert.ok(timestamps.length > 4_500 && timestamps.length <= MEMORY / 8 / 21, `${timestamps.length} rows`);
 });
 
 test.run();

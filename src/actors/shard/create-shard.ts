@@ -194,7 +194,8 @@ export function createShard(ports: ShardPorts): Shard {
     const fromMs = Math.min(storedBefore, lastStamp - limits.snapshots.horizonMs);
     const { chunkBytes } = limits.snapshots;
     const all = [
-      encodeShard(parts, window.capture(fromMs), chunkBytes),
+      // Packed rows would take seven times their memory here, so they are left out once they are stored.
+      encodeShard(parts, window.capture(fromMs, storedBefore), chunkBytes),
       encodeSeries(series, fromMs, chunkBytes, (samples) => (savedSamples = samples)),
     ];
     return (function* () {

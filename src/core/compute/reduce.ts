@@ -2,11 +2,14 @@
 // The samples of the series store are always added by `addSamples`.
 import { addExtreme, addMoment, addSquare, addTo, CELL, mergeCell, valueOf } from './cells.ts';
 import { type Job, type Reduced, REST, type Top } from './job.ts';
+import { PackedChunks } from './packed-chunk.ts';
 import { bucketOf, mergeSketches, type Sketch, tally } from './sketch.ts';
 import { CHUNK_ROWS, Slab } from './slab.ts';
 
 interface Chunk {
   readonly slab: Slab;
+  /** Null for a plain chunk. */
+  readonly packed: PackedChunks | null;
   readonly schema: number;
   readonly offset: number;
   readonly rows: number;
@@ -32,13 +35,20 @@ function chunksByHost({ slabs, headers, hosts, schemas, startMs, endMs }: Job): 
   const found = new Map<number, Chunk[]>();
   slabs.forEach((memory, n) => {
     const slab = new Slab(memory);
+    const packedChunks = new PackedChunks(memory);
     for (let header = headers[2 * n] ?? 0; header < (headers[2 * n + 1] ?? 0); header++) {
       const host = slab.host(header);
       const schema = slab.schema(header);
       if ((hosts[host] ?? -1) < 0 || schemas[3 * schema + 1] === schemas[3 * schema + 2]) continue;
       const rows = slab.rows(header);
       if (rows === 0 || slab.first(header) > endMs || slab.last(header) < startMs) continue;
-      const chunk = { slab, schema, offset: slab.offset(header), rows };
+      const chunk = {
+        slab,
+        packed: slab.isPacked(header) ? packedChunks : null,
+        schema,
+        offset: slab.offset(header),
+        rows,
+      };
       const others = found.get(host);
       if (others === undefined) found.set(host, [chunk]);
       else others.push(chunk);
@@ -74,10 +84,14 @@ function samplesOf({ startMs, endMs }: Job, columns: readonly Column[]): Samples
   let ascending = true;
   let last = Number.NEGATIVE_INFINITY;
   for (const { chunk, column } of columns) {
-    const { numbers } = chunk.slab;
-    for (let row = 0; row < chunk.rows; row++) {
-      const time = numbers[chunk.offset + row] ?? 0;
-      const value = numbers[chunk.offset + (1 + column) * CHUNK_ROWS + row] ?? 0;
+    const { slab, packed, offset, rows } = chunk;
+    const chunkTimes = packed?.times(offset, rows) ?? slab.numbers;
+    const chunkValues = packed?.values(offset, column, rows) ?? slab.numbers;
+    const timesAt = packed === null ? offset : 0;
+    const valuesAt = packed === null ? offset + (1 + column) * CHUNK_ROWS : 0;
+    for (let row = 0; row < rows; row++) {
+      const time = chunkTimes[timesAt + row] ?? 0;
+      const value = chunkValues[valuesAt + row] ?? 0;
       if (time < startMs || time > endMs || Number.isNaN(value)) continue;
       if (time <= last) ascending = false;
       last = time;

@@ -6,6 +6,7 @@
 //
 // A chunk has up to 32 rows of one host. `host` and `schema` are numbers that stand for that host and its list of series. `interval` is the
 // time between rows if it is constant, else 0. With it, native functions need not read the times.
+// A chunk may be packed instead (packed-chunk.ts). Then `rows` has a flag.
 // Only the main thread writes. It stores the row count last, atomically; readers never look beyond that count.
 
 export const CHUNK_ROWS = 32;
@@ -14,6 +15,7 @@ export const CHUNK_ROWS = 32;
 const HEADER_LENGTH = 5;
 /** Host number of a chunk that was dropped. */
 const DROPPED = -1;
+const PACKED_FLAG = 256;
 
 /** Size of a chunk, in float64. */
 export const chunkLength = (series: number): number => CHUNK_ROWS * (1 + series);
@@ -44,12 +46,12 @@ export class Slab {
   }
 
   /** Makes the first `rows` rows visible to readers. */
-  publish(header: number, at: number, rows: number, interval: number): void {
+  publish(header: number, first: number, last: number, interval: number, rows: number, isPacked: boolean): void {
     const from = this.headersFrom(header + 1);
-    this.numbers[from] = this.numbers[at] ?? 0;
-    this.numbers[from + 1] = this.numbers[at + rows - 1] ?? 0;
+    this.numbers[from] = first;
+    this.numbers[from + 1] = last;
     this.numbers[from + 2] = interval;
-    Atomics.store(this.words, from * 2 + 9, rows);
+    Atomics.store(this.words, from * 2 + 9, isPacked ? rows | PACKED_FLAG : rows);
   }
 
   abandon(header: number): void {
@@ -57,7 +59,10 @@ export class Slab {
   }
 
   rows(header: number): number {
-    return Atomics.load(this.words, this.headersFrom(header + 1) * 2 + 9);
+    return Atomics.load(this.words, this.headersFrom(header + 1) * 2 + 9) & ~PACKED_FLAG;
+  }
+  isPacked(header: number): boolean {
+    return (Atomics.load(this.words, this.headersFrom(header + 1) * 2 + 9) & PACKED_FLAG) !== 0;
   }
   /** The time of the last row. Call it after `rows`: the time may then belong to a newer row, but never to an older one. */
   last(header: number): number {

@@ -6,7 +6,7 @@
 //   | SAME | float64 |                                                                            otherwise, if all numbers are equal
 //
 // The reader must know how many numbers there are. Varints have the sign in their lowest bit; everything is little-endian. Snapshots hold
-// this format.
+// this format, and native/packed.h reads it.
 
 const PLAIN = 255;
 const SAME = 254;

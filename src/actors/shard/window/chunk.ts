@@ -1,4 +1,5 @@
 // The writer's view of a chunk: up to 32 rows of one host and schema in shared memory (layout: core/compute/slab.ts).
+import { PackedChunks } from '../../../core/compute/packed-chunk.ts';
 import { CHUNK_ROWS, chunkLength, Slab } from '../../../core/compute/slab.ts';
 import type { Schema } from '../../../core/frame.ts';
 import type { Millis } from '../../../core/ids.ts';
@@ -7,11 +8,14 @@ import type { Millis } from '../../../core/ids.ts';
 export interface ChunkOwner {
   /** Identifies the host in shared memory. */
   readonly number: number;
+  /** The budget has packed a chunk of the owner, which has changed its size by this much. */
+  resized(bytes: number): void;
   /** The budget has evicted the owner's oldest chunk. */
   oldestEvicted(): void;
 }
 
 export class SlabInUse extends Slab {
+  readonly packed = new PackedChunks(this.memory);
   /** The number of headers that were written. */
   headers = 0;
   /** The first header whose chunk has not been evicted. */
@@ -28,6 +32,14 @@ export class SlabInUse extends Slab {
     return this.end + length <= this.headersFrom(this.headers + 1);
   }
 
+  /** Gives the next `length` numbers to a chunk. @returns its header. */
+  allocate(length: number, host: number, schema: number): number {
+    this.begin(this.headers, host, schema, this.end);
+    this.end += length;
+    this.chunks++;
+    return this.headers++;
+  }
+
   clear(): void {
     this.headers = 0;
     this.head = 0;
@@ -37,54 +49,90 @@ export class SlabInUse extends Slab {
   }
 }
 
+/** The header of a packed chunk and its object in the heap. They matter, because there can be many small ones. */
+const PACKED_OVERHEAD_BYTES = 200;
+
 export class Chunk {
   readonly owner: ChunkOwner;
   readonly schema: Schema;
-  readonly slab: SlabInUse;
-  readonly header: number;
-  readonly bytes: number;
+  slab: SlabInUse;
+  header: number;
   rows = 0;
   /** Time between rows; 0 if it varies, or if there are fewer than two rows. */
   private interval = 0;
+  private first: Millis = Number.NaN;
+  private last: Millis = Number.NEGATIVE_INFINITY;
   isFreed = false;
   /** Snapshots in progress that still need these rows. */
   captures = 0;
-  /** Series s of row r is at `begin + (1 + s) × CHUNK_ROWS + r`; the time at `begin + r`. */
-  numbers: Float64Array;
-  begin: number;
+  /** In a plain chunk, series s of row r is at `begin + (1 + s) × CHUNK_ROWS + r`; the time at `begin + r`. */
+  private numbers: Float64Array;
+  private begin: number;
+  private length: number;
+  private packed: PackedChunks | null = null;
 
   constructor(owner: ChunkOwner, schema: Schema, schemaNumber: number, slab: SlabInUse) {
-    const length = chunkLength(schema.series.length);
     this.owner = owner;
     this.schema = schema;
     this.slab = slab;
-    this.header = slab.headers++;
-    this.bytes = length * 8;
     this.numbers = slab.numbers;
     this.begin = slab.end;
-    slab.end += length;
-    slab.chunks++;
-    slab.begin(this.header, owner.number, schemaNumber, this.begin);
+    this.length = chunkLength(schema.series.length);
+    this.header = slab.allocate(this.length, owner.number, schemaNumber);
+  }
+
+  get bytes(): number {
+    return 8 * this.length + (this.isPacked ? PACKED_OVERHEAD_BYTES : 0);
+  }
+
+  get isPacked(): boolean {
+    return this.packed !== null;
+  }
+
+  /** The number of rows that can still be added. */
+  get room(): number {
+    return this.isPacked ? 0 : CHUNK_ROWS - this.rows;
   }
 
   time(row: number): Millis {
-    return this.numbers[this.begin + row] ?? Number.NaN;
+    if (this.packed === null) return this.numbers[this.begin + row] ?? Number.NaN;
+    if (row === 0 || this.interval > 0) return this.first + row * this.interval;
+    return this.packed.times(this.begin, this.rows)[row] ?? Number.NaN;
   }
 
   lastTime(): Millis {
-    return this.rows === 0 ? Number.NEGATIVE_INFINITY : this.time(this.rows - 1);
+    return this.last;
   }
 
+  /** A packed chunk is fast only if its values are read series by series. */
   value(series: number, row: number): number {
+    if (this.packed !== null) return this.packed.values(this.begin, series, this.rows)[row] ?? Number.NaN;
     return this.numbers[this.begin + (1 + series) * CHUNK_ROWS + row] ?? Number.NaN;
+  }
+
+  /** Copies the first `rows` values of a series to the position `at`. */
+  copyValues(series: number, rows: number, into: Float64Array, at: number): void {
+    const numbers = this.packed?.values(this.begin, series, this.rows) ?? this.numbers;
+    const from = this.isPacked ? 0 : this.begin + (1 + series) * CHUNK_ROWS;
+    into.set(numbers.subarray(from, from + rows), at);
+  }
+
+  /** Moves the rows to a slab with room for `packedLengthMax`. The plain rows stay as they are, for the queries that are reading them. */
+  packInto(slab: SlabInUse): void {
+    const schemaNumber = this.slab.schema(this.header);
+    this.length = slab.packed.write(slab.end, this.numbers, this.begin, this.schema.series.length, this.rows);
+    this.slab = slab;
+    this.numbers = slab.numbers;
+    this.packed = slab.packed;
+    this.begin = slab.end;
+    this.header = slab.allocate(this.length, this.owner.number, schemaNumber);
+    this.publish();
   }
 
   /** Appends rows `from` to `to` (exclusive) of a block. The values are series-major. */
   append(timestamps: readonly Millis[], values: Float64Array, from: number, to: number): void {
-    const { numbers, slab, rows } = this;
+    const { numbers, rows } = this;
     const count = timestamps.length;
-    const first = timestamps[from] ?? Number.NaN;
-    const last = timestamps[to - 1] ?? Number.NaN;
     let at = this.begin + rows;
     for (let row = from; row < to; row++) numbers[at + row - from] = timestamps[row] ?? Number.NaN;
     for (let source = from; source < values.length; source += count) {
@@ -93,7 +141,14 @@ export class Chunk {
     }
     this.rows = rows + to - from;
     this.interval = this.intervalSince(rows);
-    slab.publish(this.header, this.begin, this.rows, this.interval);
+    this.first = this.time(0);
+    this.last = this.time(this.rows - 1);
+    this.publish();
+  }
+
+  private publish(): void {
+    const { slab, first, last } = this;
+    slab.publish(this.header, first, last, this.interval, this.rows, this.isPacked);
     if (first < slab.from) slab.from = first;
     if (last > slab.to) slab.to = last;
   }
@@ -106,7 +161,8 @@ export class Chunk {
 
   /** Moves the rows out of the slab, for snapshots that still need them. */
   keepCopy(): void {
-    this.numbers = this.numbers.slice(this.begin, this.begin + this.bytes / 8);
+    this.numbers = this.numbers.slice(this.begin, this.begin + this.length);
+    this.packed &&= new PackedChunks(this.numbers.buffer);
     this.begin = 0;
   }
 }

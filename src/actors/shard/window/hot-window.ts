@@ -6,9 +6,8 @@
 //   1. Times increase strictly within a chunk. A row is added after the newest row of its schema, or starts a new chunk.
 //   2. If there are two values for the same series and time, the one that was applied later wins, on all replicas. So a row is not added to a
 //      chunk if a later chunk has a row with the same time and one of its series.
-//   3. All shards of a broker share one memory budget. At its limit the oldest chunks are evicted, whichever shard they belong to. Reads of
-//      evicted times report that rows are missing.
-import { CHUNK_ROWS } from '../../../core/compute/slab.ts';
+//   3. All shards of a broker share one memory budget. At its limit the oldest chunks are packed or evicted, whichever shard they belong
+//      to. Reads of evicted times report that rows are missing.
 import type { HostRows, Schema, SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { pack, unpack } from '../../../core/series-codec.ts';
@@ -33,6 +32,10 @@ class HostWindow implements ChunkOwner {
   constructor(number: number, contents: Contents) {
     this.number = number;
     this.contents = contents;
+  }
+
+  resized(bytes: number): void {
+    this.contents.bytes += bytes;
   }
 
   oldestEvicted(): void {
@@ -66,8 +69,11 @@ export interface WritableWindow extends HotWindow {
   forget(host: HostId): void;
   /** Keeps rows that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
   forgetFuture(latestMs: Millis): void;
-  /** The current contents, unaffected by later changes. The oldest blocks are left out if all their rows are before `fromMs`. */
-  capture(fromMs?: Millis): readonly CapturedHost[];
+  /**
+   * The current contents, unaffected by later changes. The oldest blocks are left out if all their rows are before `fromMs`, or before
+   * `packedFromMs` if they are packed.
+   */
+  capture(fromMs?: Millis, packedFromMs?: Millis): readonly CapturedHost[];
   /** Starts to restore a captured host. Its rows follow. */
   begin(host: HostId, newest: Millis, floor: Millis | null): void;
   /** Replaces the contents with those of another window, which is empty afterwards. */
@@ -88,8 +94,8 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
     return window;
   }
 
-  function begin(window: HostWindow, schema: Schema): Chunk {
-    const chunk = budget.begin(window, schema);
+  function begin(window: HostWindow, schema: Schema, time: Millis): Chunk {
+    const chunk = budget.begin(window, schema, time);
     window.chunks.push(chunk);
     contents.bytes += chunk.bytes;
     return chunk;
@@ -106,9 +112,10 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
       const window = hostOf(host);
       const values = unpack(packed);
       for (let row = 0; row < timestamps.length; ) {
-        const chunk = openChunk(window, schema, timestamps[row] ?? Number.NaN) ?? begin(window, schema);
+        const time = timestamps[row] ?? Number.NaN;
+        const chunk = openChunk(window, schema, time) ?? begin(window, schema, time);
         // Rows can be appended together only to the newest chunk. For others, each row must be checked.
-        const room = chunk === window.chunks.at(-1) ? CHUNK_ROWS - chunk.rows : 1;
+        const room = chunk === window.chunks.at(-1) ? chunk.room : 1;
         const end = Math.min(timestamps.length, row + room);
         chunk.append(timestamps, values, row, end);
         row = end;
@@ -162,9 +169,9 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
         }, window.floor ?? Number.NEGATIVE_INFINITY);
       }
     },
-    capture: (fromMs = Number.NEGATIVE_INFINITY) =>
+    capture: (fromMs = Number.NEGATIVE_INFINITY, packedFromMs = fromMs) =>
       [...contents.hosts].map(([host, { chunks, newest, floor }]) => {
-        const first = chunks.findIndex((chunk) => chunk.lastTime() >= fromMs);
+        const first = chunks.findIndex((chunk) => chunk.lastTime() >= (chunk.isPacked ? packedFromMs : fromMs));
         const kept = first < 0 ? [] : chunks.slice(first);
         const leftOut = chunks.slice(0, chunks.length - kept.length).map((chunk) => chunk.lastTime());
         return {
@@ -199,13 +206,11 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
 }
 
 /** The first `rows` rows of a chunk. */
-function rowsOf(host: HostId, { schema, numbers, begin }: Chunk, rows: number): HostRows {
+function rowsOf(host: HostId, chunk: Chunk, rows: number): HostRows {
+  const { schema } = chunk;
   const columns = new Float64Array(rows * schema.series.length);
-  for (let s = 0; s < schema.series.length; s++) {
-    const from = begin + (1 + s) * CHUNK_ROWS;
-    columns.set(numbers.subarray(from, from + rows), s * rows);
-  }
-  return { host, schema, timestamps: Array.from(numbers.subarray(begin, begin + rows)), packed: pack(columns) };
+  for (let s = 0; s < schema.series.length; s++) chunk.copyValues(s, rows, columns, s * rows);
+  return { host, schema, timestamps: Array.from({ length: rows }, (_, row) => chunk.time(row)), packed: pack(columns) };
 }
 
 /** The chunk that a row of this schema and time can be added to. Hosts that alternate between schemas fill one chunk for each. */
@@ -213,7 +218,7 @@ function openChunk({ chunks }: HostWindow, schema: Schema, time: Millis): Chunk 
   for (let at = chunks.length - 1; at >= Math.max(0, chunks.length - OPEN_CHUNKS); at--) {
     const chunk = chunks[at];
     if (chunk === undefined) return null;
-    if (chunk.schema.hash === schema.hash) return chunk.rows < CHUNK_ROWS && time > chunk.lastTime() ? chunk : null;
+    if (chunk.schema.hash === schema.hash) return chunk.room > 0 && time > chunk.lastTime() ? chunk : null;
     if (rowAt(chunk, time) >= 0 && shareSeries(chunk.schema, schema)) return null;
   }
   return null;
@@ -245,6 +250,7 @@ function lowerBound(chunk: Chunk, time: Millis): number {
 }
 
 function rowAt(chunk: Chunk, time: Millis): number {
+  if (time > chunk.lastTime() || time < chunk.time(0)) return -1;
   const row = lowerBound(chunk, time);
   return row < chunk.rows && chunk.time(row) === time ? row : -1;
 }

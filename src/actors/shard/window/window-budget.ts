@@ -1,28 +1,40 @@
 // The memory of all hot windows of a broker. Chunks are allocated in slabs of shared memory, which worker threads read in place.
 // core/compute/slab.ts has their layout: the header of a chunk names its host and its schema by numbers.
 //
-//   new chunk ─▶ end of the newest slab ─▶ … ─▶ evicted, oldest first ─▶ the slab is empty ─▶ reused
+//   new chunk ─▶ slabs of plain chunks ──at the limit, oldest first──▶ slabs of packed chunks ──oldest first──▶ evicted
+//                         └──────────────────if it is hours old───────────────────────────────────────────────────▲
 //
 // Invariants
-//   1. At the limit the oldest chunks are evicted, whichever shard they belong to. So slabs become empty in the order in which they
-//      were filled. Dropping a host or a whole window leaves holes; if these add up, older chunks are evicted early.
+//   1. Chunks are packed and evicted in the order of their allocation, whichever shard they belong to. So packed chunks are older than plain
+//      ones, and slabs become empty in the order in which they were filled. Dropping a host or a whole window leaves holes; if these add
+//      up, older chunks leave early.
 //   2. Rows that a query may be reading are not overwritten. Slabs and host numbers are reused only when every query that started before
 //      they were freed has ended.
+import { packedLengthMax } from '../../../core/compute/packed-chunk.ts';
 import { chunkLength } from '../../../core/compute/slab.ts';
 import type { Schema } from '../../../core/frame.ts';
 import type { Millis } from '../../../core/ids.ts';
+import { HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
 import { Chunk, type ChunkOwner, SlabInUse } from './chunk.ts';
 import { createActiveReads } from '../active-reads.ts';
 
 const SLAB_BYTES = 4 * 1024 * 1024;
 /** The number of empty slabs to keep for reuse. */
 const SPARE_SLABS = 2;
-/** The number of slabs allowed beyond the limit, for the slab being filled, the one being emptied, and unused space at the ends of slabs. */
+/** The number of slabs allowed beyond the limit, for the slabs being filled, those being emptied, and unused space at the ends of slabs. */
 const SLACK_SLABS = 4;
+/** Older rows are evicted and not packed: they are in files, and few queries ask for them. So a small fleet never packs. */
+const PACKED_SPAN_MS = 2 * HOUR_MS;
+/** This share of the limit stays plain, for the newest rows. Hosts that report rarely need it to fill their chunks. */
+const PLAIN_SHARE = 1 / 4;
+/** A chunk that is not full is packed only after this time, because a few rows pack badly. */
+const FILL_MS = MINUTE_MS;
+/** The plain bytes that are packed for one new chunk, in a few milliseconds. If the limit has shrunk by more, chunks are evicted. */
+const PACK_BYTES_MAX = 1024 * 1024;
 
 /** The shared memory that one query reads. */
 export interface WindowMemory {
-  /** Slabs with rows in the requested range. */
+  /** Slabs with rows in the requested range, oldest first. */
   readonly slabs: readonly SharedArrayBuffer[];
   /** For each slab, the first header to read and the end of the headers. */
   readonly headers: Int32Array;
@@ -35,8 +47,8 @@ export interface WindowMemory {
 export interface WindowBudget {
   /** In bytes. */
   readonly used: number;
-  /** Allocates a chunk. Evicts older ones if necessary. */
-  begin(owner: ChunkOwner, schema: Schema): Chunk;
+  /** Allocates a chunk. Packs or evicts older ones if necessary. @param time that of its first row. */
+  begin(owner: ChunkOwner, schema: Schema, time: Millis): Chunk;
   /** Frees all chunks of these hosts, and their numbers. */
   drop(hosts: Iterable<{ readonly number: number; readonly chunks: readonly Chunk[] }>): void;
   /** Allocates a host number. */
@@ -52,30 +64,59 @@ interface KnownSchema {
   chunks: number;
 }
 
+/** The plain or the packed chunks. */
+class Tier {
+  /** Slabs with live chunks, in the order in which they were started. */
+  readonly slabs = new Set<SlabInUse>();
+  newest: SlabInUse | null = null;
+  bytes = 0;
+  /** The slots before `#head` are empty. */
+  #oldestFirst: (Chunk | undefined)[] = [];
+  #head = 0;
+
+  get oldest(): Chunk | undefined {
+    return this.#oldestFirst[this.#head];
+  }
+
+  push(chunk: Chunk): void {
+    this.#oldestFirst.push(chunk);
+    this.bytes += chunk.bytes;
+  }
+
+  /** Hides the oldest chunk from later reads. */
+  shift({ slab, header }: Chunk): void {
+    slab.head = header + 1;
+    // The reference would keep the slab from being collected.
+    this.#oldestFirst[this.#head++] = undefined;
+    if (this.#head <= 4096) return;
+    this.#oldestFirst.splice(0, this.#head);
+    this.#head = 0;
+  }
+
+  removeFreed(): void {
+    this.#oldestFirst = this.#oldestFirst.filter((chunk) => chunk?.isFreed === false);
+    this.#head = 0;
+  }
+}
+
 /** @param limit returns the limit in bytes. If the limit shrinks, chunks are evicted as new rows arrive. */
 export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
   const activeReads = createActiveReads();
-  let used = 0;
-  /** All chunks, in the order of their allocation. The slots before `head` are empty. */
-  let oldestFirst: (Chunk | undefined)[] = [];
-  let head = 0;
-  /** Slabs with live chunks, in the order in which they were started. */
-  const slabs = new Set<SlabInUse>();
+  const [plain, packed] = [new Tier(), new Tier()];
   let slabBytes = 0;
   const spare: SlabInUse[] = [];
-  let newest: SlabInUse | null = null;
   const schemas: (KnownSchema | undefined)[] = [];
   const byHash = new Map<string, KnownSchema>();
   const freeNumbers: number[] = [];
   let numbers = 0;
 
-  function slabFor(length: number): SlabInUse {
-    if (newest?.hasRoom(length)) return newest;
+  function slabFor(tier: Tier, length: number): SlabInUse {
+    if (tier.newest?.hasRoom(length)) return tier.newest;
     const bytes = Math.max(slabSize, 8 * (length + 8));
     const slab = (bytes === slabSize ? spare.pop() : undefined) ?? new SlabInUse(new SharedArrayBuffer(bytes));
-    slabs.add(slab);
+    tier.slabs.add(slab);
     slabBytes += slab.memory.byteLength;
-    newest = slab;
+    tier.newest = slab;
     return slab;
   }
 
@@ -90,64 +131,84 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     return entry;
   }
 
-  function free(chunk: Chunk): void {
-    const { slab, schema } = chunk;
-    chunk.isFreed = true;
-    if (chunk.captures > 0) chunk.keepCopy();
-    used -= chunk.bytes;
-    const entry = entryOf(schema);
-    if (--entry.chunks === 0) {
-      byHash.delete(schema.hash);
-      schemas[entry.number] = undefined;
-    }
+  function leaveSlab(tier: Tier, { slab, bytes }: Pick<Chunk, 'slab' | 'bytes'>): void {
+    tier.bytes -= bytes;
     if (--slab.chunks > 0) return;
-    slabs.delete(slab);
+    tier.slabs.delete(slab);
     slabBytes -= slab.memory.byteLength;
-    if (newest === slab) newest = null;
+    if (tier.newest === slab) tier.newest = null;
     activeReads.afterCurrentReads(() => {
       slab.clear();
       if (spare.length < SPARE_SLABS && slab.memory.byteLength === slabSize) spare.push(slab);
     });
   }
 
-  /** The newest chunk always stays, however small the limit. */
-  function makeRoom(): void {
-    const limitBytes = limit();
-    while ((used > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) && head < oldestFirst.length - 1) {
-      const oldest = oldestFirst[head];
-      // The reference would keep the slab from being collected.
-      oldestFirst[head++] = undefined;
-      if (oldest === undefined) continue;
-      oldest.slab.head = oldest.header + 1;
-      free(oldest);
-      oldest.owner.oldestEvicted();
+  const tierOf = (chunk: Chunk): Tier => (chunk.isPacked ? packed : plain);
+
+  function free(chunk: Chunk): void {
+    const { schema } = chunk;
+    chunk.isFreed = true;
+    if (chunk.captures > 0) chunk.keepCopy();
+    const entry = entryOf(schema);
+    if (--entry.chunks === 0) {
+      byHash.delete(schema.hash);
+      schemas[entry.number] = undefined;
     }
-    if (head > 4096) oldestFirst.splice(0, head);
-    if (head > 4096) head = 0;
+    leaveSlab(tierOf(chunk), chunk);
+  }
+
+  function pack(chunk: Chunk): void {
+    const { slab, bytes } = chunk;
+    plain.shift(chunk);
+    chunk.packInto(slabFor(packed, packedLengthMax(chunk.schema.series.length)));
+    packed.push(chunk);
+    leaveSlab(plain, { slab, bytes });
+    chunk.owner.resized(chunk.bytes - bytes);
+  }
+
+  /** The newest chunk always stays, however small the limit. */
+  function makeRoom(newest: Chunk, time: Millis): void {
+    const limitBytes = limit();
+    // A smaller limit cannot spare the slabs that packed chunks need.
+    let toPack = limitBytes > SLACK_SLABS * slabSize ? PACK_BYTES_MAX : 0;
+    while (plain.bytes + packed.bytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
+      const next = plain.oldest ?? newest;
+      const oldest = packed.oldest ?? next;
+      if (oldest === newest) return;
+      const isRecent = time - oldest.lastTime() <= PACKED_SPAN_MS;
+      const isComplete = next !== newest && (next.room === 0 || Math.abs(time - next.time(0)) > FILL_MS);
+      if (toPack > 0 && isRecent && isComplete && plain.bytes > PLAIN_SHARE * limitBytes) {
+        toPack -= next.bytes;
+        pack(next);
+      } else {
+        tierOf(oldest).shift(oldest);
+        free(oldest);
+        oldest.owner.oldestEvicted();
+      }
+    }
   }
 
   return {
     get used() {
-      return used;
+      return plain.bytes + packed.bytes;
     },
     get numbers() {
       return numbers;
     },
     allocateNumber: () => freeNumbers.pop() ?? numbers++,
-    begin(owner, schema) {
+    begin(owner, schema, time) {
       const entry = entryOf(schema);
       entry.chunks++;
-      const chunk = new Chunk(owner, schema, entry.number, slabFor(chunkLength(schema.series.length)));
-      used += chunk.bytes;
-      oldestFirst.push(chunk);
-      makeRoom();
+      const chunk = new Chunk(owner, schema, entry.number, slabFor(plain, chunkLength(schema.series.length)));
+      plain.push(chunk);
+      makeRoom(chunk, time);
       return chunk;
     },
     drop(hosts) {
       const dropped = [...hosts];
       for (const { chunks } of dropped) for (const chunk of chunks) free(chunk);
-      oldestFirst = oldestFirst.filter((chunk) => chunk?.isFreed === false);
-      head = 0;
+      plain.removeFreed();
+      packed.removeFreed();
       activeReads.afterCurrentReads(() => {
         for (const { number, chunks } of dropped) {
           for (const { slab, header } of chunks) slab.abandon(header);
@@ -156,7 +217,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       });
     },
     read(startMs, endMs) {
-      const found = [...slabs].filter(({ from, to }) => from <= endMs && to >= startMs);
+      const found = [...packed.slabs, ...plain.slabs].filter(({ from, to }) => from <= endMs && to >= startMs);
       return {
         slabs: found.map(({ memory }) => memory),
         headers: Int32Array.from(found.flatMap(({ head: first, headers }) => [first, headers])),
