@@ -7,12 +7,21 @@
 //                                                      unsilenced│ ▼silenced
 //                                                              silenced ──▶ recovering, when it is normal
 //
+//   firing ──acknowledged──▶ acknowledged ──▶ recovering, silenced or inactive, as from firing
+//
+// The control group keeps an acknowledgement until the alert ends. So an alert that comes back from `recovering` or `silenced` is
+// acknowledged again in the same evaluation, and so is one that a new leader takes over.
+//
 // A rule has one threshold for the start of an alert, and another one for its end. A value between them is `near`: it neither starts nor
 // ends an alert. While there is no value, the alert does not change. If its host or series is deleted, it ends.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 
 export type AlertPhase = 'inactive' | 'pending' | 'firing' | 'recovering' | 'silenced';
+
+/** The control group and the API know an acknowledged alert as `firing`, because programs expect one of these states. */
+export const phaseOf = (state: AlertPhase | 'acknowledged'): AlertPhase =>
+  state === 'acknowledged' ? 'firing' : state;
 
 export interface AlertInput {
   /** The state of the alert on the broker that evaluated it before. */
@@ -40,6 +49,8 @@ export type AlertEvent = { readonly at: Millis } & (
   | { readonly type: 'gone' }
   /** Whether a user has switched off the notifications for this alert. Sent after each evaluation. */
   | { readonly type: 'silenced' | 'unsilenced' }
+  /** Somebody has said that they take care of the alert. Sent after each evaluation from then on. */
+  | { readonly type: 'acknowledged' }
 );
 
 type Scope = { readonly context: AlertContext; readonly event: AlertEvent };
@@ -95,7 +106,19 @@ export const alertMachine = setup({
       },
     },
     firing: {
-      description: 'The receivers are notified once.',
+      description: 'The receivers are notified. Some get the alert later, or again, until somebody acknowledges it.',
+      on: {
+        normal: [
+          { guard: 'atOnce', target: 'inactive' },
+          { target: 'recovering', actions: 'noteTime' },
+        ],
+        acknowledged: 'acknowledged',
+        silenced: 'silenced',
+        gone: 'inactive',
+      },
+    },
+    acknowledged: {
+      description: 'The condition is met, and somebody takes care of it. There are no escalations and no reminders.',
       on: {
         normal: [
           { guard: 'atOnce', target: 'inactive' },

@@ -355,6 +355,7 @@ export const networkParsers: readonly Parser[] = [
     [
       { name: 'a', url: 'https://hooks.slack.com/x', secret: 's' },
       { url: 'smtp://u:p@host/?from=a@b&to=c@d', kind: 'email' },
+      { url: 'http://a/', match: { severity: ['a'], hosts: ['b*'], labels: { c: 'd' } }, after: '5m', repeat: '1h' },
     ],
     parseReceiver,
   ),
@@ -363,6 +364,7 @@ export const networkParsers: readonly Parser[] = [
     [
       { hosts: ['a'], rules: ['b'], for: '1h', why: 'c' },
       { hosts: ['*'], until: '2027-01-15T08:00:00Z' },
+      { labels: { a: 'b' }, from: '2h', weekly: { days: ['sat'], from: '23:00', to: '04:00', zone: 'Europe/Berlin' } },
     ],
     (silence) => parseSilence(silence, NOW),
   ),

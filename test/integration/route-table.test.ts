@@ -110,7 +110,10 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
-  const receiver: Required<Json<'NewReceiver'>> = { url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own' };
+  const receiver: Required<Json<'NewReceiver'>> = {
+    ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0 },
+    ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' } }, after: '5m', repeat: '1h' },
+  };
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'version'>> = {
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
     ...{ when: 'above', threshold: '0 %', recover: 0, for: '0s', ahead: '1h', message: '', why: '', to: [], off: true },
@@ -118,6 +121,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   };
   const silence: Required<Json<'NewSilence'>> = {
     ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks' },
+    ...{ from: '1h', labels: { a: 'b' }, weekly: { days: ['sat'], from: '02:00', to: '04:00', zone: 'Europe/Berlin' } },
   };
   const recording: Required<Json<'NewRecordingRule'>> = { promql: 'vector(1)', every: '1h', labels: { a: 'b' } };
 
@@ -132,7 +136,13 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('PUT /api/v1/silences/{id}', { params: { id: params.name }, body: { rules: ['own'], for: '1h' } });
   await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
   await call('GET /api/v1/recording-rules/{name}', { params });
-  await until('an alert is active', async () => (await call('GET /api/v1/alerts')).alerts.length > 0, 30_000);
+  await until(
+    'an alert is active',
+    async () => (await call('GET /api/v1/alerts')).alerts.some(({ rule }) => rule === 'always'),
+    30_000,
+  );
+  const { id = '' } = (await call('GET /api/v1/alerts')).alerts.find(({ rule }) => rule === 'always') ?? {};
+  await call('POST /api/v1/alerts/acknowledge', { body: { id, by: 'a test' } });
   for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
     await call(`GET /api/v1/${list}`);
   await call('GET /prometheus/api/v1/rules');

@@ -80,6 +80,24 @@ const TABLE: readonly [what: string, forSeconds: number, story: string, states: 
     'breached@0 breached@5 silenced@5 normal@6 silenced@6 normal@10 normal@11',
     'inactive pending firing silenced recovering recovering recovering inactive',
   ],
+  [
+    'an acknowledged alert stays so while its condition holds, and the next one is not acknowledged',
+    0,
+    'breached@0 acknowledged@1 breached@2 near@3 unsilenced@3 normal@4 breached@5',
+    'inactive firing acknowledged acknowledged acknowledged acknowledged inactive firing',
+  ],
+  [
+    'an acknowledged alert needs as long to end as any other',
+    5,
+    'breached@0 breached@5 acknowledged@6 normal@7 acknowledged@7 normal@11 normal@12',
+    'inactive pending firing acknowledged recovering recovering recovering inactive',
+  ],
+  [
+    'an acknowledged alert can be silenced, and ends when its host is deleted',
+    0,
+    'breached@0 acknowledged@1 silenced@2 acknowledged@2 unsilenced@3 acknowledged@3 gone@4',
+    'inactive firing acknowledged silenced silenced firing acknowledged inactive',
+  ],
 ];
 
 for (const [what, forSeconds, story, states] of TABLE) test(what, () => assert.is(run(story, forSeconds), states));

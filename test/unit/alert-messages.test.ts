@@ -107,6 +107,8 @@ test('the message about the end of an alert has the value that ended it', () => 
       host: 'api-1',
       severity: 'warning',
       annotations: {},
+      hostLabels: {},
+      raisedMs: 0,
       beganMs: 1,
       sinceMs: 1,
       firedMs: 1,
@@ -131,7 +133,7 @@ test('when very many alerts end at once, a receiver is told of each', () => {
   const log = createAlertLog();
   const alerts = Array.from({ length: 500 }, (_, n) => ({
     ...{ rule: 'busy', subject: `web-${n}`, beganMs: 1, sinceMs: 1, firedMs: 1, value: 1, text: '', labels: {} },
-    ...{ host: `web-${n}`, severity: 'warning', annotations: {} },
+    ...{ host: `web-${n}`, severity: 'warning', annotations: {}, hostLabels: {}, raisedMs: 0 },
     state: 'firing' as const,
     to: ['ops'],
   }));

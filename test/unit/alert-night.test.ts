@@ -9,6 +9,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { routerWithoutReceivers } from '../support/alert-router.ts';
 
 const test = suite('a night');
 
@@ -35,6 +36,7 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     excuses: { refresh() {}, isExcused: () => false },
     readings: {
       refresh: () => Promise.resolve(),
+      hosts: () => new Map(),
       names: () => Promise.resolve(null),
       read() {
         const value = valueAt(minute());
@@ -43,8 +45,7 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
       },
     },
     rules: () => new Map([['busy', rule]]),
-    receivers: () => new Map(),
-    silences: () => silences ?? [],
+    router: () => routerWithoutReceivers(clock, silences),
     recorded: () => log.active,
     record({ alertsChanged }) {
       log.change(++index, (alertsChanged?.alerts ?? []) as never);

@@ -12,6 +12,7 @@ import type { BrokerId } from '../../src/core/ids.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { routerWithoutReceivers } from '../support/alert-router.ts';
 import { scenarioFiles } from '../support/scenario-files.ts';
 
 const test = suite('built-in alerts');
@@ -83,8 +84,7 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
       outcomes: () => new Map(),
     }),
     rules: () => builtInRules,
-    receivers: () => new Map(),
-    silences: () => [],
+    router: () => routerWithoutReceivers(clock),
     recorded: () => log.active,
     async record({ alertsChanged }) {
       log.change(1, (alertsChanged?.alerts ?? []) as never);

@@ -2,6 +2,7 @@
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { type Caller, localCaller } from '../api/caller.ts';
 import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import type { Alerts } from './alerts.ts';
 import { route } from '../api/route.ts';
@@ -27,6 +28,9 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
 
   return [
     route('GET /api/v1/alerts', () => alerts.list()),
+    route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by }, caller = localCaller }) =>
+      changed(await alerts.acknowledge(id, nameOf(caller, by)), `acknowledged the alert ${id}`),
+    ),
     route('POST /api/v1/alerts/test', async ({ body, signal }) => {
       const { since = '1d', ...rule } = fieldsOf(body);
       const span = typeof since === 'string' ? durationOf(since) : null;
@@ -41,7 +45,10 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       alerts.deleteRule(name).then(() => ({ name })),
     ),
     route('GET /api/v1/alerts/receivers', () => ({ receivers: alerts.receivers() })),
-    route('PUT /api/v1/alerts/receivers/{name}', ({ params, body }) => alerts.putReceiver(params.name, fieldsOf(body))),
+    route('PUT /api/v1/alerts/receivers/{name}', ({ params, body }) => {
+      const { version, ...receiver } = fieldsOf(body);
+      return alerts.putReceiver(params.name, receiver, optionalVersion(version));
+    }),
     route('DELETE /api/v1/alerts/receivers/{name}', ({ params: { name } }) =>
       alerts.deleteReceiver(name).then(() => ({ name })),
     ),
@@ -55,6 +62,10 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     route('DELETE /api/v1/silences/{id}', ({ params: { id } }) => alerts.deleteSilence(id).then(() => ({ id }))),
   ];
 }
+
+/** A token says who the caller is. Only callers without one may say it themselves. */
+const nameOf = ({ tokenId, tokenName, name }: Caller, claimed = ''): string =>
+  tokenName ?? ((tokenId === null && claimed.trim()) || name);
 
 function nameIn(body: unknown): string {
   const { name } = fieldsOf(body);

@@ -15,6 +15,8 @@ export type RuleTest = Json<'RuleTest'>;
 export interface Alerts {
   /** Active alerts, and the latest past ones, newest first. */
   list(): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
+  /** Stops the escalations and reminders of an alert that has fired, until it ends. Only the first call counts. */
+  acknowledge(id: string, by: string): Promise<AlertJson>;
   rules(): readonly RuleAnswer[];
   /** The latest evaluation of each rule; empty if another broker evaluates the rules. */
   readonly runs: RuleRuns;
@@ -28,7 +30,8 @@ export interface Alerts {
   putSilence(id: string | null, silence: unknown, version: number | undefined): Promise<StoredSilence>;
   deleteSilence(id: string): Promise<void>;
   receivers(): readonly ReceiverAnswer[];
-  putReceiver(name: string, receiver: unknown): Promise<ReceiverAnswer>;
+  /** @param version as in `putRule`. */
+  putReceiver(name: string, receiver: Readonly<Record<string, unknown>>, version?: number): Promise<ReceiverAnswer>;
   deleteReceiver(name: string): Promise<void>;
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;

@@ -1,25 +1,24 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
-import { type AgreedAlert, alertId, hostOrSubject, PAST_KEPT } from '../../core/alerts/alert-log.ts';
-import { builtInAlerts, builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
+import { builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
+import { createDispatch } from '../../core/alerts/dispatch.ts';
 import { type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
-import { maskedUrl, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
-import { checkName, NEW_FIELDS, parseRule, type Rule, ruleJson, storedRule } from '../../core/alerts/rule.ts';
-import { parseSilence, type Silence } from '../../core/alerts/silence.ts';
-import { type KnownNames, receiverWarnings, ruleWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
+import { maskedUrl } from '../../core/alerts/receiver.ts';
+import { NEW_FIELDS, parseRule, type Rule, ruleJson, storedRule } from '../../core/alerts/rule.ts';
+import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { DocumentKind } from '../../core/control/documents.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
-import { type Clock, timeRange } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
-import { repeat } from '../../streams/repeat.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import { createStoredDocuments, missingDocument } from '../control/stored-documents.ts';
-import type { AlertJson, Alerts, ReceiverAnswer, RuleAnswer, SilenceAnswer } from './alerts.ts';
+import { createActiveAlerts } from './active-alerts.ts';
+import type { Alerts, RuleAnswer } from './alerts.ts';
 import { createAlertDocuments } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
@@ -28,15 +27,16 @@ import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
 import { queryWarnings } from './promql-values.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
+import { createReceivers } from './receivers.ts';
+import { createRouter } from './routing-fields.ts';
 import type { SendMessage } from './send-message.ts';
 import { createSender } from './sender.ts';
+import { createSilences } from './silences.ts';
 import { createRuleTester } from './test-rule.ts';
 import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
 const UNACKED_MS: Millis = 5_000;
-const CLEAN_EVERY_MS: Millis = 10_000;
-const CLEANED_AT_ONCE = 20;
 
 export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'slackMs' | 'promql'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
@@ -87,20 +87,35 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       () => true,
       () => false,
     );
-  const common = { isLeading, record, clock, warn, rules: documents.rules, receivers: documents.receivers };
+  const common = { isLeading, record, clock, warn, rules: documents.rules };
+  const storedVersion = (kind: DocumentKind, name: string): number => state.documents.get(kind, name)?.version ?? 0;
+  const versionOf = (receiver: string): number => storedVersion('receiver', receiver);
+  const hasNewFormats = () => control.features.has('alerts');
+  const dispatch = () =>
+    createDispatch({
+      alerts: state.alerts,
+      rules: documents.rules(),
+      receivers: documents.receivers(),
+      silences: documents.silences(),
+      versionOf,
+      now: clock.now(),
+    });
+  const labelsOf = (host: string) => readings.hosts().get(host)?.labels;
   const silences = () => [...documents.silences().values()];
   const evaluator = createEvaluator({
     ...common,
     self,
     readings,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
-    silences,
+    router: () => createRouter(dispatch(), { labelsOf, hasNewFormats: hasNewFormats() }),
     recorded: () => state.alerts.active,
     inspector,
   });
   const notifier = createNotifier({
     ...common,
-    alerts: () => state.alerts,
+    dispatch,
+    hosts: readings.hosts,
+    hasNewFormats,
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     send,
     random: ports.random,
@@ -144,17 +159,9 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ),
   ];
 
-  const storedVersion = (kind: DocumentKind, name: string): number => state.documents.get(kind, name)?.version ?? 0;
-  const silenceAnswers = (): SilenceAnswer[] =>
-    [...documents.silences()].map(([id, silence]) => ({ id, version: storedVersion('silence', id), ...silence }));
-
-  // Deletes silences that are over. Passing the version protects a silence that somebody has just extended.
-  const cleaning = repeat(clock, CLEAN_EVERY_MS, () => {
-    if (!isLeading()) return;
-    const { earliestMs } = timeRange(clock);
-    const expired = silenceAnswers().filter(({ until }) => until <= earliestMs);
-    for (const { id, version } of expired.slice(0, CLEANED_AT_ONCE))
-      void record({ documentChanged: { kind: 'silence', name: id, version, body: '' } });
+  const silenceStore = createSilences({
+    ...{ ...common, state, documents, stored, hasNewFormats },
+    ...{ readNames: names.read, random: ports.random },
   });
 
   /** Reading the names goes through every series, and the warnings about a query do not use them. */
@@ -166,17 +173,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...receiverWarnings(rule, [...documents.receivers().keys()]),
   ];
 
-  async function warningsAboutSilence(silence: Silence): Promise<string[]> {
-    const hosts = (await names.read())?.hosts;
-    if (hosts === undefined) return [];
-    // Alerts are also about brokers, receivers and sets of labels.
-    const subjects = [...state.brokers.keys(), ...[...state.alerts.active.values()].map(({ subject }) => subject)];
-    return silenceWarnings(silence, {
-      hosts: [...hosts, ...subjects, 'cluster'],
-      rules: [...documents.rules().keys(), ...builtInAlerts],
-    });
-  }
-
   const ruleAnswer = (rule: Rule, version: number, warnings: readonly string[]): RuleAnswer => ({
     name: rule.name,
     version,
@@ -185,29 +181,10 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     warnings,
   });
 
-  function alertJson(alert: AgreedAlert): AlertJson {
-    const { subject: _subject, firedIndex: _, endedIndex: __, ...facts } = alert;
-    const rule = documents.rules().get(alert.rule);
-    const ruleNow = rule === undefined ? null : ruleJson(rule);
-    return { id: alertId(alert), hostId: hostOrSubject(alert), ...facts, why: rule?.why ?? '', ruleNow };
-  }
-
-  const receiverAnswer = (name: string, { kind, url, dashboard }: Receiver, version: number): ReceiverAnswer => ({
-    name,
-    version,
-    kind,
-    url: maskedUrl(url),
-    dashboard,
-  });
-
-  const newestFirst = (a: AgreedAlert, b: AgreedAlert): number => b.sinceMs - a.sinceMs;
-
   return {
-    list: () => ({
-      alerts: [...state.alerts.active.values()].sort(newestFirst).map(alertJson),
-      past: state.alerts.past.slice(-PAST_KEPT).sort(newestFirst).map(alertJson),
-      complete: control.raft.status.leader !== null,
-    }),
+    ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
+    ...silenceStore,
+    ...createReceivers({ documents, stored, versionOf, caughtUp, hasNewFormats }),
     runs: evaluator.runs,
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
     rules: () =>
@@ -236,23 +213,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         throw new VedetteError('FAILED_PRECONDITION', `${name} is built in: put it with "off": true to switch it off`);
       await remove('rule', name);
     },
-    silences: () => silenceAnswers().filter(({ until }) => until > clock.now()),
-    async putSilence(requestedId, written, version) {
-      const silence = parseSilence(written, clock.now());
-      const id = checkName(requestedId ?? `s${ports.random.integer(0, 0xffff_ffff).toString(36)}`, 'id');
-      const newVersion = await put('silence', id, silence, requestedId === null ? 0 : version);
-      return { id, version: newVersion, ...silence, warnings: await warningsAboutSilence(silence) };
-    },
-    deleteSilence: (id) => remove('silence', id),
-    receivers: () =>
-      [...documents.receivers()].map(([name, receiver]) =>
-        receiverAnswer(name, receiver, storedVersion('receiver', name)),
-      ),
-    async putReceiver(name, written) {
-      const receiver = parseReceiver(written);
-      return receiverAnswer(name, receiver, await put('receiver', checkName(name), receiver));
-    },
-    deleteReceiver: (name) => remove('receiver', name),
     async testReceiver(name) {
       await caughtUp();
       const receiver = documents.receivers().get(name);
@@ -286,7 +246,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     stop() {
       evaluator.stop();
       notifier.stop();
-      cleaning.cancel();
+      silenceStore.stop();
       for (const alarm of alarms) alarm.stop();
     },
   };

@@ -10,15 +10,14 @@
 //      (excuses.ts).
 
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { type Alert, alertKey, type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
+import { type Alert, alertKey, type AgreedAlert } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { DEFAULT_SEVERITY, isSentTo, type Rule } from '../../core/alerts/rule.ts';
-import { type Silence, silencer } from '../../core/alerts/silence.ts';
+import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import { alertText } from '../../core/alerts/text.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { type AlertEvent, alertMachine, type AlertPhase } from '../../machines/alert.ts';
+import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
@@ -26,6 +25,7 @@ import { runMachine, type Running } from '../../streams/run-machine.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import type { Excuses } from './excuses.ts';
 import type { Reading, Readings } from './readings.ts';
+import { isRoutedAlike, type Router } from './routing-fields.ts';
 
 export interface EvaluatorPorts {
   readonly self: BrokerId;
@@ -33,8 +33,7 @@ export interface EvaluatorPorts {
   readonly readings: Readings;
   readonly excuses: Excuses;
   readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly receivers: () => ReadonlyMap<string, unknown>;
-  readonly silences: () => readonly Silence[];
+  readonly router: () => Router;
   /** The alerts in the state of the control group. */
   readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
   /** Resolves to false if the change was not made, or may not have been. */
@@ -100,10 +99,10 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       inspector,
       onEffect() {},
       onStep(snapshot, event) {
-        if (event === null || snapshot.value === phase) return;
+        if (event === null || phaseOf(snapshot.value) === phase) return;
         const at = clock.now();
         if (phase === 'inactive') Object.assign(alert, { beganMs: at, firedMs: 0 });
-        phase = snapshot.value;
+        phase = phaseOf(snapshot.value);
         alert.sinceMs = at;
         if (phase === 'firing' && alert.firedMs === 0) alert.firedMs = at;
       },
@@ -228,37 +227,31 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     rules: ReadonlyMap<string, Rule>,
     isMeant: (alert: WatchedAlert) => boolean,
   ): Promise<void> {
-    const isSilenced = silencer(ports.silences(), clock.now());
+    const router = ports.router();
     const alerts = [...watched.values()].filter(isMeant);
     for (const alert of alerts) {
       const { rule, machine } = alert;
       const at = clock.monotonic();
       if (rules.get(rule)?.off !== false) machine.send({ type: 'gone', at });
-      machine.send({ type: isSilenced(rule, hostOrSubject(alert)) ? 'silenced' : 'unsilenced', at });
+      const before = recorded().get(alertKey(alert));
+      machine.send({ type: router.isSilenced(alert, before) ? 'silenced' : 'unsilenced', at });
+      if (before?.acknowledged && before.beganMs === alert.beganMs) machine.send({ type: 'acknowledged', at });
     }
-    await save(alerts);
-  }
-
-  function receiversOf(name: string): string[] {
-    const rule = ports.rules().get(name);
-    return [...ports.receivers().keys()].filter((receiver) => isSentTo(rule, receiver));
+    await save(alerts, router);
   }
 
   /** Records the differences. If that fails, the next round tries again. */
-  async function save(alerts: readonly WatchedAlert[]): Promise<void> {
+  async function save(alerts: readonly WatchedAlert[], router: Router): Promise<void> {
     const changes: Alert[] = [];
     for (const alert of alerts) {
       const { machine, seemsOverMs: _, ...facts } = alert;
       const before = recorded().get(alertKey(alert));
-      const phase = machine.snapshot.value as AlertPhase;
-      if (phase === 'inactive' && before === undefined) forget(alert);
-      else if (phase === 'inactive') changes.push({ ...facts, state: 'ended', to: [] });
-      else if (before?.state !== phase || before.beganMs !== alert.beganMs)
-        changes.push({
-          ...facts,
-          state: phase,
-          to: phase === 'firing' ? receiversOf(alert.rule) : phase === 'recovering' ? (before?.to ?? []) : [],
-        });
+      const phase = phaseOf(machine.snapshot.value as AlertPhase);
+      const state = phase === 'inactive' ? 'ended' : phase;
+      const routing = router.fieldsOf(alert, state, before);
+      if (state === 'ended' && before === undefined) forget(alert);
+      else if (before?.state !== state || before.beganMs !== alert.beganMs || !isRoutedAlike(before, routing))
+        changes.push({ ...facts, ...routing, state });
     }
     for (let from = 0; from < changes.length; from += perEntryMax)
       if (!(await ports.record({ alertsChanged: { alerts: changes.slice(from, from + perEntryMax) } }))) return;

@@ -1,17 +1,20 @@
-// Notifies the receivers when alerts fire or end. The recorded state decides which messages are due: a receiver is recorded as notified after
-// the message has arrived.
+// Sends the messages that are due (core/alerts/dispatch.ts), and records them after they have arrived. Each receiver has its own outbox, so
+// a slow one delays no other.
 //
-//   alerts fire ─▶ wait 2 s for others ─▶ one message for each receiver ─▶ arrived: record who knows ─▶ done
-//                                              ▲            └─▶ failed: retry with backoff
-//                                              └───────────────────┘
+//   alerts are due ─▶ wait for others (gathering.ts) ─▶ one message ─┬─▶ arrived, or refused for good: record it
+//                                                           ▲        └─▶ failed: wait for the backoff, or as long as the service asks
+//                                                           └────────────┘
 //
 // Invariants
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //   2. If an alert ends before a receiver could be reached, the receiver gets one message that says so, unless that takes more than a day.
-import { type AgreedAlert, alertId, type AlertLog, awaitingEnd } from '../../core/alerts/alert-log.ts';
-import { toNotification } from '../../core/alerts/payloads.ts';
+//   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver.
+import { type AgreedAlert, alertId } from '../../core/alerts/alert-log.ts';
+import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
+import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
+import { type NotifiedAlert, toNotification } from '../../core/alerts/payloads.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
-import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -19,13 +22,16 @@ import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { SendAlerts } from './sender.ts';
+import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import type { Outcome, SendAlerts } from './sender.ts';
 
 export interface NotifierPorts {
   readonly isLeading: () => boolean;
-  readonly receivers: () => ReadonlyMap<string, Receiver>;
-  readonly rules: () => ReadonlyMap<string, Rule>;
-  readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
+  readonly dispatch: () => Dispatch;
+  /** The hosts, as the last evaluation saw them. */
+  readonly hosts: () => ReadonlyMap<string, HostAnswer>;
+  /** False while the cluster keeps to the formats of release 0.1.0. */
+  readonly hasNewFormats: () => boolean;
   /** True if the receivers were told of this alert in another way. */
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** Resolves to false if the change was not made, or may not have been. */
@@ -42,104 +48,136 @@ export interface Notifier {
   stop(): void;
 }
 
-interface Notified {
-  readonly fired: string[];
-  readonly ended: string[];
-}
-
-/** The messages for one receiver. */
+/** The messages for one receiver. Times are monotonic. */
 interface Outbox {
+  readonly name: string;
   receiver: Receiver;
-  /** The time at which the next message is sent. */
-  dueAt: Millis;
+  gathering: Gathering | null;
+  /** Nothing is sent before this time. */
+  retryAt: Millis;
   failures: number;
+  /** The time at which an Alertmanager gets its alerts again. */
+  resendAt: Millis;
   isBusy: boolean;
-  /** Messages that have arrived, but are not recorded yet. */
-  unrecorded: Notified | null;
+  /** The records of a message that has arrived. */
+  unrecorded: ControlChange[];
 }
 
-const { groupMs, retryBaseMs, retryMaxMs, giveUpAfterMs, resendMs } = limits.alerts;
+const { retryBaseMs, retryMaxMs, giveUpAfterMs, resendMs, perEntryMax, groupMaxMs } = limits.alerts;
 const CHECK_EVERY_MS = 1_000;
+
+const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].includes(occasion);
+
+function notificationOf(name: string, { alert, occasion }: Due, { rules }: Dispatch): NotifiedAlert {
+  return {
+    ...toNotification(name, alert, rules.get(alert.rule)),
+    acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
+    ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
+    ...(occasion === 'reminder' && { lastSentMs: deliveryOf(alert, name).atMs }),
+  };
+}
 
 export function createNotifier(ports: NotifierPorts): Notifier {
   const { clock, random } = ports;
   const outboxes = new Map<string, Outbox>();
   const outcomes = new Map<string, string | null>();
-  /** Receivers that delivered their last message only to some people. */
-  const partlyRefused = new Map<string, Receiver>();
-  /** The time at which an Alertmanager gets all firing alerts again. */
-  const resendAt = new Map<string, Millis>();
 
-  function dueFor(name: string, { kind }: Receiver): readonly AgreedAlert[] {
-    const { active, past } = ports.alerts();
-    const rules = ports.rules();
-    const isResent = kind === 'alertmanager' && clock.monotonic() >= (resendAt.get(name) ?? 0);
-    const fired = [...active.values()].filter(
-      ({ rule, state, notified }) =>
-        state === 'firing' && (isResent || !notified.includes(name)) && isSentTo(rules.get(rule), name),
-    );
-    const oldest = timeRange(clock).earliestMs - giveUpAfterMs;
-    const ended = past.filter((alert) => alert.sinceMs > oldest && awaitingEnd(alert).includes(name));
-    return [...fired, ...ended].filter((alert) => !ports.isAnnounced(alert));
+  /** The hosts that have missed heartbeats, and may soon have an alert about that. */
+  function fadingHosts({ rules, now, offlineAlertOf }: Dispatch): Set<string> {
+    const isFading = ({ hostId, state, stateSince }: HostAnswer): boolean =>
+      (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) && !offlineAlertOf(hostId);
+    const hosts = [...rules.values()].some(watchesOffline) ? [...ports.hosts().values()] : [];
+    return new Set(hosts.filter(isFading).map(({ hostId }) => hostId));
   }
 
-  function noteFailure(name: string, receiver: Receiver, outbox: Outbox, reason: string, afterMs: Millis | null): void {
-    const wait = backoffDelay(++outbox.failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
-    outbox.dueAt = clock.monotonic() + (afterMs ?? wait);
-    if (outbox.failures === 1)
-      ports.warn(`alerts cannot be sent to ${name} (${maskedUrl(receiver.url)}), trying again: ${reason}`);
+  function noteOutcome(outbox: Outbox, outcome: Outcome): void {
+    const { name, receiver } = outbox;
+    const where = `${name} (${maskedUrl(receiver.url)})`;
+    if (outcome.type === 'refused' && outcomes.get(name) !== outcome.reason)
+      ports.warn(`${where} has refused alerts, which are not sent again: ${outcome.reason}`);
+    outcomes.set(name, outcome.type === 'sent' ? null : outcome.reason);
+    outbox.failures = outcome.type === 'retry' ? outbox.failures + 1 : 0;
+    if (outcome.type !== 'retry') return;
+    const backoffMs = backoffDelay(outbox.failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, random);
+    outbox.retryAt = clock.monotonic() + (outcome.afterMs ?? backoffMs);
+    if (outbox.failures === 1) ports.warn(`alerts cannot be sent to ${where}, trying again: ${outcome.reason}`);
   }
 
-  async function deliver(name: string, receiver: Receiver, outbox: Outbox, due: readonly AgreedAlert[]): Promise<void> {
-    if (outbox.unrecorded === null) {
-      const began = clock.monotonic();
-      const alerts = due.map((alert) => toNotification(name, alert, ports.rules().get(alert.rule)));
-      const outcome = await ports.send(receiver, alerts);
-      outcomes.set(name, outcome.type === 'sent' ? null : outcome.reason);
-      if (outcome.type === 'retry') return noteFailure(name, receiver, outbox, outcome.reason, outcome.afterMs);
-      if (outcome.type === 'sent') partlyRefused.delete(name);
-      else {
-        if (partlyRefused.get(name) !== receiver)
-          ports.warn(`alerts do not reach everybody through ${name} (${maskedUrl(receiver.url)}): ${outcome.reason}`);
-        partlyRefused.set(name, receiver);
-      }
-      const idsOf = (isEnded: boolean) => due.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
-      outbox.failures = 0;
-      if (began >= (resendAt.get(name) ?? 0)) resendAt.set(name, began + resendMs);
-      outbox.unrecorded = { fired: idsOf(false), ended: idsOf(true) };
-    }
-    if (await ports.record({ alertsNotified: { receiver: name, ...outbox.unrecorded } })) outboxes.delete(name);
+  function recordsOf(name: string, due: readonly Due[], isRefused: boolean, dispatch: Dispatch): ControlChange[] {
+    const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' ? [] : alert));
+    // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
+    const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
+    const delivery = ports.hasNewFormats() && { atMs, refusedVersion: isRefused ? dispatch.versionOf(name) : 0 };
+    return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {
+      const part = alerts.slice(at * perEntryMax, (at + 1) * perEntryMax);
+      const idsOf = (isEnded: boolean) => part.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
+      return { alertsNotified: { receiver: name, fired: idsOf(false), ended: idsOf(true), ...delivery } };
+    });
+  }
+
+  async function deliver(outbox: Outbox, due: readonly Due[], dispatch: Dispatch): Promise<void> {
+    const { name, receiver } = outbox;
+    const began = clock.monotonic();
+    const alerts = due.map((each) => notificationOf(name, each, dispatch));
+    const outcome = await ports.send(receiver, alerts);
+    // This broker may have stopped leading meanwhile.
+    if (outboxes.get(name) !== outbox) return;
+    noteOutcome(outbox, outcome);
+    if (outcome.type === 'retry') return;
+    outbox.gathering = null;
+    if (began >= outbox.resendAt) outbox.resendAt = began + resendMs;
+    outbox.unrecorded = recordsOf(name, due, outcome.type === 'refused', dispatch);
+    await record(outbox);
+  }
+
+  async function record({ unrecorded }: Outbox): Promise<void> {
+    while (unrecorded[0] !== undefined && (await ports.record(unrecorded[0]))) unrecorded.shift();
+  }
+
+  function dueFor({ name, receiver, resendAt }: Outbox, dispatch: Dispatch): Due[] {
+    const endedSince = timeRange(clock).earliestMs - giveUpAfterMs;
+    const due = dispatch.dueFor(name, endedSince).filter(({ alert }) => !ports.isAnnounced(alert));
+    if (receiver.kind !== 'alertmanager' || clock.monotonic() < resendAt) return due;
+    const alerts = new Set(due.map(({ alert }) => alert));
+    return [...dispatch.knownTo(name).filter(({ alert }) => !alerts.has(alert)), ...due];
+  }
+
+  /** Returns the work that it has begun, or null. */
+  function serve(outbox: Outbox, receiver: Receiver, dispatch: Dispatch, fading: Set<string>): Promise<void> | null {
+    if (outbox.unrecorded.length > 0) return record(outbox);
+    // A changed receiver is tried at once: somebody may have fixed its URL.
+    const isChanged = outbox.receiver !== receiver;
+    if (isChanged) Object.assign(outbox, { receiver, retryAt: 0, resendAt: 0 });
+    const at = clock.monotonic();
+    const due = dueFor(outbox, dispatch);
+    const news = due.filter(isNews).map(({ alert }) => alert);
+    const awaited = { ...dispatch, fading: receiver.kind === 'alertmanager' ? new Set<string>() : fading };
+    outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
+    if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
+    const isWaiting = at < outbox.retryAt || (outbox.gathering !== null && !isGathered(outbox.gathering, at));
+    return due.length === 0 || isWaiting ? null : deliver(outbox, due, dispatch);
   }
 
   function runRound(): void {
-    if (!ports.isLeading()) {
-      outboxes.clear();
-      outcomes.clear();
-      partlyRefused.clear();
-      resendAt.clear();
-      return;
+    const dispatch = ports.isLeading() ? ports.dispatch() : null;
+    for (const name of outboxes.keys()) {
+      if (dispatch?.receivers.has(name) === true) continue;
+      outboxes.delete(name);
+      outcomes.delete(name);
     }
-    for (const [name, receiver] of ports.receivers()) {
-      const outbox = outboxes.get(name);
-      if (outbox?.isBusy === true) continue;
-      const due = dueFor(name, receiver);
-      if (due.length === 0 && !outbox?.unrecorded) {
-        outboxes.delete(name);
-        // Somebody may have repaired the list of recipients.
-        const isChanged = partlyRefused.has(name) && partlyRefused.get(name) !== receiver;
-        if (isChanged) partlyRefused.delete(name);
-        if (isChanged || !outcomes.has(name)) outcomes.set(name, null);
-      } else if (outbox === undefined) {
-        const dueAt = clock.monotonic() + groupMs;
-        outboxes.set(name, { receiver, dueAt, failures: 0, isBusy: false, unrecorded: null });
-      } else if (clock.monotonic() >= outbox.dueAt || outbox.receiver !== receiver) {
-        // A changed receiver is tried at once: somebody may have fixed its URL.
-        outbox.receiver = receiver;
-        outbox.isBusy = true;
-        void deliver(name, receiver, outbox, due).finally(() => {
-          outbox.isBusy = false;
-        });
-      }
+    if (dispatch === null || dispatch.receivers.size === 0) return;
+    const fading = fadingHosts(dispatch);
+    for (const [name, receiver] of dispatch.receivers) {
+      const outbox = cached(outboxes, name, () => ({
+        ...{ name, receiver, gathering: null, isBusy: false, unrecorded: [] },
+        ...{ retryAt: 0, failures: 0, resendAt: 0 },
+      }));
+      const work = outbox.isBusy ? null : serve(outbox, receiver, dispatch, fading);
+      if (work === null) continue;
+      outbox.isBusy = true;
+      void work.finally(() => {
+        outbox.isBusy = false;
+      });
     }
   }
 

@@ -45,6 +45,8 @@ export interface Readings {
   read(rule: Rule): Promise<Reading>;
   /** Fetches the list of hosts. Call it before each round of `read`. */
   refresh(): Promise<void>;
+  /** The hosts, as they were at the start of this round. */
+  hosts(): ReadonlyMap<string, HostAnswer>;
   /** The names that rules can use now; null if they cannot be read. */
   names(): Promise<KnownNames | null>;
 }
@@ -336,6 +338,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   }
 
   return {
+    hosts: () => hosts,
     names: () => names().catch(() => null),
     async refresh() {
       const answer = await fetchHosts([]).catch(() => NO_HOSTS);

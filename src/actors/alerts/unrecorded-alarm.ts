@@ -3,6 +3,7 @@
 // split, each part sends one.
 import { lateText, type NotifiedAlert } from '../../core/alerts/payloads.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { ofCluster } from '../../core/alerts/selection.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -90,7 +91,7 @@ export function createUnrecordedAlarm(
     seenSince ??= clock.monotonic();
     if (clock.monotonic() - seenSince < unrecordedMs || !ports.hasLowestId()) return;
     if (!(await isConfirmed(notified.size > 0))) return end();
-    if (!isSeen() || silencer(ports.silences(), clock.now())(rule, 'cluster')) return;
+    if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, 'critical'))) return;
     if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
     for (const name of ports.receivers().keys()) {
       if (!notified.has(name)) enqueue(name, null);

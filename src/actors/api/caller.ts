@@ -67,6 +67,8 @@ export interface Caller {
   readonly hosts: readonly string[];
   /** The id of the token; null if there was none. */
   readonly tokenId: string | null;
+  /** The name of the token; missing if it has none. */
+  readonly tokenName?: string;
   /** The token itself, to pass it on. */
   readonly tokenText: string | null;
 }

@@ -110,7 +110,14 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
       const token = await findOrDelay(tokenText, `from ${call.remoteAddress}`);
       const { id, role } = token;
       const name = `${role} ${id}${token.name === '' ? '' : ` (${token.name})`}`;
-      return { role, name, hosts: hostsOf(token), tokenId: id, tokenText };
+      return {
+        role,
+        name,
+        hosts: hostsOf(token),
+        tokenId: id,
+        tokenText,
+        ...(token.name !== '' && { tokenName: token.name }),
+      };
     }
     const certificate = call.certificate();
     if (certificate !== null)

@@ -35,6 +35,25 @@ export interface Alert {
   readonly labels: Readonly<Record<string, string>>;
   /** The receivers that must be notified, even if the alert ends before they can be reached. Empty while it is pending or silenced. */
   readonly to: string[];
+  /** The labels of the host. They are recorded, because a new leader may not know them at first. */
+  readonly hostLabels: Readonly<Record<string, string>>;
+  /** The time at which the alert could first be sent; 0 until then. The `after` of a receiver counts from it. */
+  readonly raisedMs: Millis;
+}
+
+export interface Acknowledgement {
+  readonly by: string;
+  readonly atMs: Millis;
+  /** The index of the log entry that recorded it. */
+  readonly index: LogIndex;
+}
+
+/** The last message about a firing alert to one receiver. */
+export interface Delivery {
+  readonly receiver: string;
+  readonly atMs: Millis;
+  /** The version of the receiver, if it refused the message for good; otherwise 0. */
+  readonly refusedVersion: number;
 }
 
 export interface AgreedAlert extends Alert {
@@ -44,6 +63,8 @@ export interface AgreedAlert extends Alert {
   /** The receivers that were notified when it fired, and when it ended. */
   readonly notified: readonly string[];
   readonly notifiedOfEnd: readonly string[];
+  readonly deliveries: readonly Delivery[];
+  readonly acknowledged: Acknowledgement | null;
 }
 
 export interface AlertLog {
@@ -52,7 +73,9 @@ export interface AlertLog {
   readonly past: readonly AgreedAlert[];
   change(index: LogIndex, alerts: readonly Alert[]): void;
   /** Records that a receiver was notified. @param fired the ids of alerts that fired. @param ended the ids of alerts that ended. */
-  recordNotified(receiver: string, fired: readonly string[], ended: readonly string[]): void;
+  recordNotified(receiver: string, fired: readonly string[], ended: readonly string[], delivery?: Delivery): void;
+  /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
+  acknowledge(id: string, acknowledgement: Acknowledgement): boolean;
 }
 
 /** The number of ended alerts to keep. Older ones stay until their receivers have been notified, or `giveUpAfterMs` has passed. */
@@ -72,6 +95,12 @@ export const alertLabels = ({ rule, subject, labels }: Pick<Alert, 'rule' | 'sub
 
 export const alertId = (alert: Pick<Alert, 'rule' | 'subject' | 'beganMs'>): string =>
   `${alertKey(alert)}/${alert.beganMs}`;
+
+/** The active alert with this id. */
+export function activeAlert({ active }: Pick<AlertLog, 'active'>, id: string): AgreedAlert | undefined {
+  const alert = active.get(id.slice(0, id.lastIndexOf('/')));
+  return alert !== undefined && alertId(alert) === id ? alert : undefined;
+}
 
 /** The receivers that still have to be notified that this alert has ended. */
 export const awaitingEnd = ({ to, notified, notifiedOfEnd }: AgreedAlert): string[] =>
@@ -108,7 +137,8 @@ export function createAlertLog(
     if (alert.state === 'ended') return;
     const kept = isSame ? before : undefined;
     const firedIndex = kept?.firedIndex || (alert.firedMs > 0 ? index : 0);
-    active.set(key, { ...alert, firedIndex, endedIndex: 0, notified: kept?.notified ?? [], notifiedOfEnd: [] });
+    const { notified = [], deliveries = [], acknowledged = null } = kept ?? {};
+    active.set(key, { ...alert, firedIndex, endedIndex: 0, notified, notifiedOfEnd: [], deliveries, acknowledged });
   }
 
   return {
@@ -120,13 +150,22 @@ export function createAlertLog(
       for (const alert of alerts) changeOne(index, alert);
       trimPast();
     },
-    recordNotified(receiver, fired, ended) {
+    acknowledge(id, acknowledged) {
+      const alert = activeAlert({ active }, id);
+      if (alert === undefined || alert.firedMs === 0) return false;
+      if (alert.acknowledged === null) active.set(alertKey(alert), { ...alert, acknowledged });
+      return true;
+    },
+    recordNotified(receiver, fired, ended, delivery) {
+      const withDelivery = (before: readonly Delivery[]) =>
+        !delivery?.atMs ? before : [...before.filter((each) => each.receiver !== receiver), delivery];
       const [firedIds, endedIds] = [new Set(fired), new Set(ended)];
       const add = (names: readonly string[]) => (names.includes(receiver) ? names : [...names, receiver]);
       const withReceiver = (alert: AgreedAlert): AgreedAlert => {
         const id = alertId(alert);
         if (endedIds.has(id)) return { ...alert, notifiedOfEnd: add(alert.notifiedOfEnd) };
-        return firedIds.has(id) ? { ...alert, notified: add(alert.notified) } : alert;
+        if (!firedIds.has(id)) return alert;
+        return { ...alert, notified: add(alert.notified), deliveries: withDelivery(alert.deliveries) };
       };
       for (const [key, alert] of active) active.set(key, withReceiver(alert));
       past = past.map(withReceiver);
@@ -140,6 +179,19 @@ export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   annotations: { ...alert.annotations },
   notified: [...alert.notified],
   notifiedOfEnd: [...alert.notifiedOfEnd],
+  deliveries: [...alert.deliveries],
+});
+
+export const deliveryFromProto = ({ receiver, atMs, refusedVersion }: vedette.v1.IAlertDelivery): Delivery => ({
+  receiver: receiver ?? '',
+  atMs: atMs ?? 0,
+  refusedVersion: refusedVersion ?? 0,
+});
+
+const acknowledgementFromProto = ({ by, atMs, index }: vedette.v1.IAlertAcknowledgement): Acknowledgement => ({
+  by: by ?? '',
+  atMs: atMs ?? 0,
+  index: index ?? 0,
 });
 
 /** Release 0.1.0 recorded only the subject. These of its rules are about brokers and receivers. */
@@ -166,5 +218,9 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     endedIndex: saved.endedIndex ?? 0,
     notified: saved.notified ?? [],
     notifiedOfEnd: saved.notifiedOfEnd ?? [],
+    hostLabels: saved.hostLabels ?? {},
+    raisedMs: saved.raisedMs ?? 0,
+    deliveries: (saved.deliveries ?? []).map(deliveryFromProto),
+    acknowledged: saved.acknowledged ? acknowledgementFromProto(saved.acknowledged) : null,
   };
 }

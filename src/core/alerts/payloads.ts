@@ -16,6 +16,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, 'rule' | 'subject' | 'v
   readonly why: string;
   /** Why a firing alert is sent now, if not because it has just fired: the receiver's `repeat`, or its `after`. */
   readonly occasion?: 'reminder' | 'escalation';
+  /** For a reminder, the time of the last message about the alert. It gives each reminder its own id. */
+  readonly lastSentMs?: Millis;
   /** Who has acknowledged the alert. PagerDuty gets such an alert as an acknowledgement. */
   readonly acknowledged?: { readonly by: string; readonly atMs: Millis } | null;
 }
@@ -162,7 +164,9 @@ function titleOf(alerts: readonly NotifiedAlert[]): string {
 
 /** Equal for equal alerts, so that a receiver can recognize a repeated message. */
 const messageId = (alerts: readonly NotifiedAlert[]): string =>
-  hash32(alerts.map(({ id, endedMs }) => `${id}${endedMs === null ? '' : ' ended'}`).join()).toString(16);
+  hash32(
+    alerts.map(({ id, endedMs, lastSentMs = '' }) => `${id}${endedMs === null ? lastSentMs : ' ended'}`).join(),
+  ).toString(16);
 
 /** The rule that a test message names. */
 export const TEST_RULE = 'notify-test';

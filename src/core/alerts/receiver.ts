@@ -8,6 +8,7 @@
 //   https://example.com/hook                        anything else gets JSON
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
+import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './rule.ts';
 
 export const RECEIVER_KINDS = [
@@ -24,7 +25,7 @@ export const RECEIVER_KINDS = [
 ] as const;
 export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 
-export interface Receiver {
+export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
   readonly url: string;
   /** The key for signing messages, if DingTalk or Feishu require it. '' for none. */
@@ -51,7 +52,7 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. The message never contains the URL, which has a secret. */
 export function parseReceiver(written: unknown): Receiver {
-  const json = checkFields(written, ['name', 'kind', 'url', 'secret', 'dashboard'], 'receiver');
+  const json = checkFields(written, ['name', 'kind', 'url', 'secret', 'dashboard', ...ROUTING_FIELDS], 'receiver');
   const text = textOf(json, 'url');
   const dashboard = textOf(json, 'dashboard').replace(/\/+$/, '');
   if (dashboard !== '' && !isHttp(dashboard))
@@ -84,7 +85,7 @@ export function parseReceiver(written: unknown): Receiver {
   const needed = kind === 'email' ? ['from', 'to'] : kind === 'telegram' ? ['chat_id'] : [];
   const missing = needed.find((name) => !url.searchParams.has(name));
   if (missing !== undefined) throw invalidArgument('url', `the url of ${kind} needs ?${missing}=…`);
-  return { kind, url: text, secret: textOf(json, 'secret'), dashboard };
+  return { kind, url: text, secret: textOf(json, 'secret'), dashboard, ...parseRouting(json) };
 }
 
 const isHttp = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);

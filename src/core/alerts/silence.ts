@@ -1,57 +1,123 @@
-// Silences: while one lasts, the alerts that it matches cause no notifications.
+// Silences: while one is in effect, the alerts that it selects cause no notifications.
+import { cached } from '../cached.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText, parseDate } from '../units.ts';
-import { checkFields, listOf, textOf } from './rule.ts';
+import { checkFields, labelsOf, listOf, type RuleJson, textOf } from './rule.ts';
+import { type Labels, type Selectable, selectAlerts } from './selection.ts';
+import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
 
+/** Optional fields are left out if they have no effect, so that release 0.1.0 can read a silence that does not use them. */
 export interface Silence {
   /** Names or globs. Empty matches all. */
   readonly hosts: readonly string[];
   readonly rules: readonly string[];
+  readonly labels?: Labels;
   /** Milliseconds since 1970. */
+  readonly from?: Millis;
   readonly until: Millis;
+  /** The silence is in effect only at these times between `from` and `until`. */
+  readonly weekly?: Weekly;
   readonly why: string;
 }
 
+/** The fields that need the feature `alerts` (core/control/features.ts). */
+export const NEW_SILENCE_FIELDS = ['labels', 'from', 'weekly'] as const;
+
+/** The `until` of a weekly silence without an end. Programs expect a time there. */
+export const NO_END: Millis = Date.UTC(9999, 0);
+
+/** `id`, `active` and `window` are accepted, because people send back what they have read. */
+const FIELDS = ['id', 'hosts', 'rules', 'labels', 'from', 'for', 'until', 'weekly', 'why', 'active', 'window'];
+
 /**
- * @param now the current time, to which `for` is added; null to read a stored silence.
+ * @param now the current time; null to read a stored silence.
  * @throws VedetteError INVALID_ARGUMENT naming the field.
  */
 export function parseSilence(written: unknown, now: Millis | null): Silence {
-  const json = checkFields(written, ['id', 'hosts', 'rules', 'for', 'until', 'why'], 'silence');
-  const { for: span, until: end } = json;
-  const { silenceMaxMs } = limits.alerts;
-  const durationMs = typeof span === 'string' ? durationOf(span) : null;
-  if (span !== undefined && durationMs === null)
-    throw invalidArgument('for', `for is ${JSON.stringify(span)}; it must be a duration such as 30m, 2h or 7d`);
-  const until = durationMs === null ? (typeof end === 'string' ? parseDate(end) : end) : (now ?? 0) + durationMs;
-  if (typeof until !== 'number' || !Number.isFinite(until))
+  const json = checkFields(written, FIELDS, 'silence');
+  const weekly = (json['weekly'] ?? null) === null ? null : parseWeekly(json['weekly']);
+  const delayMs = typeof json['from'] === 'string' ? durationOf(json['from'].replace(/^\+/, '')) : null;
+  const from = delayMs === null ? timeOf(json, 'from') : (now ?? 0) + delayMs;
+  const durationMs = spanOf(json);
+  const until = durationMs === null ? (timeOf(json, 'until') ?? (weekly && NO_END)) : (from ?? now ?? 0) + durationMs;
+  if (until === null)
     throw invalidArgument(
       'until',
       'say how long: "for": "1h", or "until": a time in RFC 3339 or milliseconds since 1970',
     );
-  if (now !== null && until <= now)
+  const labels = labelsOf(json['labels'] ?? {});
+  const silence: Silence = {
+    hosts: listOf(json, 'hosts'),
+    rules: listOf(json, 'rules'),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(from !== null && { from }),
+    until,
+    ...(weekly !== null && { weekly }),
+    why: textOf(json, 'why'),
+  };
+  if (now !== null) checkNew(silence, now, durationMs === null ? 'until' : 'for');
+  return silence;
+}
+
+function checkNew(silence: Silence, now: Millis, endField: string): void {
+  const { hosts, rules, labels, from = now, until, weekly } = silence;
+  const { silenceMaxMs } = limits.alerts;
+  if (until <= now)
     throw invalidArgument(
-      durationMs === null ? 'until' : 'for',
-      'the silence would be over already; until is in RFC 3339 or milliseconds since 1970, and for is a duration such as 1h',
+      endField,
+      'the silence would be over already; from and until are in RFC 3339 or milliseconds since 1970, and for is a duration such as 1h',
     );
-  if (now !== null && until - now > silenceMaxMs)
+  if (until <= from)
+    throw invalidArgument(endField, 'the silence would end before it begins: until must be after from');
+  if (weekly === undefined && until - Math.max(from, now) > silenceMaxMs)
     throw invalidArgument(
       'until',
       `a silence lasts at most ${durationText(silenceMaxMs)}; switch the rule off instead`,
     );
-  const [hosts, rules] = [listOf(json, 'hosts'), listOf(json, 'rules')];
-  if (now !== null && hosts.length === 0 && rules.length === 0)
-    throw invalidArgument('hosts', 'name the hosts or rules to silence; "hosts": ["*"] silences everything');
-  return { hosts, rules, until, why: textOf(json, 'why') };
+  if (hosts.length === 0 && rules.length === 0 && labels === undefined)
+    throw invalidArgument('hosts', 'name the hosts, rules or labels to silence; "hosts": ["*"] silences everything');
 }
 
+function timeOf(json: RuleJson, field: 'from' | 'until'): Millis | null {
+  const value = json[field] ?? null;
+  const time = typeof value === 'string' ? (/^\d{4}-/.test(value) || field === 'until') && parseDate(value) : value;
+  if (time === null || (typeof time === 'number' && Math.abs(time) <= NO_END)) return time;
+  throw invalidArgument(
+    field,
+    `${field} is ${JSON.stringify(value)}; it must be a time in RFC 3339, such as 2030-01-31T22:00:00Z, or milliseconds since 1970`,
+  );
+}
+
+function spanOf({ for: span }: RuleJson): Millis | null {
+  const ms = typeof span === 'string' ? durationOf(span) : null;
+  if (span === undefined || ms !== null) return ms;
+  throw invalidArgument('for', `for is ${JSON.stringify(span)}; it must be a duration such as 30m, 2h or 7d`);
+}
+
+export const isInEffect = ({ from = 0, until, weekly }: Silence, now: Millis): boolean =>
+  from <= now && now < until && (weekly === undefined || isWithin(weekly, now));
+
+/** The current or next time in which a silence is in effect, from now on. Null if there is none. */
+export function windowOf({ from = 0, until, weekly }: Silence, now: Millis): { from: Millis; until: Millis } | null {
+  const earliest = Math.max(from, now);
+  const begin = weekly === undefined || isWithin(weekly, earliest) ? earliest : nextChange(weekly, earliest);
+  if (begin >= until) return null;
+  return { from: begin, until: weekly === undefined ? until : Math.min(until, nextChange(weekly, begin)) };
+}
+
+const selections = new WeakMap<Silence, (alert: Selectable) => boolean>();
+
+export const selectionOf = (silence: Silence): ((alert: Selectable) => boolean) =>
+  cached(selections, silence, ({ hosts, rules, labels = {} }) => {
+    const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels)];
+    return (alert) => isRule(alert.rule) && isSelected(alert);
+  });
+
 /** Returns a function that tells whether an alert is silenced at that time. */
-export function silencer(silences: readonly Silence[], now: Millis): (rule: string, host: string) => boolean {
-  const tests = silences
-    .filter(({ until }) => until > now)
-    .map(({ hosts, rules }) => ({ ofHost: matchNames(hosts), ofRule: matchNames(rules) }));
-  return (rule, host) => tests.some(({ ofHost, ofRule }) => ofHost(host) && ofRule(rule));
+export function silencer(silences: readonly Silence[], now: Millis): (alert: Selectable) => boolean {
+  const tests = silences.filter((silence) => isInEffect(silence, now)).map(selectionOf);
+  return (alert) => tests.some((isSelected) => isSelected(alert));
 }

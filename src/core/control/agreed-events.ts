@@ -1,5 +1,5 @@
-// The events that subscribers get: what happened to the brokers, and alerts that fired or ended. They are computed from the state of the
-// control group, so all brokers have the same ones.
+// The events that subscribers get: what happened to the brokers, and alerts that fired, were acknowledged or ended. They are computed from the
+// state of the control group, so all brokers have the same ones.
 import { type AgreedAlert, alertId } from '../alerts/alert-log.ts';
 import type { ClusterEvent } from './cluster-events.ts';
 import type { ControlState } from './control-state.ts';
@@ -31,12 +31,17 @@ function wordsOf({ state, shards }: ClusterEvent): string {
 }
 
 function ofAlert(alert: AgreedAlert): AgreedEvent[] {
-  const { firedIndex, endedIndex, firedMs, sinceMs, text } = alert;
+  const { firedIndex, endedIndex, firedMs, sinceMs, text, acknowledged } = alert;
   if (firedIndex === 0) return [];
   const event = { kind: 'alert', subject: alertId(alert) } as const;
-  const fired: AgreedEvent = { ...event, index: firedIndex, atMs: firedMs, state: 'firing', message: text };
-  if (endedIndex === 0) return [fired];
-  return [fired, { ...event, index: endedIndex, atMs: sinceMs, state: 'ended', message: `resolved: ${text}` }];
+  const events: AgreedEvent[] = [{ ...event, index: firedIndex, atMs: firedMs, state: 'firing', message: text }];
+  if (acknowledged !== null) {
+    const { index, atMs, by } = acknowledged;
+    events.push({ ...event, index, atMs, state: 'acknowledged', message: `acknowledged by ${by}: ${text}` });
+  }
+  if (endedIndex !== 0)
+    events.push({ ...event, index: endedIndex, atMs: sinceMs, state: 'ended', message: `resolved: ${text}` });
+  return events;
 }
 
 /** Oldest first. */

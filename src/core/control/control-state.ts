@@ -6,7 +6,7 @@
 // Invariants
 //   1. Equal logs lead to equal states, byte for byte in a snapshot: there is no clock and no randomness.
 //   2. The configuration changes only if the request names its current version, so nobody overwrites an unseen change.
-import { type AlertLog, alertFromProto, alertToProto, createAlertLog } from '../alerts/alert-log.ts';
+import { type AlertLog, alertFromProto, alertToProto, createAlertLog, deliveryFromProto } from '../alerts/alert-log.ts';
 import { type AgreedMembers, createAgreedMembers } from './agreed-members.ts';
 import { assert } from '../assert.ts';
 import { type AuditLog, createAuditLog } from './audit-log.ts';
@@ -79,6 +79,7 @@ const CHANGES = [
   'alertsNotified',
   'brokerReplaced',
   'audited',
+  'alertAcknowledged',
 ] as const satisfies (keyof Entry)[];
 export type ControlChange = Omit<vedette.v1.IControlEntry, 'stampMs' | 'call'>;
 
@@ -163,8 +164,13 @@ export function createControlState(
     }
     if (entry.alertsNotified) {
       const { receiver, fired, ended } = entry.alertsNotified;
-      alerts.recordNotified(receiver ?? '', fired ?? [], ended ?? []);
+      alerts.recordNotified(receiver ?? '', fired ?? [], ended ?? [], deliveryFromProto(entry.alertsNotified));
       return doneResult();
+    }
+    if (entry.alertAcknowledged) {
+      const { id, by } = entry.alertAcknowledged;
+      if (alerts.acknowledge(id ?? '', { by: by ?? '', atMs: stampMs, index })) return doneResult();
+      return refusedResult('FAILED_PRECONDITION', `the alert ${JSON.stringify(id)} has ended`, 'id');
     }
     if (entry.audited) {
       audit.add(index, stampMs, entry.audited);

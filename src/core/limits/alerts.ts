@@ -26,8 +26,19 @@ export const alerts = {
   activeMax: 10_000,
   /** The maximum number of changed alerts in one log entry. */
   perEntryMax: 1_000,
-  /** Alerts that fire within this time are sent in one message. */
+  /**
+   * A message waits `groupMs` for a second alert. With several, it waits until none has been added for `groupQuietMs`, which is longer
+   * than `everyMs`. It never waits longer than `groupMaxMs`.
+   */
   groupMs: 2_000,
+  groupQuietMs: 4_000,
+  groupMaxMs: 20_000,
+  /** The other alerts of an offline host are held back until it has been online for this time. */
+  backOnlineMs: 10_000,
+  /** The longest `after` and `repeat` of a receiver. */
+  routingMaxMs: 30 * 24 * 60 * 60 * 1000,
+  /** A reminder may be early by this share of `repeat`, to share a message with another one. */
+  reminderSlack: 0.1,
   /** Characters in the message of a rule, and in its reason. */
   textMax: 400,
   /** The number of alerts that a message names. The others are only counted. */
@@ -40,4 +51,6 @@ export const alerts = {
   giveUpAfterMs: 24 * 60 * 60 * 1000,
   /** Alertmanager forgets its alerts when it restarts, so it gets the firing ones again at this interval. */
   resendMs: 60_000,
+  /** It also gets the alerts that have ended within this time. */
+  resendEndsMs: 5 * 60 * 1000,
 } as const;

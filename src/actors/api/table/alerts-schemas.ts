@@ -1,6 +1,7 @@
 // The bodies and answers of alerts.ts. The parsers in src/core check the bodies, because they also read the stored documents.
 import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
+import { DAYS } from '../../../core/alerts/weekly.ts';
 import { count, labels, text, texts, time, value, version } from './common-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
@@ -62,6 +63,13 @@ const Alert = z.object({
   to: texts.describe('The receivers that must be notified.'),
   notified: texts,
   notifiedOfEnd: texts,
+  refusedBy: texts.describe('Those of `notified` that refused the message for good, wholly or in part.'),
+  acknowledged: z.object({ by: text, atMs: time }).nullable().describe('An acknowledged alert keeps its `state`.'),
+  escalations: z
+    .array(z.object({ receiver: text, atMs: time }))
+    .describe('The receivers that will get the alert unless somebody acknowledges it.'),
+  heldBy: text.describe('The id of the alert about its offline host, because of which this one is not sent; or empty.'),
+  silencedBy: texts.describe('The ids of the silences that select the alert, and are in effect.'),
   why: text,
   ruleNow: Rule.nullable().describe('The rule as it is now; null if it was deleted.'),
 });
@@ -72,30 +80,83 @@ const AlertList = z.object({
   complete: z.boolean().describe('False while the broker knows no leader. Then the lists may be out of date.'),
 });
 
+const AlertToAcknowledge = z.strictObject({
+  id: text.describe('The id of an alert that has fired.'),
+  by: text.max(100).exactOptional().describe('Your name. It counts only if the request has no token.'),
+});
+
+const routing = {
+  match: z
+    .strictObject({
+      severity: texts.exactOptional(),
+      hosts: texts.exactOptional().describe('Names or globs.'),
+      labels: labels.exactOptional().describe('Labels of the alert or of its host. Values may be globs.'),
+    })
+    .exactOptional()
+    .describe('The receiver gets only the alerts that fit every field.'),
+  after: duration.exactOptional().describe('The receiver gets an alert if nobody has acknowledged it for this time.'),
+  repeat: duration
+    .exactOptional()
+    .describe('The receiver gets an alert again at this interval, until it is acknowledged.'),
+};
+
 const Receiver = z.object({
   name: text,
   version,
   kind: z.enum(RECEIVER_KINDS),
   url: text.describe('The URL, with its secret part masked.'),
   dashboard: text,
+  ...routing,
+  warnings: texts,
 });
 
 const NewReceiver = z.strictObject({
-  url: text,
+  url: text.exactOptional().describe('Leave it out to keep the URL and the secrets of an existing receiver.'),
+  version: replaced,
+  ...routing,
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
   secret: text.exactOptional().describe('The key for signing messages, if DingTalk or Feishu require it.'),
   dashboard: text.exactOptional().describe('The address of the dashboard, for links in messages.'),
   name: text.exactOptional().describe('Ignored: the path names the receiver.'),
 });
 
-const Silence = z.object({ id: text, version, hosts: texts, rules: texts, until: time, why: text });
+const weekly = z
+  .strictObject({
+    days: z.array(z.enum(DAYS)),
+    from: text.describe('A time of day such as 02:00.'),
+    to: text.describe('If it is before `from`, it is on the next day.'),
+    zone: text.describe('A time zone such as Europe/Berlin.'),
+  })
+  .describe('The silence is in effect only at these times. It needs no end.');
+
+const Silence = z.object({
+  id: text,
+  version,
+  hosts: texts,
+  rules: texts,
+  labels: labels.exactOptional(),
+  from: time.exactOptional(),
+  until: time.describe('In the year 9999 for a weekly silence without an end.'),
+  weekly: weekly.exactOptional(),
+  why: text,
+  active: z.boolean().describe('True if the silence is in effect now.'),
+  window: z
+    .object({ from: time, until: time })
+    .nullable()
+    .describe('The current or next time in which it is in effect.'),
+});
 
 const NewSilence = z
   .strictObject({
     id: text,
     version: replaced,
-    hosts: texts.describe('Names or globs. A silence needs `hosts` or `rules`.'),
+    hosts: texts.describe('Names or globs. A silence needs `hosts`, `rules` or `labels`.'),
     rules: texts,
+    labels: labels.describe('Labels of the alert or of its host. Values may be globs.'),
+    from: z
+      .union([z.number(), text])
+      .describe('The beginning: like `until`, or a duration from now. `for` counts from it.'),
+    weekly,
     for: duration,
     until: z.union([z.number(), text]).describe('Instead of `for`: milliseconds since 1970, or an RFC 3339 time.'),
     why: text,
@@ -113,6 +174,7 @@ export const alertSchemas = {
   RuleTest,
   Alert,
   AlertList,
+  AlertToAcknowledge,
   Receiver,
   NewReceiver,
   ReceiverList: z.object({ receivers: z.array(Receiver) }),

@@ -11,6 +11,12 @@ const ofRecording = { params: { name: 'The name of the metric that the rule reco
 
 export const alerts = {
   'GET /api/v1/alerts': { summary: 'Lists the active and the latest past alerts.', ...read, answer: 'AlertList' },
+  'POST /api/v1/alerts/acknowledge': {
+    summary: 'Acknowledges an alert, which stops its escalations and reminders until it ends.',
+    ...change,
+    body: 'AlertToAcknowledge',
+    answer: 'Alert',
+  },
   'POST /api/v1/alerts/test': {
     summary: 'Finds when a rule would have fired.',
     ...save,

@@ -1,0 +1,83 @@
+// Lists the recorded alerts with what becomes of them, and acknowledges them.
+import { activeAlert, type AgreedAlert, alertId, hostOrSubject, PAST_KEPT } from '../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import { ruleJson } from '../../core/alerts/rule.ts';
+import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
+import type { ControlChange } from '../../core/control/control-state.ts';
+import { needsNewFormats } from '../../core/control/features.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { AlertJson, Alerts } from './alerts.ts';
+
+export interface ActiveAlertsPorts {
+  readonly dispatch: () => Dispatch;
+  readonly hasLeader: () => boolean;
+  readonly hasNewFormats: () => boolean;
+  /** Makes a change to the control group's state. Rejects with a VedetteError. */
+  readonly change: (change: ControlChange) => Promise<number>;
+  readonly caughtUp: () => Promise<void>;
+}
+
+const newestFirst = (a: AgreedAlert, b: AgreedAlert): number => b.sinceMs - a.sinceMs;
+
+function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
+  const silences = [...dispatch.silences].filter(([, silence]) => isInEffect(silence, dispatch.now));
+  return (alert) => {
+    const { host, severity, annotations, state, beganMs, sinceMs, firedMs, value, text, labels } = alert;
+    const { to, notified, notifiedOfEnd, deliveries, acknowledged } = alert;
+    const rule = dispatch.rules.get(alert.rule);
+    const isActive = state !== 'ended';
+    const holding = isActive ? dispatch.heldBy(alert) : undefined;
+    return {
+      ...{ id: alertId(alert), hostId: hostOrSubject(alert), host, rule: alert.rule, severity, annotations },
+      ...{ state, beganMs, sinceMs, firedMs, value, text, labels, to, notified, notifiedOfEnd },
+      refusedBy: deliveries.flatMap(({ receiver, refusedVersion }) => (refusedVersion === 0 ? [] : receiver)),
+      acknowledged: acknowledged && { by: acknowledged.by, atMs: acknowledged.atMs },
+      escalations: dispatch.escalationsOf(alert),
+      heldBy: holding === undefined ? '' : alertId(holding),
+      silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),
+      why: rule?.why ?? '',
+      ruleNow: rule === undefined ? null : ruleJson(rule),
+    };
+  };
+}
+
+/** @throws VedetteError NOT_FOUND, or FAILED_PRECONDITION if the alert has ended or has not fired. */
+function firedAlert({ alerts }: Dispatch, id: string): AgreedAlert {
+  const alert = activeAlert(alerts, id);
+  if (alert !== undefined && alert.firedMs > 0) return alert;
+  const [quoted, options] = [JSON.stringify(id), { field: 'id' }];
+  if (alert !== undefined) {
+    const message = `the alert ${quoted} has not fired yet; a silence keeps it from being sent`;
+    throw new VedetteError('FAILED_PRECONDITION', message, options);
+  }
+  if (alerts.past.some((each) => alertId(each) === id))
+    throw new VedetteError('FAILED_PRECONDITION', `the alert ${quoted} has ended`, options);
+  throw new VedetteError('NOT_FOUND', `there is no alert ${quoted}; "vedette alerts list" shows the ids`, options);
+}
+
+export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list' | 'acknowledge'> {
+  return {
+    list() {
+      const dispatch = ports.dispatch();
+      const describe = describer(dispatch);
+      return {
+        alerts: [...dispatch.alerts.active.values()].sort(newestFirst).map(describe),
+        past: dispatch.alerts.past.slice(-PAST_KEPT).sort(newestFirst).map(describe),
+        complete: ports.hasLeader(),
+      };
+    },
+    async acknowledge(id, by) {
+      await ports.caughtUp();
+      if (!ports.hasNewFormats()) throw needsNewFormats('id', 'acknowledging an alert');
+      const before = firedAlert(ports.dispatch(), id);
+      if (before.acknowledged === null) {
+        await ports.change({ alertAcknowledged: { id, by } });
+        await ports.caughtUp();
+      }
+      const dispatch = ports.dispatch();
+      // The alert may have ended just now.
+      const after = activeAlert(dispatch.alerts, id) ?? dispatch.alerts.past.findLast((each) => alertId(each) === id);
+      return describer(dispatch)(after ?? before);
+    },
+  };
+}

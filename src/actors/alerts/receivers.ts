@@ -1,0 +1,68 @@
+// Lists, stores and deletes receivers. Answers hide the secrets of a receiver, so a change need not repeat them.
+import { maskedUrl, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
+import { ROUTING_FIELDS } from '../../core/alerts/routing.ts';
+import { checkName, type RuleJson } from '../../core/alerts/rule.ts';
+import { needsNewFormats } from '../../core/control/features.ts';
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { matchNames } from '../../core/names.ts';
+import type { StoredDocuments } from '../control/stored-documents.ts';
+import type { Alerts, ReceiverAnswer } from './alerts.ts';
+import type { AlertDocuments } from './documents.ts';
+
+export interface ReceiversPorts {
+  readonly documents: AlertDocuments;
+  readonly stored: StoredDocuments;
+  readonly versionOf: (name: string) => number;
+  readonly caughtUp: () => Promise<void>;
+  readonly hasNewFormats: () => boolean;
+}
+
+export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver'> {
+  const { documents, stored, versionOf } = ports;
+
+  function warningsAbout({ match }: Receiver): string[] {
+    if (match?.severity === undefined) return [];
+    const known = [...new Set([...documents.rules().values()].map(({ severity }) => severity.toLowerCase()))];
+    return match.severity
+      .filter((word) => !known.some(matchNames([word.toLowerCase()])))
+      .map((word) => `no rule has the severity ${JSON.stringify(word)}${didYouMean(word, known, '')}`);
+  }
+
+  function answerOf(name: string, receiver: Receiver, version: number): ReceiverAnswer {
+    const { kind, url, dashboard, match, after, repeat } = receiver;
+    return {
+      ...{ name, version, kind, url: maskedUrl(url), dashboard },
+      ...(match !== undefined && { match }),
+      ...(after !== undefined && { after }),
+      ...(repeat !== undefined && { repeat }),
+      warnings: warningsAbout(receiver),
+    };
+  }
+
+  /** @param isEdit true if the caller has read the receiver. Then a new URL on the same server keeps the other secrets. */
+  function withHidden(name: string, written: RuleJson, isEdit: boolean): RuleJson {
+    const before = documents.receivers().get(name);
+    if (before === undefined) return written;
+    const { url = maskedUrl(before.url), warnings: _, ...rest } = written;
+    const { kind, dashboard: _dashboard, match: _match, after: _after, repeat: _repeat, ...hidden } = before;
+    if (url === maskedUrl(before.url)) return { ...hidden, kind, ...rest };
+    const isSameServer = typeof url === 'string' && URL.canParse(url) && maskedUrl(url) === maskedUrl(before.url);
+    return { ...(isEdit && isSameServer && hidden), ...rest, url };
+  }
+
+  return {
+    receivers: () => [...documents.receivers()].map(([name, receiver]) => answerOf(name, receiver, versionOf(name))),
+    async putReceiver(name, written, version) {
+      await ports.caughtUp();
+      const receiver = parseReceiver(withHidden(name, written, version !== undefined));
+      const newField = ROUTING_FIELDS.find((field) => field in receiver);
+      if (newField !== undefined && !ports.hasNewFormats()) throw needsNewFormats(newField);
+      return answerOf(
+        name,
+        receiver,
+        await stored.put('receiver', checkName(name), receiver, version ?? versionOf(name)),
+      );
+    },
+    deleteReceiver: (name) => stored.remove('receiver', name),
+  };
+}

@@ -1,0 +1,46 @@
+// The fields of an alert's record that say where it goes. The evaluator records them with the state of the alert.
+import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
+import type { Dispatch } from '../../core/alerts/dispatch.ts';
+import type { Labels, Selectable } from '../../core/alerts/selection.ts';
+import { sameLabels } from '../../core/names.ts';
+
+type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs'>;
+type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'raisedMs'>;
+
+/** Holds for one round of the evaluator. `before` is the record with the same rule and subject. */
+export interface Router {
+  isSilenced(alert: Watched, before: AgreedAlert | undefined): boolean;
+  fieldsOf(alert: Watched, state: Alert['state'], before: AgreedAlert | undefined): RoutingFields;
+}
+
+export interface RouterPorts {
+  /** Undefined if the host is not known now, for example because its shard has no leader. */
+  readonly labelsOf: (host: string) => Labels | undefined;
+  /** False while the cluster keeps to the formats of release 0.1.0. */
+  readonly hasNewFormats: boolean;
+}
+
+export function createRouter(dispatch: Dispatch, { labelsOf, hasNewFormats }: RouterPorts): Router {
+  const withHost = (alert: Watched, before: AgreedAlert | undefined): Selectable => ({
+    ...alert,
+    hostLabels: (hasNewFormats ? labelsOf(alert.host) : undefined) ?? before?.hostLabels ?? {},
+  });
+  return {
+    isSilenced: (alert, before) => dispatch.isSilenced(withHost(alert, before)),
+    fieldsOf(watched, state, before) {
+      const alert = withHost(watched, before);
+      const { hostLabels } = alert;
+      const same = before?.beganMs === watched.beganMs ? before : undefined;
+      const { to = [], notified = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
+      if (state === 'recovering') return { hostLabels, to, raisedMs: raisedBefore };
+      const isSent = state === 'firing' && hasNewFormats && dispatch.heldBy(alert) === undefined;
+      // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
+      const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
+      const receivers = state === 'firing' ? dispatch.receiversOf({ ...alert, raisedMs, acknowledged }) : [];
+      return { hostLabels, to: receivers, raisedMs };
+    },
+  };
+}
+
+export const isRoutedAlike = (one: RoutingFields, other: RoutingFields): boolean =>
+  one.raisedMs === other.raisedMs && one.to.join() === other.to.join() && sameLabels(one.hostLabels, other.hostLabels);

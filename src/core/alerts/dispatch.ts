@@ -1,0 +1,148 @@
+// Decides who is told of which alert, and when. The answers follow from the state of the control group and the time alone, so a new leader
+// gives the same ones.
+//
+//   firing ─▶ not silenced ─▶ its host is not offline ─▶ the rule's `to` and the receiver's `match` fit ─▶ `after` has passed ─▶ told
+//
+// Invariants
+//   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
+//   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
+//   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { type AgreedAlert, type Alert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
+import type { Receiver } from './receiver.ts';
+import { routeOf } from './routing.ts';
+import { isSentTo, type Rule } from './rule.ts';
+import type { Selectable } from './selection.ts';
+import { type Silence, silencer } from './silence.ts';
+
+export interface DispatchState {
+  readonly alerts: Pick<AlertLog, 'active' | 'past'>;
+  readonly rules: ReadonlyMap<string, Rule>;
+  readonly receivers: ReadonlyMap<string, Receiver>;
+  readonly silences: ReadonlyMap<string, Silence>;
+  /** The version of a stored receiver. */
+  readonly versionOf: (receiver: string) => number;
+  readonly now: Millis;
+}
+
+export interface Due {
+  readonly alert: AgreedAlert;
+  /** `again` is only for Alertmanager, and `acknowledged` only for PagerDuty. */
+  readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'acknowledged' | 'again';
+}
+
+export interface Dispatch extends DispatchState {
+  isSilenced(alert: Selectable): boolean;
+  /** True if the rule of the alert watches whether hosts are offline. */
+  isAboutOffline(alert: Pick<Alert, 'rule'>): boolean;
+  /** The alert that says that this host is offline, or was until a moment ago. */
+  offlineAlertOf(host: string): AgreedAlert | undefined;
+  /** The alert about the offline host, because of which this one is not sent. */
+  heldBy(alert: Selectable): AgreedAlert | undefined;
+  /** The receivers that must know of a firing alert now. */
+  receiversOf(alert: Routable): string[];
+  /** The receivers that will get the alert unless somebody acknowledges it. */
+  escalationsOf(alert: AgreedAlert): { readonly receiver: string; readonly atMs: Millis }[];
+  /** @param endedSince older ends are given up. */
+  dueFor(name: string, endedSince: Millis): Due[];
+  /** The alerts that an Alertmanager knows, and must hear again: it forgets them otherwise. */
+  knownTo(name: string): Due[];
+}
+
+type Routable = Selectable & Pick<AgreedAlert, 'raisedMs' | 'acknowledged'>;
+
+const { backOnlineMs, resendEndsMs, reminderSlack } = limits.alerts;
+
+export const watchesOffline = (rule: Rule | undefined): boolean =>
+  rule?.metric === 'vedette.host.offline' && rule.when === 'above' && !rule.off;
+
+export function createDispatch(state: DispatchState): Dispatch {
+  const { alerts, rules, receivers, now } = state;
+  const isSilenced = silencer([...state.silences.values()], now);
+  const isAboutOffline = ({ rule }: Pick<Alert, 'rule'>): boolean => watchesOffline(rules.get(rule));
+  // A host that is back needs a moment to send its rows. Then the alerts that only their absence caused are over.
+  const justBack = alerts.past.filter(({ sinceMs }) => Math.abs(now - sinceMs) < backOnlineMs);
+  const offline = new Map(
+    [...justBack, ...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]),
+  );
+  const heldBy = (alert: Selectable) => (isAboutOffline(alert) ? undefined : offline.get(alert.host));
+
+  const isChosen = (alert: Selectable, name: string, receiver: Receiver): boolean =>
+    isSentTo(rules.get(alert.rule), name) &&
+    routeOf(receiver).matches(alert) &&
+    (receiver.kind === 'alertmanager' || heldBy(alert) === undefined);
+
+  function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
+    const { afterMs } = routeOf(receiver);
+    const isTime = afterMs === 0 || (alert.acknowledged === null && now >= (alert.raisedMs || now) + afterMs);
+    return isTime && isChosen(alert, name, receiver);
+  }
+
+  /** @param share the part of `repeat` that must have passed for a reminder. */
+  function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
+    const { afterMs, repeatMs } = routeOf(receiver);
+    const kind: string = receiver.kind;
+    const { atMs, refusedVersion } = deliveryOf(alert, name);
+    // Somebody may have repaired the receiver that refused the alert.
+    const knows = alert.notified.includes(name) && [0, state.versionOf(name)].includes(refusedVersion);
+    if (knows && alert.acknowledged !== null)
+      return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
+    if (knows && (repeatMs === 0 || kind === 'alertmanager' || now - atMs < share * repeatMs)) return null;
+    if (alert.state !== 'firing' || !mustKnow(alert, name, receiver) || isSilenced(alert)) return null;
+    return knows ? 'reminder' : afterMs > 0 ? 'escalation' : 'fired';
+  }
+
+  function firingFor(name: string, receiver: Receiver, share: number): Due[] {
+    const due: Due[] = [];
+    for (const alert of alerts.active.values()) {
+      const occasion = occasionOf(alert, name, receiver, share);
+      if (occasion !== null) due.push({ alert, occasion });
+    }
+    return due;
+  }
+
+  return {
+    ...state,
+    isSilenced,
+    isAboutOffline,
+    offlineAlertOf: (host) => offline.get(host),
+    heldBy,
+    receiversOf: (alert) => [...receivers].flatMap(([name, receiver]) => (mustKnow(alert, name, receiver) ? name : [])),
+    escalationsOf(alert) {
+      if (alert.state !== 'firing' || alert.acknowledged !== null || alert.raisedMs === 0) return [];
+      return [...receivers].flatMap(([name, receiver]) => {
+        const { afterMs } = routeOf(receiver);
+        const isAhead = afterMs > 0 && !alert.notified.includes(name) && isChosen(alert, name, receiver);
+        return isAhead ? { receiver: name, atMs: alert.raisedMs + afterMs } : [];
+      });
+    },
+    dueFor(name, endedSince) {
+      const receiver = receivers.get(name);
+      if (receiver === undefined) return [];
+      const ended = alerts.past.filter((alert) => alert.sinceMs > endedSince && awaitingEnd(alert).includes(name));
+      const firing = firingFor(name, receiver, 1);
+      // Reminders that are nearly due go along, so that alerts that fired at different times share their messages.
+      const hasReminder = firing.some(({ occasion }) => occasion === 'reminder');
+      return [
+        ...ended.map((alert): Due => ({ alert, occasion: 'ended' })),
+        ...(hasReminder ? firingFor(name, receiver, 1 - reminderSlack) : firing),
+      ];
+    },
+    knownTo(name) {
+      // Alertmanager tells alerts apart by their labels alone. An old end would end the alert that has followed it.
+      const ended = alerts.past.filter(
+        (alert) =>
+          now - alert.sinceMs < resendEndsMs &&
+          alert.notifiedOfEnd.includes(name) &&
+          !alerts.active.get(alertKey(alert))?.firedMs,
+      );
+      const active = [...alerts.active.values()].filter(({ notified }) => notified.includes(name));
+      return [...ended, ...active].map((alert) => ({ alert, occasion: 'again' }));
+    },
+  };
+}
+
+/** The last message about an alert to a receiver. Release 0.1.0 did not record it. */
+export const deliveryOf = ({ deliveries, firedMs }: AgreedAlert, name: string): Delivery =>
+  deliveries.find(({ receiver }) => receiver === name) ?? { receiver: name, atMs: firedMs, refusedVersion: 0 };

@@ -1,0 +1,33 @@
+// Selects alerts by their host and labels, for silences and receivers.
+import { instanceName } from '../instances.ts';
+import { compileGlob, labelOf, matchNames } from '../names.ts';
+import { type Alert, hostOrSubject } from './alert-log.ts';
+
+export type Labels = Readonly<Record<string, string>>;
+
+export type Selectable = Pick<Alert, 'rule' | 'subject' | 'host' | 'severity' | 'labels' | 'hostLabels'>;
+
+/** An alert about the cluster as a whole. */
+export const ofCluster = (rule: string, severity: string): Selectable => ({
+  ...{ rule, severity, subject: 'cluster', host: '' },
+  ...{ labels: {}, hostLabels: {} },
+});
+
+/** The labels of the alert come before those of its host. */
+export function selectableLabel(alert: Selectable, name: string): string {
+  if (name === 'severity') return alert.severity;
+  const implied = { alertname: alert.rule, instance: instanceName(alert.host) };
+  return labelOf(alert.labels, name) ?? labelOf(alert.hostLabels, name) ?? labelOf(implied, name) ?? '';
+}
+
+/** Hosts and the values of labels are names or globs. A missing label matches only '', and not `*`. */
+export function selectAlerts(hosts: readonly string[], labels: Labels): (alert: Selectable) => boolean {
+  const isHost = matchNames(hosts);
+  const tests = Object.entries(labels).map(([name, pattern]) => ({ name, pattern, matches: compileGlob(pattern) }));
+  return (alert) =>
+    (isHost(hostOrSubject(alert)) || isHost(instanceName(hostOrSubject(alert)))) &&
+    tests.every(({ name, pattern, matches }) => {
+      const value = selectableLabel(alert, name);
+      return value === '' ? pattern === '' : matches(value);
+    });
+}

@@ -1,0 +1,112 @@
+// Times that return every week, such as Saturdays from 02:00 to 04:00 in Berlin. A moment belongs to them if the clocks in that zone show
+// such a time. So the window is an hour shorter if summer time begins in it, and an hour longer if summer time ends in it.
+import { cached } from '../cached.ts';
+import { didYouMean } from '../did-you-mean.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../units.ts';
+import { checkFields, listOf, textOf } from './rule.ts';
+
+export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
+type Day = (typeof DAYS)[number];
+
+export interface Weekly {
+  /** The days on which a window begins. */
+  readonly days: readonly Day[];
+  /** `HH:MM`. If `to` is before `from`, the window ends on the next day. */
+  readonly from: string;
+  readonly to: string;
+  /** Such as `Europe/Berlin`. */
+  readonly zone: string;
+}
+
+const DAY_NAMES = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'];
+/** 1 January 1970 was a Thursday. */
+const FIRST_DAY = 3;
+/** Summer time can skip a short window, so the next one may be two weeks away. */
+const SEARCHED_MS: Millis = 15 * DAY_MS;
+
+/** @throws VedetteError INVALID_ARGUMENT naming the field. */
+export function parseWeekly(written: unknown): Weekly {
+  const json = checkFields(written, ['days', 'from', 'to', 'zone'], 'weekly time');
+  const named = listOf(json, 'days').map(dayOf);
+  if (named.length === 0)
+    throw invalidArgument('weekly.days', 'weekly.days is missing: name the days, such as ["sat", "sun"]');
+  const [from, to] = [clockTime(json['from'] ?? '00:00', 'from'), clockTime(json['to'] ?? '24:00', 'to')];
+  if (from === to)
+    throw invalidArgument('weekly.to', `weekly.from and weekly.to are both ${to}; a whole day is 00:00 to 24:00`);
+  return { days: DAYS.filter((day) => named.includes(day)), from, to, zone: checkZone(textOf(json, 'zone')) };
+}
+
+function dayOf(name: string): Day {
+  const day = DAYS.find((short, at) => [short, DAY_NAMES[at]].includes(name.toLowerCase()));
+  if (day !== undefined) return day;
+  throw invalidArgument('weekly.days', `weekly.days has ${JSON.stringify(name)}; the days are ${DAYS.join(', ')}`);
+}
+
+function clockTime(value: unknown, field: 'from' | 'to'): string {
+  const time = typeof value === 'string' ? value.trim().padStart(5, '0') : '';
+  if (/^([01]\d|2[0-3]):[0-5]\d$/.test(time) && /\d:/.test(String(value))) return time;
+  if (field === 'to' && time === '24:00') return time;
+  throw invalidArgument(
+    `weekly.${field}`,
+    `weekly.${field} is ${JSON.stringify(value)}; it must be a time of day such as "02:00" or "23:30"`,
+  );
+}
+
+function checkZone(zone: string): string {
+  if (zone === '')
+    throw invalidArgument('weekly.zone', 'weekly.zone is missing: name a time zone, such as Europe/Berlin or UTC');
+  try {
+    formatOf(zone);
+    return zone;
+  } catch {
+    const zones = Intl.supportedValuesOf('timeZone');
+    const city = zones.find((each) => each.toLowerCase().endsWith(`/${zone.toLowerCase()}`));
+    const hint = city === undefined ? didYouMean(zone, zones, 'write Europe/Berlin or UTC') : `; did you mean ${city}?`;
+    throw invalidArgument('weekly.zone', `weekly.zone ${JSON.stringify(zone)} is not a time zone${hint}`);
+  }
+}
+
+const formats = new Map<string, Intl.DateTimeFormat>();
+const formatOf = (timeZone: string): Intl.DateTimeFormat =>
+  cached(
+    formats,
+    timeZone.toLowerCase(),
+    () => new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }),
+  );
+
+/** The time by which the clocks in a zone are ahead of UTC. */
+function offsetAt(zone: string, at: Millis): Millis {
+  const [, sign, time = '00:00'] = /GMT(\D)(\d\d:\d\d)/.exec(formatOf(zone).format(at)) ?? [];
+  return (sign === '+' ? 1 : -1) * sinceMidnight(time);
+}
+
+const sinceMidnight = (time: string): Millis => Number(time.slice(0, 2)) * HOUR_MS + Number(time.slice(3)) * MINUTE_MS;
+const withinDay = (ms: Millis): Millis => ((ms % DAY_MS) + DAY_MS) % DAY_MS;
+
+export function isWithin({ days, from, to, zone }: Weekly, at: Millis): boolean {
+  const sinceBegin = at + offsetAt(zone, at) - sinceMidnight(from);
+  const lengthMs = withinDay(sinceMidnight(to) - sinceMidnight(from)) || DAY_MS;
+  const day = DAYS[(Math.floor(sinceBegin / DAY_MS) + FIRST_DAY) % DAYS.length];
+  return withinDay(sinceBegin) < lengthMs && days.some((each) => each === day);
+}
+
+/** The first moment after `after` at which a window begins or ends. Infinity if the windows leave no gap. */
+export function nextChange(weekly: Weekly, after: Millis): Millis {
+  const { from, to, zone } = weekly;
+  const wasWithin = isWithin(weekly, after);
+  for (let at = after; at < after + SEARCHED_MS; ) {
+    const offset = offsetAt(zone, at);
+    let next = at + Math.min(...[from, to].map((time) => withinDay(sinceMidnight(time) - at - offset) || DAY_MS));
+    // If the clocks are set before then, that moment comes first.
+    while (next - at > 1 && offsetAt(zone, next) !== offset) {
+      const middle = Math.floor((at + next) / 2);
+      if (offsetAt(zone, middle) === offset) at = middle;
+      else next = middle;
+    }
+    if (isWithin(weekly, next) !== wasWithin) return next;
+    at = next;
+  }
+  return Number.POSITIVE_INFINITY;
+}

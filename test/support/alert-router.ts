@@ -1,0 +1,18 @@
+// The router for tests that run the evaluator of alerts without a broker.
+import { createRouter, type Router } from '../../src/actors/alerts/routing-fields.ts';
+import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
+import { createDispatch } from '../../src/core/alerts/dispatch.ts';
+import type { Silence } from '../../src/core/alerts/silence.ts';
+import type { Clock } from '../../src/streams/clock.ts';
+
+export function routerWithoutReceivers(clock: Clock, silences: readonly Silence[] = []): Router {
+  const dispatch = createDispatch({
+    alerts: createAlertLog(),
+    rules: new Map(),
+    receivers: new Map(),
+    silences: new Map(silences.map((silence, at) => [String(at), silence])),
+    versionOf: () => 0,
+    now: clock.now(),
+  });
+  return createRouter(dispatch, { labelsOf: () => undefined, hasNewFormats: true });
+}
