@@ -22,18 +22,22 @@ const REREAD = 100;
 /** The name before an error is looked for in this many characters, because the search takes quadratic time. */
 const NAME_MAX = 256;
 
-/**
- * Matches parts that the grammar does not know: numbers such as `1.`, and `STEP()` in capital letters. Also matches strings and comments, so
- * that nothing is replaced inside them.
- */
-const UNREADABLE =
-  /"(?:\\[^]|[^"\\])*(?:"|\\?$)|'(?:\\[^]|[^'\\])*(?:'|\\?$)|`[^`]*(?:`|$)|#.*|(?<![\w.])(\d+)\.(?![\w.])|\b(STEP|RANGE)(?=\s*\()/gi;
+/** The two patterns below also match strings, so that nothing is replaced inside them. */
+const STRING = /"(?:\\[^]|[^"\\])*(?:"|\\?$)|'(?:\\[^]|[^'\\])*(?:'|\\?$)|`[^`]*(?:`|$)/.source;
+const COMMENT = new RegExp(`${STRING}|(#[^\\r\\n]*)`, 'g');
+/** Matches parts that the grammar does not know: numbers such as `1.`, and `STEP()` in capital letters. */
+const UNREADABLE = new RegExp(`${STRING}|${/(?<![\w.])(\d+)\.(?![\w.])|\b(STEP|RANGE)(?=\s*\()/.source}`, 'gi');
+
+/** Replaces comments with spaces, so that positions stay the same. */
+const withoutComments = (text: string): string =>
+  text.replace(COMMENT, (match, comment?: string) => (comment === undefined ? match : ' '.repeat(match.length)));
 
 /** @throws VedetteError INVALID_ARGUMENT that says where the query is wrong; UNIMPLEMENTED for what is not supported. */
-export function* parseQuery(text: string, times: QueryTimes = { stepMs: 0, rangeMs: 0 }): Work<Expr> {
+export function* parseQuery(written: string, times: QueryTimes = { stepMs: 0, rangeMs: 0 }): Work<Expr> {
+  if (written.length > lengthMax)
+    throw invalidArgument('query', `the query has ${written.length} characters; the limit is ${lengthMax}`);
+  const text = withoutComments(written);
   if (text.trim() === '') throw invalidArgument('query', 'the query is empty');
-  if (text.length > lengthMax)
-    throw invalidArgument('query', `the query has ${text.length} characters; the limit is ${lengthMax}`);
   const readable = text.replace(UNREADABLE, (match, digits?: string, name?: string) =>
     digits === undefined ? (name?.toLowerCase() ?? match) : `${digits} `,
   );
