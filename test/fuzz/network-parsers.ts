@@ -190,6 +190,17 @@ const remoteWrite2Request = prometheus.v2.Request.encode({
   symbols: ['', '__name__', 'load', 'instance', 'web-1', 'seconds'],
   timeseries: [
     { labelsRefs: [1, 2, 3, 4], samples: [{ timestamp: NOW, value: 1 }], metadata: { type: 1, unitRef: 5 } },
+    {
+      labelsRefs: [1, 5, 3, 4],
+      histograms: [3, -53].map((schema) => ({
+        timestamp: NOW,
+        schema,
+        countInt: 3,
+        positiveSpans: [{ offset: 0, length: 2 }],
+        positiveDeltas: [2, -1],
+        customValues: [0.5],
+      })),
+    },
   ],
 }).finish();
 

@@ -82,7 +82,7 @@ test('version 2.0 has kinds and units, and finds a series again although its sym
   const read = (symbols: string[]) => {
     const labelsRefs = ['__name__', 'waited', 'instance', 'h'].map((text) => symbols.indexOf(text));
     const metadata = { type: prometheus.v2.MetricType.COUNTER, unitRef: symbols.indexOf('seconds') };
-    const timeseries = [{ labelsRefs, metadata, samples: [{ timestamp: 5, value: 7 }], histograms: [{}] }];
+    const timeseries = [{ labelsRefs, metadata, samples: [{ timestamp: 5, value: 7 }], histograms: [{ schema: 99 }] }];
     return reportFromRemoteWrite(prometheus.v2.Request.encode({ symbols, timeseries }).finish(), {
       version: 2,
       blocks,

@@ -28,7 +28,7 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
       // A sender of version 2.0 takes an answer without these for one from a receiver that has not understood it.
       const headers = {
         'X-Prometheus-Remote-Write-Samples-Written': String(answer.stored ?? 0),
-        'X-Prometheus-Remote-Write-Histograms-Written': '0',
+        'X-Prometheus-Remote-Write-Histograms-Written': String(answer.histograms ?? 0),
         'X-Prometheus-Remote-Write-Exemplars-Written': '0',
       };
       if (!answer.rejected) return reply({ status: 200, headers, body: {} });

@@ -108,7 +108,7 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
     return { rows, samples: [] };
   }
 
-  async function take(request: Request): Promise<Refusal & { readonly stored: number }> {
+  async function take(request: Request): Promise<Refusal & { readonly stored: number; readonly histograms: number }> {
     if (waiting.samples >= waitingSamplesMax || waiting.bytes >= waitingBytesMax)
       throw unavailable(`${open.size} requests with ${waiting.samples} samples are waiting for the brokers`, 1_000);
     const own = new AbortController();
@@ -123,8 +123,16 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
       waiting.samples += counted;
       const { rejected, reason } = batch;
       const refused = await sink.store(records, own.signal);
-      const stored = counted - refused.samples;
-      return { stored, samples: rejected + refused.samples, reason: reason || refused.reason };
+      // The shards do not say which samples they have refused, so these count against the histograms last.
+      const { count, samples: ofHistograms } = batch.histograms;
+      const stored = counted - ofHistograms - refused.samples;
+      const histograms = stored >= 0 ? count : Math.floor(count * (1 + stored / ofHistograms));
+      return {
+        stored: Math.max(0, stored),
+        histograms,
+        samples: rejected + refused.samples,
+        reason: reason || refused.reason,
+      };
     } finally {
       stopListening();
       open.delete(own);
@@ -136,13 +144,13 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
   return {
     async write({ format, body, hosts: allowed, noHeartbeats }, caller) {
       const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
-      const { stored, samples, reason } = await take({
+      const { stored, histograms, samples, reason } = await take({
         ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0)),
         checkHost: (host) => checks.forEach((check) => check(host)),
         showsLife: noHeartbeats !== true,
         signal: caller.signal,
       });
-      return { stored, rejected: samples, reason };
+      return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }) };
     },
     storeComputed: (series) =>
       take({

@@ -19,6 +19,14 @@ export const protocols = {
   /** The size of a decompressed request, and of the labels of all its series when each is written out. Larger ones get the status 413. */
   requestBytesMax: 16 * MIB,
   labelBytesPerRequestMax: 256 * MIB,
+  /**
+   * A native histogram becomes about a hundred samples. This limit on them allows the 10,000 histograms of a large request by Prometheus. Above it, the
+   * request gets the status 413.
+   */
+  histogramSamplesPerRequestMax: 2_000_000,
+  /** The size of one native histogram, and its bounds if it has its own. Clients keep 160 buckets by default. A larger one is rejected. */
+  histogramBytesMax: 256 * KIB,
+  histogramBoundsMax: 1_000,
   /** Samples and bodies that wait for the brokers. At a limit, further requests are refused with UNAVAILABLE, and the sender tries again. */
   waitingSamplesMax: 500_000,
   waitingBytesMax: 64 * MIB,

@@ -66,6 +66,13 @@ export function* callFunction({
     let malformed: Labels | undefined;
     const repaired = (labels: Labels) => (name ??= labels['__name__'] ?? '');
     const result = yield* overHistograms(series, steps.count, compute, repaired, (labels) => (malformed ??= labels));
+    // A query for a native histogram names neither the buckets nor their label.
+    if (series.length === 0 && !/_bucket|"le"/.test(JSON.stringify(argument)))
+      note(
+        argument ?? expr,
+        'info',
+        'native histograms are stored as classic ones: select NAME_bucket, and sum by (le)',
+      );
     if (malformed !== undefined) {
       const { le = '', __name__: name = '' } = malformed;
       const what = `bucket label "le" is missing or has a malformed value of ${JSON.stringify(le)}`;

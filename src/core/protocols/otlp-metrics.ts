@@ -2,6 +2,7 @@
 //
 //   labels        the attributes of the data point, and the labels of its resource (otlp-resources.ts)
 //   histogram     request.duration, in seconds ─▶ request_duration_seconds_bucket{le=…}, …_sum and …_count, as in Prometheus
+//   exponential   the same, with the bounds of classic-buckets.ts
 //   target_info   1, with the attributes of the resource
 import type { SeriesDefinition, SeriesKind } from '../frame.ts';
 import { problemWithInstance, problemWithSeries } from '../frame-check.ts';
@@ -12,6 +13,7 @@ import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto.ts';
 import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../work.ts';
+import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from './classic-buckets.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
 
@@ -36,6 +38,8 @@ interface Distribution extends DataPoint {
 type Sample = readonly [series: Named, value: number, more?: Labels];
 
 const NO_RECORDED_VALUE = 1;
+/** SDKs use -10 to 20. Beyond this, a double cannot tell buckets apart. */
+const SCALE_MAX = 52;
 const NANOS_PER_MS = 1e6;
 /** `target_info` has one sample in this time. PromQL looks back five times as far. */
 const INFO_EVERY_MS = 60_000;
@@ -72,13 +76,12 @@ class ResourceReader {
   *read(metric: Metric): Work<void> {
     yield 500;
     const { name, gauge, sum, histogram, exponentialHistogram, summary } = metric;
-    const isDelta = [sum, histogram].some(
-      (data) => data?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA,
-    );
-    if (isDelta) {
-      const points = sum?.dataPoints ?? histogram?.dataPoints ?? [];
-      const advice = 'set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative in the program that sends it';
-      return this.#draft.reject(points.length, `${name} has only the change since the last report; ${advice}`);
+    const summed = sum ?? histogram ?? exponentialHistogram;
+    if (summed?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA) {
+      const advice =
+        'set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative in the program that sends it, or add the processor deltatocumulative to the Collector';
+      const points = summed.dataPoints?.length ?? 0;
+      return this.#draft.reject(points, `${name} has only the change since the last report; ${advice}`);
     }
     const series = plain(metric, sum?.isMonotonic ? 'counter' : 'gauge');
     for (const point of (gauge ?? sum)?.dataPoints ?? []) {
@@ -105,10 +108,16 @@ class ResourceReader {
       );
       yield* this.#add(point, [...quantiles, ...totals(metric, point)]);
     }
-    this.#draft.reject(
-      exponentialHistogram?.dataPoints?.length ?? 0,
-      `${name} is an exponential histogram; use explicit buckets`,
-    );
+    for (const point of exponentialHistogram?.dataPoints ?? []) {
+      const scale = point.scale ?? 0;
+      if (Math.abs(scale) > SCALE_MAX) {
+        this.#draft.reject(1, `a data point of ${name} has the scale ${scale}; use -10 to 20`);
+        continue;
+      }
+      const ofSum = part(metric, '_sum');
+      const whole = { ...ofSum, metric: ofSum.metric.slice(0, -'_sum'.length) };
+      yield* this.#add(point, [[whole, 0]], () => classicOf(whole.metric, point));
+    }
   }
 
   /** As in Prometheus, a resource that has nothing but its name gets none. */
@@ -122,7 +131,7 @@ class ResourceReader {
   }
 
   /** Adds all samples of a point, or none. */
-  *#add(point: DataPoint, samples: readonly Sample[]): Work<void> {
+  *#add(point: DataPoint, samples: readonly Sample[], histogram?: () => ClassicHistogram): Work<void> {
     const { service, identity } = this.#resource;
     const own = attributesOf(point.attributes);
     // An attribute of the point must not hide the one that keeps its resource apart.
@@ -140,7 +149,14 @@ class ResourceReader {
       const problem = this.#problem || problemWithSeries(definition);
       if (problem !== '') return this.#draft.reject(1, problem);
       const values = [isStale(point) ? STALE : value];
-      all.push({ host: this.#host, definition, times: [time], values, isUncounted: all.length > 0 });
+      all.push({
+        host: this.#host,
+        definition,
+        times: [time],
+        values,
+        isUncounted: all.length > 0,
+        ...(histogram && { histogram }),
+      });
     }
     for (const series of all) this.#draft.series.push(series);
     if (isStale(point)) return;
@@ -156,6 +172,26 @@ const labelsOf = (some: Labels, more: Labels): Labels =>
       .filter(([, text]) => text !== '')
       .sort(([a], [b]) => (a < b ? -1 : 1)),
   );
+
+/** OTLP numbers a bucket by its lower bound, and Prometheus by its upper one. */
+const indexed = (buckets?: opentelemetry.proto.collector.metrics.v1.IBuckets | null): ExponentialBucket[] =>
+  (buckets?.bucketCounts ?? []).map((count, at) => [(buckets?.offset ?? 0) + at + 1, count]);
+
+function classicOf(
+  metric: string,
+  point: opentelemetry.proto.collector.metrics.v1.IIgnoredDataPoint,
+): ClassicHistogram {
+  const [positive, negative] = [indexed(point.positive), indexed(point.negative)];
+  const count = point.count ?? 0;
+  const buckets = classicBuckets(metric, {
+    scale: point.scale ?? 0,
+    positive,
+    negative,
+    zero: point.zeroCount ?? 0,
+    count,
+  });
+  return { count, sum: point.sum ?? (isStale(point) ? STALE : null), buckets, isStale: isStale(point), isGauge: false };
+}
 
 function totals(metric: Metric, point: Distribution): Sample[] {
   const count: Sample = [part(metric, '_count'), point.count ?? 0];

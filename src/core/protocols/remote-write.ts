@@ -5,6 +5,7 @@ import { fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
 import { STALE } from '../series/sample-record.ts';
 import { sizeText } from '../units.ts';
 import { SLICE, type Work } from '../work.ts';
+import { readHistogram } from './native-histogram.ts';
 import { hostIdFrom } from './reported-series.ts';
 import { type SampleBatch, unitsToLearn } from './sample-batch.ts';
 import type { KnownSeries } from './series-blocks.ts';
@@ -16,10 +17,9 @@ const SAMPLE_VALUE = tagOf(1, FIXED64);
 const SAMPLE_TIME = tagOf(2, VARINT);
 /** The two halves of the NaN with which Prometheus ends a series. */
 const [STALE_LOW, STALE_HIGH] = [2, 0x7ff00000];
+const ENDED = { count: 0, sum: null, buckets: [], isStale: true, isGauge: false };
 /** By their numbers in version 2.0. */
 const TYPES: readonly PromqlType[] = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary'];
-/** One series may fill a request, so its samples are read in slices. */
-const FIELDS_PER_SLICE = 1_000;
 
 const { definitionBytesMax } = limits.series;
 const TOO_LARGE = `the labels of a series are larger than ${sizeText(definitionBytesMax)}, the maximum`;
@@ -50,7 +50,10 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
   }
 }
 
-/** @param series a text is the reason why it cannot be stored. @returns the units of work. */
+/**
+ * Reads one slice, because one series may fill a request.
+ * @param series a text is the reason why it cannot be stored. @returns the units of work.
+ */
 function readSamples(
   reader: WireReader,
   end: number,
@@ -58,19 +61,20 @@ function readSamples(
   series: KnownSeries | string,
   batch: SampleBatch,
 ): number {
-  let fields = 0;
-  for (; reader.at < end && fields < FIELDS_PER_SLICE; fields++) {
+  let units = 0;
+  for (; reader.at < end && units < SLICE; units += 10) {
     const tag = reader.varint(end);
-    if (tag === SAMPLE && typeof series !== 'string') {
-      readSample(reader, reader.endOfField(end), series, batch);
-      continue;
+    if (typeof series === 'string' || (tag !== SAMPLE && tag !== histogramTag)) {
+      reader.skip(tag, end);
+      if (typeof series === 'string' && (tag === SAMPLE || tag === histogramTag)) batch.reject(1, series);
+    } else if (tag === SAMPLE) readSample(reader, reader.endOfField(end), series, batch);
+    else {
+      const histogramEnd = reader.endOfField(end);
+      units += readHistogram(reader.bytes.subarray(reader.at, histogramEnd), series, batch);
+      reader.at = histogramEnd;
     }
-    reader.skip(tag, end);
-    if (tag !== SAMPLE && tag !== histogramTag) continue;
-    if (typeof series === 'string') batch.reject(1, series);
-    else batch.reject(1, `${series.shared.definition.metric} is a native histogram; send classic histograms`);
   }
-  return 10 * fields;
+  return units;
 }
 
 function readSample(reader: WireReader, end: number, series: KnownSeries, batch: SampleBatch): void {
@@ -87,7 +91,10 @@ function readSample(reader: WireReader, end: number, series: KnownSeries, batch:
     } else if (tag === SAMPLE_TIME) time = reader.varint(end);
     else reader.skip(tag, end);
   }
-  batch.add(series, time < 2 ** 63 ? time : time - 2 ** 64, value);
+  if (time >= 2 ** 63) time -= 2 ** 64;
+  // Some senders end a native histogram with the marker of a float.
+  if (value === STALE && series.parts !== undefined) batch.addHistogram(series, time, ENDED);
+  batch.add(series, time, value);
 }
 
 /** Returns where each symbol begins and ends. */

@@ -2,6 +2,7 @@
 import type { SeriesDefinition } from '../frame.ts';
 import type { HostId } from '../ids.ts';
 import { problemWithSeries } from '../frame-check.ts';
+import type { ClassicHistogram } from './classic-buckets.ts';
 
 export { hostIdFrom } from '../instances.ts';
 
@@ -14,6 +15,8 @@ export interface ReportedSeries {
   readonly values: readonly number[];
   /** True if its samples do not count when they are refused. OTLP counts data points, and one point may become many series. */
   readonly isUncounted?: boolean;
+  /** Replaces the only value. It is a function, because the buckets of a whole request would take much memory. */
+  readonly histogram?: () => ClassicHistogram;
 }
 
 /** The series of a request, and the number of samples that were rejected. */

@@ -8,6 +8,7 @@ import { seriesKey } from '../names.ts';
 import { isMeasured } from '../series/sample-record.ts';
 import { sizeText } from '../units.ts';
 import { each, mapped, SLICE, sorted, type Work } from '../work.ts';
+import { type ClassicHistogram, definitionOfPart, partsOf } from './classic-buckets.ts';
 import type { Report } from './reported-series.ts';
 import { type Block, type KnownSeries, sealBlock, SeriesBlocks } from './series-blocks.ts';
 
@@ -29,7 +30,7 @@ interface Draft {
   hasMeasured: boolean;
 }
 
-const { recordSamples, labelBytesPerRequestMax } = limits.protocols;
+const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax, histogramBoundsMax } = limits.protocols;
 
 /** The units of work for a series that is not found by the bytes of its labels. */
 export const unitsToLearn = (labelBytes: number): number => 1_000 + 5 * labelBytes;
@@ -37,6 +38,8 @@ export const unitsToLearn = (labelBytes: number): number => 1_000 + 5 * labelByt
 export class SampleBatch {
   accepted = 0;
   rejected = 0;
+  /** The accepted native and exponential histograms, and the samples that they became. `accepted` includes these samples. */
+  readonly histograms = { count: 0, samples: 0 };
   /** The reason why the first rejected sample cannot be stored. */
   reason = '';
   /** The last value of each series called `up`. */
@@ -120,6 +123,39 @@ export class SampleBatch {
     if (series.upOfJob !== null) this.ups.set(series, value);
   }
 
+  /**
+   * Adds the samples of NAME_bucket, NAME_count and NAME_sum, or rejects the histogram as one sample.
+   * @param series has the name without a suffix, and gets no sample itself. @returns the units of work.
+   * @throws VedetteError RESOURCE_EXHAUSTED if the request has too many histograms.
+   */
+  addHistogram(series: KnownSeries, time: Millis, histogram: ClassicHistogram): number {
+    const samples = partsOf(histogram, series.parts?.keys());
+    if (series.parts === undefined || series.parts.size > 2 * histogramBoundsMax) series.parts = new Map();
+    let problem = problemWithTime(time, this.#ports.times);
+    let units = 30 * samples.length;
+    const found: KnownSeries[] = [];
+    for (const [part] of problem === '' ? samples : []) {
+      let known: KnownSeries | string | undefined = series.parts.get(part);
+      if (known === undefined || !this.#stillKnows(known)) {
+        known = this.learn(series.block.host, definitionOfPart(series.shared.definition, part, histogram.isGauge));
+        if (typeof known === 'string') {
+          problem = known;
+          break;
+        }
+        series.parts.set(part, known);
+        this.countLabels(known.shared.bytes);
+        units += unitsToLearn(known.shared.bytes);
+      }
+      found.push(known);
+    }
+    if (problem !== '') this.reject(1, problem);
+    else {
+      this.#countHistogram(found.length);
+      found.forEach((part, at) => this.add(part, time, samples[at]?.[1] ?? Number.NaN));
+    }
+    return units;
+  }
+
   reject(samples: number, reason: string): void {
     if (samples === 0) return;
     this.rejected += samples;
@@ -129,10 +165,11 @@ export class SampleBatch {
   /** Adds series that are already decoded. */
   *addReport({ series, rejected, reason }: Report): Work<void> {
     this.reject(rejected, reason);
-    for (const { host, definition, times, values, isUncounted } of series) {
+    for (const { host, definition, times, values, isUncounted, histogram } of series) {
       const before = [this.rejected, this.reason] as const;
       const known = this.learn(host, definition);
       if (typeof known === 'string') this.reject(times.length, known);
+      else if (histogram !== undefined) yield this.addHistogram(known, times[0] ?? 0, histogram());
       else for (let at = 0; at < times.length; at++) this.add(known, times[at] ?? 0, values[at] ?? Number.NaN);
       if (isUncounted === true) [this.rejected, this.reason] = before;
       const bytes = typeof known === 'string' ? 0 : known.shared.bytes;
@@ -160,6 +197,20 @@ export class SampleBatch {
       }
     }
     return records;
+  }
+
+  /** False if the cache has forgotten the series. Otherwise it counts as sent. */
+  #stillKnows(series: KnownSeries): boolean {
+    const [{ host }, { key }] = [series.block, series.shared];
+    return (this.#ports.blocks.find(host, key) ?? this.#overflow?.find(host, key)) === series;
+  }
+
+  #countHistogram(samples: number): void {
+    this.histograms.count++;
+    this.histograms.samples += samples;
+    if (this.histograms.samples <= histogramSamplesPerRequestMax) return;
+    const message = `the histograms become more than ${histogramSamplesPerRequestMax} samples; send fewer in a request`;
+    throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
   }
 
   #draftOf(block: Block): Draft {

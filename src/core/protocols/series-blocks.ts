@@ -43,6 +43,8 @@ export interface KnownSeries {
   column: number;
   /** The last round in which it was sent. A round is the time between two sweeps. */
   round: number;
+  /** The series that its histograms became, by their part (classic-buckets.ts). They may be forgotten. */
+  parts?: Map<string, KnownSeries>;
 }
 
 interface HostBlocks {
