@@ -147,6 +147,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
     await call(`GET /api/v1/${list}`);
   await call('GET /prometheus/api/v1/rules');
   await call('GET /prometheus/api/v1/alerts');
+  await call('GET /federate', { query: { 'match[]': 'up' } });
   for (const list of ['alerts/receivers', 'alerts/rules', 'recording-rules'] as const)
     await call(`DELETE /api/v1/${list}/{name}`, { params });
   await call('DELETE /api/v1/silences/{id}', { params: { id: params.name } });

@@ -14,7 +14,7 @@ import { createIngest } from '../ingest/ingest.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
-import { createPromql } from '../promql/promql.ts';
+import { createPromql, type PromqlPorts } from '../promql/promql.ts';
 import { createTsdbStatus, TSDB_PATH } from '../promql/tsdb-status.ts';
 import { createBrokerIntake } from '../protocols/broker-intake.ts';
 import { createQueries } from '../queries/queries.ts';
@@ -43,6 +43,7 @@ export interface BrokerServicePorts {
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
+  readonly alerts: PromqlPorts['alerts'];
   /** The leader of the control group, as far as this broker knows. */
   readonly controlLeader: () => BrokerId | null;
   /** The error for calls at the moment; null if they are accepted. */
@@ -96,7 +97,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   });
   const aggregates = createAggregates({ directory, clock, reach, reader });
   const queries = createQueries({ directory, clock, reach, reader });
-  const promql = createPromql({ directory, clock, reach, reader });
+  const promql = createPromql({ directory, clock, reach, reader, alerts: ports.alerts });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({

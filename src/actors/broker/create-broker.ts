@@ -230,6 +230,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     config: () => control.config,
     takesRecords: () => control.features.has('samples'),
     rules: () => clients,
+    alerts: () => control.state.alerts,
     controlLeader: () => control.raft.status.leader,
   });
   const { ingest, history, storage } = parts;

@@ -1,13 +1,11 @@
 // Prometheus's HTTP API (https://prometheus.io/docs/prometheus/latest/querying/api/), as a broker answers it.
 import { type ErrorCode, invalidArgument, VedetteError } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sortedLabels } from '../../core/names.ts';
 import { labelTexts } from '../../core/prometheus/selector.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { Evaluation } from '../../core/promql/evaluate.ts';
 import { formatPromql } from '../../core/promql/format.ts';
-import { promqlDuration } from '../../core/promql/literals.ts';
 import { parseQuery } from '../../core/promql/parse.ts';
 import { type Labels, labelKey, labelUnits } from '../../core/promql/samples.ts';
 import type { Selection } from '../../core/promql/select.ts';
@@ -15,12 +13,13 @@ import type { Matcher } from '../../core/promql/syntax.ts';
 import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
 import { jsonBytes } from '../../core/text-output.ts';
-import { parseDate } from '../../core/units.ts';
 import { each, mapped, sortedTexts, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { checkAnswerBytes, encodeResult } from './encode-result.ts';
+import { federate, FEDERATE_PATH } from './federate.ts';
 import { asLabelList } from './label-lists.ts';
+import { instantFrom, limitFrom, rangeFrom, selectorsFrom, timeFrom, timeoutFrom } from './prometheus-parameters.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
 import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
 
@@ -66,10 +65,8 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   const reading: Readonly<
     Record<string, (parameters: URLSearchParams, warnings: Warning[]) => Evaluation<Uint8Array>>
   > = {
-    query(parameters, warnings) {
-      const at = timeFrom(parameters, 'time') ?? clock.now();
-      return query(parameters, { startMs: at, endMs: at, stepMs: 0 }, warnings);
-    },
+    query: (parameters, warnings) => query(parameters, instantFrom(parameters, clock.now()), warnings),
+    [FEDERATE_PATH]: (parameters, warnings) => federate(parameters, clock.now(), warnings),
     query_range: (parameters, warnings) => query(parameters, rangeFrom(parameters), warnings),
     *series(parameters, warnings) {
       if (!parameters.has('match[]')) throw invalidArgument('match[]', 'no match[] parameter provided');
@@ -91,9 +88,9 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     },
     *metadata(parameters, warnings) {
       const metric = parameters.get('metric');
-      if (metric !== null) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
+      if (metric) parameters.set('match[]', `{__name__=${JSON.stringify(metric)}}`);
       const names = yield* distinct(parameters, '__name__');
-      const entries = yield* mapped(names.slice(0, limitFrom(parameters)), 500, (name) => {
+      const entries = yield* mapped(names.slice(0, limitFrom(parameters, true)), 500, (name) => {
         const { kind, unit } = fromPromqlLabels({ __name__: name }).series;
         return [name, [{ type: kind, help: '', unit }]] as const;
       });
@@ -121,10 +118,9 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     visit: (labels: Labels) => void,
     narrow = (selection: Selection) => selection,
   ): Evaluation<void> {
-    const selectors: (readonly Matcher[])[] = [];
-    for (const text of new Set(parameters.getAll('match[]'))) selectors.push(yield* matchersFrom(text));
+    const selectors = yield* selectorsFrom(parameters);
     const endMs = timeFrom(parameters, 'end') ?? clock.now();
-    const startMs = timeFrom(parameters, 'start') ?? endMs - limits.compute.rangeMs;
+    const startMs = timeFrom(parameters, 'start') ?? Math.min(endMs, clock.now()) - limits.compute.rangeMs;
     if (endMs < startMs) throw invalidArgument('end', 'end timestamp must not be before start time');
     const steps = { startMs: endMs, stepMs: 1, count: 1 };
     const rangeMs = endMs - startMs + 1;
@@ -201,79 +197,7 @@ function decodeLabel(name: string): string {
     );
 }
 
-function* matchersFrom(text: string): Work<readonly Matcher[]> {
-  const expr = yield* parseQuery(text);
-  if (expr.type !== 'selector') throw invalidArgument('match[]', `${JSON.stringify(text)} is not a series selector`);
-  return expr.matchers;
-}
-
-function textFrom(parameters: URLSearchParams): string {
-  if (parameters.has('lookback_delta'))
-    throw new VedetteError('UNIMPLEMENTED', 'lookback_delta is not supported', { field: 'lookback_delta' });
-  return parameters.get('query') ?? '';
-}
-
-/** Seconds since 1970, or an RFC 3339 time. */
-function timeFrom(parameters: URLSearchParams, name: string): Millis | null {
-  const text = parameters.get(name);
-  if (text === null || text === '') return null;
-  const ms = /^-?\d+(?:\.\d*)?(?:e[+-]?\d+)?$/i.test(text) ? Math.round(Number(text) * 1000) : parseDate(text);
-  if (Number.isSafeInteger(ms)) return ms;
-  throw invalidArgument(
-    name,
-    `invalid parameter ${JSON.stringify(name)}: cannot parse ${JSON.stringify(text)} to a valid timestamp`,
-  );
-}
-
-const notDuration = (name: string, text: string): VedetteError =>
-  invalidArgument(name, `invalid parameter "${name}": cannot parse ${JSON.stringify(text)} to a valid duration`);
-
-/** Seconds, or a duration such as `1m30s`. */
-function durationFrom(parameters: URLSearchParams, name: string): Millis | null {
-  const text = parameters.get(name) ?? '';
-  if (text === '') return null;
-  const ms = Math.round(promqlDuration(text) ?? Number(text) * 1000);
-  if (!Number.isFinite(ms)) throw notDuration(name, text);
-  return ms;
-}
-
-/** The time that a call may take. As in Prometheus, only queries have the parameter `timeout`. */
-export function timeoutFrom(path: string, parameters: URLSearchParams): Millis {
-  const { deadlineMs } = limits.promql;
-  const asked = path === 'query' || path === 'query_range' ? durationFrom(parameters, 'timeout') : null;
-  if (asked === null || asked > 0) return Math.min(asked ?? deadlineMs, deadlineMs);
-  const text = JSON.stringify(parameters.get('timeout'));
-  throw invalidArgument('timeout', `invalid parameter "timeout": ${text} must be at least 1ms`);
-}
-
-function rangeFrom(parameters: URLSearchParams) {
-  const [startMs, endMs] = ['start', 'end'].map((name) => timeFrom(parameters, name));
-  if (typeof startMs !== 'number') throw invalidArgument('start', 'invalid parameter "start": it is missing');
-  if (typeof endMs !== 'number') throw invalidArgument('end', 'invalid parameter "end": it is missing');
-  if (endMs < startMs)
-    throw invalidArgument('end', 'invalid parameter "end": end timestamp must not be before start time');
-  const stepMs = durationFrom(parameters, 'step');
-  if (stepMs === null) throw notDuration('step', '');
-  if (stepMs <= 0)
-    throw invalidArgument(
-      'step',
-      'invalid parameter "step": zero or negative query resolution step widths are not accepted. Try a positive integer',
-    );
-  if ((endMs - startMs) / stepMs > limits.promql.stepsMax)
-    throw invalidArgument(
-      'step',
-      'exceeded maximum resolution of 11,000 points per timeseries. Try decreasing the query resolution (?step=XX)',
-    );
-  return { startMs, endMs, stepMs };
-}
-
-function limitFrom(parameters: URLSearchParams): number {
-  const text = parameters.get('limit') ?? '0';
-  const limit = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
-  if (Number.isNaN(limit))
-    throw invalidArgument('limit', `invalid parameter "limit": ${JSON.stringify(text)} must be a whole number`);
-  return limit === 0 ? Number.POSITIVE_INFINITY : limit;
-}
+const textFrom = (parameters: URLSearchParams): string => parameters.get('query') ?? '';
 
 function listAnswer(
   list: readonly unknown[],

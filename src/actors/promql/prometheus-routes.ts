@@ -1,4 +1,4 @@
-// The routes below /prometheus/api/v1, on the dashboard and on every broker.
+// The routes below /prometheus/api/v1, and /federate, on the dashboard and on every broker.
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { durationText } from '../../core/units.ts';
@@ -6,7 +6,9 @@ import type { Clock } from '../../streams/clock.ts';
 import { withDeadline } from '../../streams/run-work.ts';
 import { reply, type Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
-import { errorJson, timeoutFrom } from './prometheus-api.ts';
+import { ANY_NAMES, FEDERATE_PATH } from './federate.ts';
+import { errorJson } from './prometheus-api.ts';
+import { timeoutFrom } from './prometheus-parameters.ts';
 import { relayRoute } from '../api/route.ts';
 import { entryOf, routeKeys, splitKey } from '../api/table/routes.ts';
 import { fillPath } from '../api/http-path.ts';
@@ -32,7 +34,9 @@ export function prometheusRoutes(pool: QueryPool, clock: Clock): Route[] {
           { signal: ended, hedges: false },
         ),
       );
-      return reply({ status, body });
+      if (path !== FEDERATE_PATH || status !== 200) return reply({ status, body });
+      const names = parameters.has(...ANY_NAMES) ? `version=1.0.0; ${ANY_NAMES.join('=')}` : 'version=0.0.4';
+      return reply({ status, body, contentType: `text/plain; ${names}; charset=utf-8` });
     } catch (error) {
       if (!(error instanceof VedetteError)) throw error;
       return reply(errorJson(error));
@@ -42,12 +46,12 @@ export function prometheusRoutes(pool: QueryPool, clock: Clock): Route[] {
   return routeKeys
     .filter((key) => entryOf(key).protocol === 'prometheus')
     .map((key) =>
-      relayRoute(key, ({ params, query, body, signal }) =>
-        ask(
-          fillPath(splitKey(key)[1].slice(PREFIX.length), params),
-          body instanceof URLSearchParams ? new URLSearchParams([...query, ...body]) : query,
-          signal,
-        ),
-      ),
+      relayRoute(key, ({ params, query, body, headers, signal }) => {
+        const [, path] = splitKey(key);
+        const parameters = new URLSearchParams([...query, ...(body instanceof URLSearchParams ? body : [])]);
+        if (path.startsWith(PREFIX)) return ask(fillPath(path.slice(PREFIX.length), params), parameters, signal);
+        if (String(headers['accept']).includes(ANY_NAMES.join('='))) parameters.set(...ANY_NAMES);
+        return ask(FEDERATE_PATH, parameters, signal);
+      }),
     );
 }

@@ -1,6 +1,7 @@
 // PromQL over the rows of the whole cluster. A selection is a selector with its steps and its function (core/promql/select.ts).
 //
 //   query ─▶ evaluate ─ selection ─▶ each shard's broker: reads its rows, one value per step and series ─▶ evaluate ─▶ … ─▶ result
+import type { AlertLog } from '../../core/alerts/alert-log.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -27,6 +28,7 @@ import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
+import { maySelectAlerts, selectAlerts } from './alert-series.ts';
 import { createReadShards } from './read-shards.ts';
 
 export interface PromqlRange {
@@ -89,6 +91,7 @@ export interface PromqlPorts {
   readonly clock: Clock;
   readonly reach: ReachShard;
   readonly reader: Reader;
+  readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
 }
 
 export function createPromql(ports: PromqlPorts): Promql {
@@ -140,6 +143,10 @@ export function createPromql(ports: PromqlPorts): Promql {
       const found = await select(next.value, signal);
       warnings.push(...found.warnings);
       series = found.value;
+      if (maySelectAlerts(next.value))
+        series = series.concat(
+          await runWork(selectAlerts(ports.alerts(), next.value, clock.now(), warnings), clock, signal),
+        );
     }
   }
 

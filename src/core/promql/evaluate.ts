@@ -76,7 +76,7 @@ export interface Query {
   readonly warn: (warning: Warning) => void;
 }
 
-const LOOKBACK_MS = 5 * 60_000;
+export const LOOKBACK_MS = 5 * 60_000;
 const SUBQUERY_STEP_MS = 60_000;
 const NONE = new Float64Array(0);
 

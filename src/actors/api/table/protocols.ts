@@ -10,6 +10,9 @@ const limit = { limit: { about: 'The largest number of results; 0 for all.', typ
 const timeout = {
   timeout: { about: 'Ends the query after this time: seconds, or a duration. At most 30 s.' },
 } as const;
+const lookback = {
+  lookback_delta: { about: 'The greatest age at which a sample counts: seconds, or a duration. By default, 5m.' },
+} as const;
 const range = { start: { about: TIME }, end: { about: TIME } } as const;
 const match = { about: 'Series selectors.', type: 'list' } as const;
 const selection = { 'match[]': match, ...range, ...limit } as const;
@@ -23,7 +26,7 @@ const asForm = <Get extends Entry & { query: Parameters }>({ query, ...entry }: 
 
 const instant = get(
   'Evaluates a PromQL query at one time.',
-  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit, ...timeout },
+  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit, ...timeout, ...lookback },
   'PrometheusResult',
 );
 const overRange = get(
@@ -35,6 +38,7 @@ const overRange = get(
     step: { about: 'Seconds, or a duration such as `1m`.', isRequired: true },
     ...limit,
     ...timeout,
+    ...lookback,
   },
   'PrometheusMatrix',
 );
@@ -46,6 +50,15 @@ const series = get(
   'PrometheusSeries',
 );
 const labels = get('Lists the names of labels.', selection, 'PrometheusNames');
+
+const federate = {
+  summary: 'Returns the newest sample of each matching series, for a Prometheus that scrapes vedette.',
+  at: 'both',
+  access: 'viewer',
+  protocol: 'prometheus',
+  query: { 'match[]': match },
+  answerType: 'text/plain',
+} as const;
 
 const write = { at: 'both', access: 'agent', whyOpen: 'Agents report samples.', bodyKind: 'bytes' } as const;
 
@@ -93,6 +106,8 @@ export const protocols = {
     'PrometheusRules',
   ),
   'GET /prometheus/api/v1/alerts': get('Lists the active alerts.', {}, 'PrometheusAlerts'),
+  'GET /prometheus/federate': federate,
+  'GET /federate': federate,
 
   'POST /prometheus/api/v1/write': {
     summary: 'Stores the samples of a remote write, version 1.0 or 2.0, compressed with Snappy.',

@@ -1,0 +1,89 @@
+// `/federate`: the newest sample of each matching series, as a page that a Prometheus can scrape.
+import type { Millis } from '../../core/ids.ts';
+import { type Evaluation, LOOKBACK_MS } from '../../core/promql/evaluate.ts';
+import { numberText } from '../../core/promql/literals.ts';
+import { labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
+import type { Matcher } from '../../core/promql/syntax.ts';
+import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
+import { TextOutput } from '../../core/text-output.ts';
+import { each, sorted } from '../../core/work.ts';
+import { checkAnswerBytes } from './encode-result.ts';
+import { selectorsFrom } from './prometheus-parameters.ts';
+
+export const FEDERATE_PATH = 'federate';
+/** A scraper has this in its header `Accept` if it can read names in quotes. It then travels to the broker as a parameter. */
+export const ANY_NAMES = ['escaping', 'allow-utf-8'] as const;
+
+interface Newest {
+  readonly labels: Labels;
+  readonly value: number;
+  readonly atMs: Millis;
+}
+
+/** The time of the query is fixed, so only the samples that were on their way can change a series. They have arrived after a round or two. */
+const ROUNDS_MAX = 4;
+
+export function* federate(parameters: URLSearchParams, now: Millis, warnings: Warning[]): Evaluation<Uint8Array> {
+  const found = new Map<string, Newest>();
+  for (const matchers of yield* selectorsFrom(parameters)) yield* addNewest(found, matchers, now, warnings);
+  const keepsNames = parameters.has(...ANY_NAMES);
+  const nameOf = ({ labels }: Newest): string => labels['__name__'] ?? '';
+  const byName = yield* sorted([...found.values()], 10, (a, b) => +(nameOf(a) > nameOf(b)) - +(nameOf(a) < nameOf(b)));
+  const output = new TextOutput();
+  for (const text of warningTexts(warnings)) output.write(`# warning: ${text.replaceAll('\n', ' ')}\n`);
+  let before = '';
+  yield* each(byName, labelUnits, ({ labels: { __name__: given = '', ...labels }, value, atMs }) => {
+    const name = nameText(given, /^\d|[^\w:]/gu, keepsNames);
+    if (name !== before) output.write(`# TYPE ${name} untyped\n`);
+    before = name;
+    // Without an empty `instance`, the scraper would add its own.
+    const pairs = Object.entries({ instance: '', ...labels })
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([label, text]) => `${nameText(label, /^\d|\W/gu, keepsNames)}=${quoted(text)}`);
+    const series = name.startsWith('"') ? `{${name},${pairs.join(',')}}` : `${name}{${pairs.join(',')}}`;
+    output.write(`${series} ${numberText(value)} ${atMs}\n`);
+    checkAnswerBytes(output.length);
+  });
+  return yield* output.bytes();
+}
+
+/** A selection gives values or times. So a value counts only if its series has the same time before and after the value is read. */
+function* addNewest(
+  found: Map<string, Newest>,
+  matchers: readonly Matcher[],
+  now: Millis,
+  warnings: Warning[],
+): Evaluation<void> {
+  function* read(fn: 'value' | 'timestamp'): Evaluation<Map<string, { labels: Labels; value: number }>> {
+    const steps = { startMs: now, stepMs: 1, count: 1 };
+    const series = yield { matchers, fn, parameters: [], rangeMs: LOOKBACK_MS, offsetMs: 0, atMs: null, steps };
+    const byKey = new Map<string, { labels: Labels; value: number }>();
+    yield* each(series, labelUnits, ({ labels, values }) => {
+      byKey.set(labelKey(labels), { labels, value: values[0] ?? Number.NaN });
+    });
+    return byKey;
+  }
+  let before = yield* read('timestamp');
+  let changed = 0;
+  for (let round = 0; round < ROUNDS_MAX; round++) {
+    const [values, after] = [yield* read('value'), yield* read('timestamp')];
+    changed = 0;
+    yield* each(values, 20, ([key, series]) => {
+      const seconds = after.get(key)?.value;
+      if (seconds !== undefined && seconds === before.get(key)?.value)
+        found.set(key, { ...series, atMs: Math.round(seconds * 1000) });
+      else if (!found.has(key)) changed++;
+    });
+    if (changed === 0) return;
+    before = after;
+  }
+  warnings.push({ kind: 'missing', message: `${changed} series are left out, because their samples kept changing` });
+}
+
+const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
+
+/** A name with unusual characters is put in quotes, or else gets underscores for them, as in Prometheus. */
+function nameText(name: string, unusual: RegExp, keepsNames: boolean): string {
+  const classic = name.replaceAll(unusual, '_');
+  return classic === name || !keepsNames ? classic : quoted(name);
+}

@@ -1,0 +1,212 @@
+// What programs that speak Prometheus's protocols expect beyond plain queries: histograms, federation, ALERTS and parameters.
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
+import { answerOf, started } from '../support/scenes.ts';
+
+const test = suite('Prometheus API');
+const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
+const { WriteFormat } = vedette.v1;
+const CALLER = { forwarded: false, remoteAddress: '' };
+
+const cluster = await started(1, 1, 2);
+const broker = cluster.broker(cluster.ids[0] as BrokerId);
+const start = cluster.clock.now() - 3_600_000;
+const secondsAt = (afterMs: number) => String((start + afterMs) / 1000);
+
+const write = (format: vedette.v1.WriteFormat, body: Uint8Array) =>
+  answerOf(cluster, 'the samples are acknowledged', broker.service.write({ format, body }, CALLER));
+
+function remoteWrite(...all: (readonly [Record<string, string>, prometheus.ITimeSeries])[]) {
+  const timeseries = all.map(([labels, series]) => ({
+    labels: Object.entries(labels).map(([name, value]) => ({ name, value })),
+    ...series,
+  }));
+  return write(WriteFormat.REMOTE_WRITE_1, SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+}
+
+async function page(path: string, parameters: Record<string, string> | [string, string][]): Promise<string> {
+  const request = vedette.v1.PrometheusRequest.create({ path, parameters: new URLSearchParams(parameters).toString() });
+  const { body } = await answerOf(cluster, 'the answer', broker.service.prometheus(request, CALLER));
+  return new TextDecoder().decode(body ?? new Uint8Array(0));
+}
+
+interface Answer {
+  readonly error?: string;
+  readonly data?: {
+    readonly result: { metric: Record<string, string>; value: [number, string]; values: [number, string][] }[];
+  };
+}
+const ask = async (path: string, parameters: Record<string, string>) =>
+  JSON.parse(await page(path, parameters)) as Answer;
+
+async function valuesOf(query: string, more: Record<string, string> = {}): Promise<number[]> {
+  const { data, error } = await ask('query', { query, ...more });
+  assert.is(error, undefined, query);
+  return (data?.result ?? []).map(({ value }) => Number(value[1]));
+}
+
+/** The counts of adjacent buckets, as a client makes them. `first` is Prometheus's index of the first bucket. */
+function bucketsOf(observed: readonly number[], scale: number) {
+  const indexes = observed.map((value) => Math.ceil(Math.log2(value) * 2 ** scale));
+  const first = Math.min(...indexes);
+  const counts = Array.from({ length: Math.max(...indexes) - first + 1 }, () => 0);
+  for (const index of indexes) counts[index - first] = (counts[index - first] ?? 0) + 1;
+  return { first, counts, count: observed.length, sum: observed.reduce((sum, value) => sum + value, 0) };
+}
+
+function native(observed: readonly number[], schema: number, afterMs: number): prometheus.INativeHistogram {
+  const { first, counts, count, sum } = bucketsOf(observed, schema);
+  const positiveDeltas = counts.map((inBucket, at) => inBucket - (counts[at - 1] ?? 0));
+  const positiveSpans = [{ offset: first, length: counts.length }];
+  return { timestamp: start + afterMs, schema, countInt: count, sum, positiveSpans, positiveDeltas };
+}
+
+/** A hundred values from `from` to `to`, evenly spread. */
+const spread = (from: number, to: number) => Array.from({ length: 100 }, (_, at) => from + ((to - from) * at) / 99);
+
+function assertNear([found]: readonly number[], expected: number, share: number): void {
+  assert.ok(Math.abs((found ?? 0) / expected - 1) <= share, `${found} is not within ${share} of ${expected}`);
+}
+
+test('a native and an exponential histogram with different buckets give one quantile together', async () => {
+  const [fast, slow] = [spread(0.01, 0.05), spread(2, 4)];
+  const sent = await remoteWrite([
+    { __name__: 'wait_seconds', instance: 'fast' },
+    { histograms: [native([0.01], 3, 0), native([0.01, ...fast], 3, 60_000)] },
+  ]);
+  assert.equal([sent.histograms, sent.stored, sent.rejected], [2, 0, 0]);
+  const dataPoints = [[3], [3, ...slow]].map((observed, minute) => {
+    const { first, counts, count, sum } = bucketsOf(observed, 5);
+    const positive = { offset: first - 1, bucketCounts: counts };
+    return { timeUnixNano: (start + minute * 60_000) * 1e6, scale: 5, count, sum, positive };
+  });
+  const resource = { attributes: [{ key: 'host.name', value: { stringValue: 'slow' } }] };
+  const metrics = [{ name: 'wait', unit: 's', exponentialHistogram: { aggregationTemporality: 2, dataPoints } }];
+  const body = ExportMetricsServiceRequest.encode({ resourceMetrics: [{ resource, scopeMetrics: [{ metrics }] }] });
+  assert.is((await write(WriteFormat.OTLP_PROTOBUF, body.finish())).rejected, 0);
+
+  const time = secondsAt(61_000);
+  assert.equal(await valuesOf('wait_seconds_count', { time }), [101, 101]);
+  assertNear(await valuesOf('wait_seconds_sum{instance="slow"}', { time }), 303, 1e-9);
+  const quantile = (share: number) =>
+    valuesOf(`histogram_quantile(${share}, sum by (le) (increase(wait_seconds_bucket[2m])))`, { time });
+  assertNear(await quantile(0.25), 0.03, 0.03);
+  assertNear(await quantile(0.75), 3, 0.03);
+  const asNative = { query: 'histogram_quantile(0.5, sum(rate(wait_seconds[2m])))', time };
+  assert.match(await page('query', asNative), 'select NAME_bucket');
+  const names = await page('label/__name__/values', { 'match[]': '{__name__=~"wait.*"}', start: secondsAt(0) });
+  assert.match(names, '["wait_seconds_bucket","wait_seconds_count","wait_seconds_sum"]');
+});
+
+test('negative values, custom bounds and stale markers of native histograms arrive; a wrong one costs only itself', async () => {
+  const { positiveSpans, positiveDeltas, ...rest } = native(spread(10, 20), 3, 0);
+  const negative = { ...rest, negativeSpans: positiveSpans ?? [], negativeDeltas: positiveDeltas ?? [] };
+  const custom = { timestamp: start, schema: -53, customValues: [0.5, 1, 2e6], countFloat: 6, sum: 1 };
+  const ended = { timestamp: start + 30_000, sum: Number.NaN };
+  const spans = [
+    { offset: 1, length: 1 },
+    { offset: 1, length: 1 },
+  ];
+  const sent = await remoteWrite(
+    [{ __name__: 'frost', instance: 'h' }, { histograms: [negative, ended] }],
+    [
+      { __name__: 'size', instance: 'h' },
+      { histograms: [{ ...custom, positiveSpans: spans, positiveCounts: [4, 2] }, ended] },
+    ],
+    [{ __name__: 'wrong', instance: 'h' }, { histograms: [{ ...custom, positiveSpans: spans }] }],
+  );
+  assert.equal([sent.histograms, sent.rejected], [4, 1]);
+  assert.match(sent.reason ?? '', 'a histogram of wrong has spans that do not fit its counts');
+  const time = secondsAt(1_000);
+  assertNear(await valuesOf('histogram_quantile(0.5, frost_bucket)', { time }), -15, 0.03);
+  const { data } = await ask('query', { query: 'size_bucket', time });
+  assert.equal(Object.fromEntries((data?.result ?? []).map(({ metric, value }) => [metric['le'], value[1]])), {
+    '0.5': '0',
+    '1.0': '4',
+    '2e+06': '4',
+    '+Inf': '6',
+  });
+  assert.equal(await valuesOf('{__name__=~"(frost|size).*"}', { time: secondsAt(31_000) }), []);
+});
+
+test('a query may have comments anywhere, and its own lookback', async () => {
+  await remoteWrite([{ __name__: 'rare', instance: 'h', tag: '#1' }, { samples: [{ timestamp: start, value: 7 }] }]);
+  const query = '# why\r\nsum by ( # it\'s "odd\n instance) (rare{ # tags\n tag="#1"}) # twice\n * # of it\n 2 # end';
+  assert.equal(await valuesOf(query, { time: secondsAt(1_000) }), [14]);
+  assert.equal(
+    await valuesOf('max_over_time(rare[1m] # range\n offset # before\n 1m)', { time: secondsAt(90_000) }),
+    [7],
+  );
+  assert.match((await ask('query', { query: '# one\nrare +' })).error ?? '', '2:7');
+  assert.equal(await valuesOf('rare', { time: secondsAt(600_000) }), []);
+  assert.equal(await valuesOf('rare', { time: secondsAt(600_000), lookback_delta: '15m' }), [7]);
+  assert.equal(await valuesOf('rare', { time: secondsAt(20_000), lookback_delta: '10' }), []);
+});
+
+test('times and limits are read as Prometheus reads them', async () => {
+  assert.match((await ask('query', { query: '1', time: 'hello 1' })).error ?? '', 'cannot parse "hello 1"');
+  assert.match(await page('metadata', { limit: '-1' }), '"status":"success"');
+  assert.match((await ask('labels', { limit: '-1' })).error ?? '', '"limit"');
+  for (const [from, to] of [
+    ['-292273086-05-16T16:47:06Z', '292277025-08-18T07:12:54.999999999Z'],
+    ['-9223309901257974', '9223309901257974'],
+  ] as const)
+    assert.match(await page('series', { 'match[]': 'rare', start: from, end: to }), '"tag":"#1"');
+});
+
+test('/federate has the newest sample of each matching series once, with its time', async () => {
+  const at = cluster.clock.now() - 10_000;
+  const samples = [
+    { timestamp: at - 15_000, value: 1 },
+    { timestamp: at, value: 2.5 },
+  ];
+  await remoteWrite(
+    [{ __name__: 'shared', instance: 'h', path: 'C:\\"a"\nb' }, { samples }],
+    [{ __name__: 'my.shared', 'a.b': 'c' }, { samples }],
+  );
+  const selectors: [string, string][] = [
+    ['match[]', 'shared'],
+    ['match[]', '{__name__=~".*shared|rare"}'],
+  ];
+  const classic = `# TYPE shared untyped\nshared{instance="h",path="C:\\\\\\"a\\"\\nb"} 2.5 ${at}\n`;
+  assert.is(
+    await page('federate', selectors),
+    `# TYPE my_shared untyped\nmy_shared{a_b="c",instance=""} 2.5 ${at}\n${classic}`,
+  );
+  assert.is(
+    await page('federate', [...selectors, ['escaping', 'allow-utf-8']]),
+    `# TYPE "my.shared" untyped\n{"my.shared","a.b"="c",instance=""} 2.5 ${at}\n${classic}`,
+  );
+});
+
+test('ALERTS shows when an alert was pending, and when it fired', async () => {
+  const begin = cluster.clock.now();
+  const promql = `label_replace(vector(time()), "team", "db", "", "") < ${begin / 1000 + 60}`;
+  await answerOf(cluster, 'the rule is stored', broker.alerts.putRule('early', { promql, for: '20s' }, undefined));
+  await cluster.advance(50_000);
+  const { data } = await ask('query', { query: 'ALERTS{alertname="early"}' });
+  assert.equal(
+    data?.result.map(({ metric }) => [metric['alertstate'], metric['team']]),
+    [['firing', 'db']],
+  );
+  await cluster.advance(70_000);
+  assert.equal(await valuesOf('ALERTS{alertname="early"}'), []);
+  const range = { start: String(begin / 1000), end: String(begin / 1000 + 45), step: '15' };
+  const past = await ask('query_range', { query: 'count by (alertstate) (ALERTS{alertname="early"})', ...range });
+  assert.equal(
+    past.data?.result.map(({ metric, values }) => [
+      metric['alertstate'],
+      values.map(([at]) => Math.round(at - begin / 1000)),
+    ]),
+    [
+      ['firing', [30, 45]],
+      ['pending', [15]],
+    ],
+  );
+  assert.match(await page('label/alertname/values', { 'match[]': 'ALERTS' }), '"early"');
+});
+
+test.run();
