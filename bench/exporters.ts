@@ -1,12 +1,17 @@
 // Sends the past of a fleet of node_exporters by remote write, at full speed, and then asks the queries of a dashboard. With --peers,
 // VictoriaMetrics gets the same. It needs Debian's prometheus-node-exporter.
+//
+// Brokers write a file when an hour ends. So their clocks begin some hours behind, and advance by one after each hour of samples, and after
+// the last sample. The processor time then includes the files of all samples, in their usual size.
 import { spawnSync } from 'node:child_process';
+import { HOUR_MS } from '../src/core/units.ts';
 import { benchFlags, median } from './flags.ts';
 import { startPeer, timeSeriesPeers, versionOf } from './peers/time-series.ts';
-import { startBrokers } from './support/brokers.ts';
+import { program, startBrokers } from './support/brokers.ts';
 import { sleep } from './support/children.ts';
 import { createQueues, type Request, SCRAPE_MS, scrapeTemplates } from './support/exporter-fleet.ts';
 import { createReport, ms, now, perSecond } from './support/figures.ts';
+import { QUICK_HISTORY, whenWritten } from './support/history-files.ts';
 import { usageOf } from './support/process-usage.ts';
 import { type Store, whenStored } from './support/store.ts';
 
@@ -19,7 +24,9 @@ const RETRIES_MAX = 20;
 /** A server that uses less than this share of a core has finished the work that it put off. */
 const QUIET_CORES = 0.06;
 const QUIET_ROUNDS_MAX = 24;
-const endMs = Math.floor(Date.now() / 60_000) * 60_000;
+/** Within this time, a broker with quick-history.ts notices that the hour has ended. */
+const NOTICE_MS = 3_000;
+const endMs = Math.floor(Date.now() / 60_000) * 60_000 - HOUR_MS;
 const startMs = endMs - flags.minutes * 60_000;
 
 const CPU_BUSY = '1 - avg by (instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))';
@@ -54,8 +61,16 @@ report.row('series', (fleet.templates.length * fleet.hosts).toLocaleString('en')
 
 const brokers = await startBrokers(`${flags.directory}/vedette`, PORT, flags.shards, {
   memory: MEMORY,
+  env: { ...QUICK_HISTORY, BENCH_HOURS_BACK: String(Math.ceil(flags.minutes / 60)) },
 });
-await measure('vedette', brokers, `http://127.0.0.1:${PORT + 1}/prometheus`);
+const sent = await measure('vedette', brokers, `http://127.0.0.1:${PORT + 1}/prometheus`, {
+  endHour: () => brokers.processes.forEach((broker) => broker.kill('SIGUSR2')),
+  async flush() {
+    await sleep(NOTICE_MS);
+    await Promise.all(brokers.processes.map((_, n) => whenWritten(`127.0.0.1:${PORT + 2 * n + 1}`)));
+  },
+});
+for (let n = 1; n <= brokers.copies; n++) checkFiles(`${flags.directory}/vedette/b${n}`, sent);
 const [victoria] = timeSeriesPeers;
 if (flags.peers && victoria !== undefined) {
   if (versionOf(victoria) === null) report.row(victoria.name, `not installed: Debian's ${victoria.package}`, null);
@@ -66,34 +81,49 @@ if (flags.peers && victoria !== undefined) {
       ...victoria,
       flags: (data: string, address: string) => [...victoria.flags(data, address), ...uncached],
     };
-    await measure(
-      peer.name,
-      await startPeer(peer, `${flags.directory}/peer`, PORT + 20),
-      url,
-      `${url}/internal/force_flush`,
-    );
+    await measure(peer.name, await startPeer(peer, `${flags.directory}/peer`, PORT + 20), url, {
+      endHour() {},
+      flush: () => fetch(`${url}/internal/force_flush`),
+    });
   }
 }
 report.end();
 
-async function measure(name: string, store: Store, url: string, flushUrl?: string): Promise<void> {
+interface FileWriting {
+  endHour(): void;
+  /** Resolves when all samples are in files. */
+  flush(): Promise<unknown>;
+}
+
+function checkFiles(data: string, samples: number): void {
+  const sql = `select count(*)::double as found from samples where host like 'host-%'`;
+  const { stdout, stderr } = spawnSync(program, ['sql', '--json', '--data', data, sql], { encoding: 'utf8' });
+  if (stdout.trim() !== JSON.stringify({ found: samples }))
+    throw new Error(`the files in ${data} should have ${samples} samples: ${stdout}${stderr}`);
+}
+
+/** Returns the number of samples. */
+async function measure(name: string, store: Store, url: string, files: FileWriting): Promise<number> {
   const peak = { serverBytes: 0, childBytes: 0 };
   const watch = setInterval(() => {
-    const { serverBytes, childBytes } = usageOf(store.processes);
-    peak.serverBytes = Math.max(peak.serverBytes, serverBytes);
-    peak.childBytes = Math.max(peak.childBytes, childBytes);
+    const { serverPeakBytes, childPeakBytes } = usageOf(store.processes);
+    peak.serverBytes = Math.max(peak.serverBytes, serverPeakBytes);
+    peak.childBytes = Math.max(peak.childBytes, childPeakBytes);
   }, 1_000);
   const [before, began] = [usageOf(store.processes).cpuSeconds, now()];
-  const samples = await sendAll(name, url);
+  const samples = await sendAll(name, url, files);
   const rate = (1000 * samples) / (now() - began);
-  if (flushUrl !== undefined) await fetch(flushUrl);
   await whenStored(store, samples);
-  const { cpuSeconds, serverBytes } = await whenQuiet(store);
-  const cpu = ((cpuSeconds - before) / store.copies / samples) * 1e6;
+  files.endHour();
+  await files.flush();
+  const { cpuSeconds, childSeconds, serverBytes } = await whenQuiet(store);
+  const perMillion = (seconds: number) => (seconds / store.copies / samples) * 1e6;
+  const [cpu, childCpu] = [perMillion(cpuSeconds - before), perMillion(childSeconds)];
   const megabytes = (what: string, bytes: number) =>
     report.row(`${name}: ${what}`, `${Math.round(bytes / 2 ** 20)} MB`, bytes);
   report.row(`${name}: samples`, `${samples.toLocaleString('en')}, ${perSecond(rate)}`, { samples, perSecond: rate });
   report.row(`${name}: CPU/million, each copy`, `${cpu.toFixed(2)} s`, cpu);
+  if (childCpu > 0) report.row(`${name}: of that, the history process`, `${childCpu.toFixed(2)} s`, childCpu);
   megabytes('memory of a server', serverBytes);
   for (const [title, path] of Object.entries(QUERIES)) {
     const { tookMs, problem } = await timeQuery(`${url}/api/v1/${path}`);
@@ -103,14 +133,16 @@ async function measure(name: string, store: Store, url: string, flushUrl?: strin
   megabytes('its peak, with queries', peak.serverBytes);
   if (peak.childBytes > 0) megabytes('peak of the history process', peak.childBytes);
   await store.stop();
+  return samples;
 }
 
 /** Returns the number of samples. */
-async function sendAll(name: string, url: string): Promise<number> {
+async function sendAll(name: string, url: string, files: FileWriting): Promise<number> {
   const queues = createQueues(fleet);
   let samples = 0;
   for (let time = startMs; time < endMs; time += SCRAPE_MS) {
     report.progress(`${name}: minute ${Math.floor((time - startMs) / 60_000)} of ${flags.minutes}`);
+    if (time > startMs && (time - startMs) % HOUR_MS === 0) files.endHour();
     await Promise.all(
       queues.map(async (requestsAt) => {
         for (const request of requestsAt(time)) {

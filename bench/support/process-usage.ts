@@ -3,24 +3,29 @@ import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100;
-const PAGE_BYTES = 4_096;
 
 export interface Usage {
   /** The sum over all servers and their children, including children that have ended. */
   readonly cpuSeconds: number;
-  /** The resident memory of the largest server, and of the largest child. */
+  /** The children's part of it. */
+  readonly childSeconds: number;
+  /** The resident memory of the largest server. */
   readonly serverBytes: number;
-  readonly childBytes: number;
+  /** The most resident memory that a server, and a running child, has ever had. */
+  readonly serverPeakBytes: number;
+  readonly childPeakBytes: number;
 }
 
 export function usageOf(servers: readonly ChildProcess[]): Usage {
   const own = servers.map(({ pid }) => statOf(`${pid}`));
   const children = servers.flatMap(({ pid }) => childrenOf(`${pid}`)).map(statOf);
-  const largest = (all: typeof own) => Math.max(0, ...all.map(({ bytes }) => bytes));
+  const cpuSeconds = [...own, ...children].reduce((sum, { seconds, endedSeconds }) => sum + seconds + endedSeconds, 0);
   return {
-    cpuSeconds: [...own, ...children].reduce((sum, { seconds }) => sum + seconds, 0),
-    serverBytes: largest(own),
-    childBytes: largest(children),
+    cpuSeconds,
+    childSeconds: cpuSeconds - own.reduce((sum, { seconds }) => sum + seconds, 0),
+    serverBytes: Math.max(0, ...own.map(({ bytes }) => bytes)),
+    serverPeakBytes: Math.max(0, ...own.map(({ peakBytes }) => peakBytes)),
+    childPeakBytes: Math.max(0, ...children.map(({ peakBytes }) => peakBytes)),
   };
 }
 
@@ -29,14 +34,16 @@ const childrenOf = (pid: string): string[] =>
     (thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [],
   );
 
-function statOf(pid: string): { readonly seconds: number; readonly bytes: number } {
+function statOf(pid: string) {
   const stat = read(`/proc/${pid}/stat`);
   const fields = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
     .map(Number);
-  const ticks = fields.slice(11, 15).reduce((sum, field) => sum + field, 0);
-  return { seconds: ticks / TICKS_PER_SECOND, bytes: (fields[21] ?? 0) * PAGE_BYTES };
+  const secondsAt = (at: number) => ((fields[at] ?? 0) + (fields[at + 1] ?? 0)) / TICKS_PER_SECOND;
+  const status = read(`/proc/${pid}/status`);
+  const bytesOf = (name: string) => 1024 * Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(status)?.[1] ?? 0);
+  return { seconds: secondsAt(11), endedSeconds: secondsAt(13), bytes: bytesOf('VmRSS'), peakBytes: bytesOf('VmHWM') };
 }
 
 /** A process or thread may end at any moment. */
