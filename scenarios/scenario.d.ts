@@ -117,6 +117,13 @@ export type Step = CommonFields &
         readonly to?: number;
       }
     | {
+        readonly fault: 'acknowledge';
+        /** The brokers, agents or other parts that it affects */
+        readonly target: string | readonly string[];
+        /** The rule whose alert about the host is acknowledged */
+        readonly rule: string;
+      }
+    | {
         readonly fault: 'redis';
         /** redis or redis:primary; redis is the default */
         readonly target?: string | readonly string[];
@@ -278,6 +285,17 @@ export type Expectation =
       readonly 'only-alerts': readonly string[];
     }
   | {
+      /** One of the `receivers` of the scenario */
+      readonly told: string;
+      /** All the alerts that it gets, as RULE/HOST */
+      readonly of: readonly string[];
+      /** It gets each at least this often, with its reminders */
+      readonly times?: number;
+      readonly 'not-before'?: Duration;
+      /** The name of a step. The time is measured from its beginning */
+      readonly after?: string;
+    }
+  | {
       readonly machine: string;
       readonly 'is-or-reaches': string;
       readonly within?: Duration;
@@ -314,6 +332,10 @@ export interface Scenario {
     /** Between two samples */
     readonly every?: Duration;
   };
+  /** Alert rules by name, as in /api/v1/alerts/rules */
+  readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Receivers by name, with match, after and repeat */
+  readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly for?: Duration;
   readonly steps?: readonly Step[];
   readonly expect?: readonly Expectation[];

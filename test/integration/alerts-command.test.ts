@@ -5,9 +5,11 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -173,6 +175,32 @@ test('silences are listed and ended, and rules printed and deleted', async () =>
   assert.equal(Object.keys(parseRuleFile(await run('rules'), 'rules.yml').rules), ['cpu-high', 'ta']);
   assert.match(await run('delete', 'ta'), 'ta is deleted');
   assert.match(await run('delete', 'ta'), 'there is no rule "ta"');
+});
+
+test('a duration among the words of a silence is refused, with the flag that was meant', async () => {
+  const { code, output } = await alerts('silence', 'web-4', '2h', '--brokers', grpc);
+  assert.is(code, 2);
+  assert.match(output, 'did you mean --for 2h?');
+});
+
+test('a silence can select by label, and return every week', async () => {
+  const flags = ['--label', 'role=db', '--weekly', 'sat,sun 23:00-04:00', '--zone', 'Europe/Berlin'];
+  const { output } = await alerts('silence', ...flags, '--brokers', grpc);
+  assert.match(output, 'everything with role=db is silenced every sat, sun 23:00-04:00 (Europe/Berlin)\n');
+  assert.match(output, 'no host and no active alert has the label role=db');
+});
+
+test('an alert is acknowledged by its id, and programs still see it as firing', async () => {
+  await put('rules/always', { promql: 'vector(1)', to: ['nobody'] });
+  const listed = async () =>
+    ((await (await fetch(`http://${http}/api/v1/alerts`)).json()) as Json<'AlertList'>).alerts.find(
+      ({ rule }) => rule === 'always',
+    );
+  await until('it fires', async () => (await listed()) !== undefined, 20_000);
+  const { output } = await alerts('acknowledge', (await listed())?.id ?? '', '--brokers', grpc);
+  assert.match(output, `acknowledged by ${userInfo().username} at`);
+  const { state, acknowledged } = (await listed()) ?? {};
+  assert.equal([state, acknowledged?.by], ['firing', userInfo().username]);
 });
 
 test('`alerts notify-test` tries every receiver, and exits with 1 if one fails', async () => {

@@ -13,6 +13,7 @@ import { status } from '@grpc/grpc-js';
 import { firstValueFrom, lastValueFrom, share } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
 import WebSocket from 'ws';
 import { GRPC_ACCESS } from '../../src/actors/access/rules.ts';
 import { hostCheck, hostsOf } from '../../src/actors/access/tokens.ts';
@@ -350,7 +351,17 @@ test('a viewer reads; only an admin changes something, and the audit log says wh
   assert.is((await ask(admin.token, broker, path, 'PUT', { version, config: {} })).status, 200);
   const receiver = { url: 'https://127.0.0.1:9/secret' };
   assert.is((await ask(admin.token, broker, '/api/v1/alerts/receivers/own', 'PUT', receiver)).status, 200);
+  await ask(admin.token, broker, '/api/v1/alerts/rules/always', 'PUT', { promql: 'vector(1)', to: ['nobody'] });
+  const firing = async () =>
+    ((await ask(admin.token, broker, '/api/v1/alerts')).body as Json<'AlertList'>).alerts.find(
+      ({ rule }) => rule === 'always',
+    );
+  await until('an alert fires', async () => (await firing()) !== undefined, 20_000);
+  const id = (await firing())?.id;
+  await ask(admin.token, broker, '/api/v1/alerts/acknowledge', 'POST', { id, by: 'somebody else' });
+  assert.is((await firing())?.acknowledged?.by, 'Anna');
   const wanted = [
+    `acknowledged the alert ${id}`,
     'changed agents.heartbeatMs from 5000 to 6000',
     'changed agents.heartbeatMs from 6000 to 5000',
     'saved the receiver own',

@@ -233,4 +233,16 @@ test('an alert of a rule that the scenario does not allow is named', async () =>
   assert.is(evidenceOf(report, 'only-alerts'), 'host-offline fired: "host-1 is offline"');
 });
 
+test('told: a receiver gets another alert than the expected one', async () => {
+  const report = await run({
+    cluster: { brokers: 1, shards: 1, replicas: 1 },
+    workload: { hosts: 1, metrics: 1 },
+    rules: { always: { promql: 'up{instance="host-1"}' } },
+    receivers: { ops: {} },
+    for: '10s',
+    expect: [{ told: 'ops', of: ['cpu-high/host-1'] }],
+  });
+  assert.match(evidenceOf(report, 'told'), /^ops never got cpu-high\/host-1; got always\/host-1 after/);
+});
+
 test.run();

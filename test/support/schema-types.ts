@@ -62,6 +62,8 @@ function typeOf(schema: Schema): string {
       return properties === undefined
         ? `Readonly<Record<string, ${typeOf(additionalProperties as Schema)}>>`
         : objectOf(properties as Record<string, Schema>, schema['required'] as string[]);
+    case undefined:
+      return 'unknown';
     default:
       throw new Error(`there is no type for ${JSON.stringify(schema)}`);
   }

@@ -133,6 +133,13 @@ const shapes = {
   'only-alerts': record({
     rules: field('only-alerts', list(word('rule')), undefined, 'No receiver is notified of an alert of another rule'),
   }),
+  told: record({
+    receiver: field('told', word('receiver'), undefined, 'One of the `receivers` of the scenario'),
+    alerts: field('of', list(word('alert')), undefined, 'All the alerts that it gets, as RULE/HOST'),
+    times: field('times', whole(1, 1000), 1, 'It gets each at least this often, with its reminders'),
+    notBeforeMs: field('not-before', duration, 0),
+    after,
+  }),
   'is-or-reaches': record({
     machine: field('machine', word('machine')),
     state: field('is-or-reaches', stateName),
@@ -155,7 +162,7 @@ export const stepNameOf = (item: Expectation): string =>
   'after' in item ? item.after : 'during' in item ? item.during : '';
 
 const names = Object.keys(shapes) as ExpectationName[];
-const others = ['machine', 'after', 'during', 'within'];
+const others = ['machine', 'after', 'during', 'within', 'of', 'times', 'not-before'];
 
 export const expectation: Codec<Expectation> = {
   get schema() {

@@ -16,6 +16,7 @@ import {
   text,
   whole,
 } from '../fields.ts';
+import { alertReceivers, alertRules } from './alerts.ts';
 import { expectation, type Expectation, stepNameOf } from './expectations.ts';
 import { checkState } from './state-names.ts';
 import { hits, step, type Step, targetsOf } from './steps.ts';
@@ -79,6 +80,13 @@ const fields = record({
   seed: field('seed', anyText, '1', 'The seed of all random numbers in the simulator'),
   cluster: field('cluster', cluster, presetOf(cluster)),
   workload: field('workload', workload, presetOf(workload)),
+  rules: field('rules', alertRules, presetOf(alertRules), 'Alert rules by name, as in /api/v1/alerts/rules'),
+  receivers: field(
+    'receivers',
+    alertReceivers,
+    presetOf(alertReceivers),
+    'Receivers by name, with match, after and repeat',
+  ),
   forMs: field('for', duration, 30_000),
   steps: field('steps', list(step), [] as readonly Step[]),
   expect: field('expect', list(expectation), [] as readonly Expectation[]),
@@ -98,7 +106,7 @@ export const scenario: Codec<Scenario> = {
 /** The targets that are not brokers. */
 const NON_BROKERS: readonly Target['type'][] = ['agent', 'dashboard', 'redis', 'receiver'];
 /** The faults whose target cannot be a broker. */
-const NOT_FOR_BROKERS: readonly string[] = ['redis', 'metric'];
+const NOT_FOR_BROKERS: readonly string[] = ['redis', 'metric', 'acknowledge'];
 const numberOf = (broker: string): number => Number(broker.slice('broker-'.length));
 const hostNames = (count: number): string[] => Array.from({ length: count }, (_, at) => `host-${at + 1}`);
 
@@ -145,12 +153,14 @@ function checkKind(step: Step, brokers: number, path: readonly (string | number)
 function unmetRequirement(
   expectation: Expectation,
   named: Step | undefined,
-  { cluster, steps }: Scenario,
+  { cluster, steps, receivers }: Scenario,
 ): string | null {
   const isLoad = (kind: string) => named?.fault === 'load' && named.kind === kind;
   switch (expectation.expect) {
     case 'redis-complete':
       return cluster.storage === 'redis' ? null : '`cluster: { storage: redis }`';
+    case 'told':
+      return Object.hasOwn(receivers, expectation.receiver) ? null : `\`receivers: { ${expectation.receiver}: {} }\``;
     case 'viewers-served-within':
       return steps.some(({ fault }) => fault === 'subscriber') ? null : 'a step with `fault: subscriber`';
     case 'memory-freed-within':

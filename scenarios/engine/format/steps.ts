@@ -89,6 +89,11 @@ const shapes = {
       'The value after the time in `for`; it changes steadily',
     ),
   }),
+  acknowledge: record({
+    ...moment,
+    targets,
+    rule: field('rule', text('rule', String, String), undefined, 'The rule whose alert about the host is acknowledged'),
+  }),
   redis: record({
     ...moment,
     targets: field(
@@ -138,7 +143,7 @@ export type FaultName = keyof typeof shapes;
 
 const PROCESSES: readonly Target['type'][] = ['agent', 'dashboard', 'redis'];
 const HOSTS: readonly Target['type'][] = ['agent'];
-/** The targets other than brokers that each fault accepts. `redis` and `metric` accept no brokers (scenario.ts). */
+/** The targets other than brokers that each fault accepts. `redis`, `metric` and `acknowledge` accept no brokers (scenario.ts). */
 export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   crash: [...PROCESSES, 'receiver'],
   stop: PROCESSES,
@@ -153,6 +158,7 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   clock: HOSTS,
   memory: [],
   metric: HOSTS,
+  acknowledge: HOSTS,
   membership: [],
   load: HOSTS,
   subscriber: [],

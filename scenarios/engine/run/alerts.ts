@@ -1,10 +1,15 @@
-// The receivers of alerts during a run. One checks that each notification arrives once; the other can be crashed.
+// The receivers of alerts during a run. One checks that each notification arrives once; the other can be crashed. A scenario
+// may add its own receivers and rules.
+import type { Json } from '../../../src/actors/api/table/json.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { builtInAlerts } from '../../../src/core/alerts/built-in.ts';
+import { routeOf } from '../../../src/core/alerts/routing.ts';
 import { didYouMean } from '../../../src/core/did-you-mean.ts';
-import { VedetteError } from '../../../src/core/errors.ts';
+import { describeError, VedetteError } from '../../../src/core/errors.ts';
+import { limits } from '../../../src/core/limits.ts';
 import type { ExpectationOf } from '../format/expectations.ts';
-import { counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
+import type { Scenario } from '../format/scenario.ts';
+import { beginOf, counted, type Facts, type Finding, inWords, met, missed } from './facts.ts';
 import type { Effect, Stage } from './stage.ts';
 
 /** The body of a webhook (docs/alerts.md). */
@@ -13,6 +18,7 @@ interface Message {
   readonly alerts: readonly {
     readonly id: string;
     readonly rule: string;
+    readonly host: string;
     readonly state: string;
     readonly text: string;
   }[];
@@ -22,33 +28,44 @@ export interface Notification {
   readonly at: Millis;
   readonly alert: string;
   readonly rule: string;
+  readonly host: string;
   readonly text: string;
 }
 
 export interface AlertReceivers {
   /** The notifications of firing alerts that the first receiver got. */
   readonly notified: readonly Notification[];
+  /** The same for each receiver of the scenario. */
+  readonly byReceiver: ReadonlyMap<string, readonly Notification[]>;
   /** The second receiver accepts no messages until this is healed. */
   crash(): Effect;
   stop(): void;
 }
 
-/** @throws VedetteError if the cluster does not accept the receivers. */
-export async function receiveAlerts(stage: Stage): Promise<AlertReceivers> {
+export const usesAlerts = ({ expect, rules, receivers }: Scenario): boolean =>
+  Object.keys({ ...rules, ...receivers }).length > 0 ||
+  expect.some((each) => each.expect === 'alert-once' || each.expect === 'only-alerts');
+
+/** @throws VedetteError if the cluster does not accept the receivers or rules. */
+export async function receiveAlerts(stage: Stage, scenario: Scenario): Promise<AlertReceivers> {
   const notified: Notification[] = [];
-  const seen = new Set<string>();
+  const byReceiver = new Map<string, Notification[]>();
+  const closes: (() => void)[] = [];
   const { clock, brokers, fetchJson } = stage;
   let isDown = false;
   let refused = 0;
 
-  function take(body: string): boolean {
-    const { id, alerts } = JSON.parse(body) as Message;
-    // If a broker dies while it sends a message, the message may be repeated. It has the same id, so the receiver recognises it.
-    if (seen.has(id)) return true;
-    seen.add(id);
-    for (const { id: alert, rule, state, text } of alerts)
-      if (state === 'firing') notified.push({ at: clock.monotonic(), alert, rule, text });
-    return true;
+  function takeInto(list: Notification[]): (body: string) => boolean {
+    const seen = new Set<string>();
+    return (body) => {
+      const { id, alerts } = JSON.parse(body) as Message;
+      // If a broker dies while it sends a message, the message may be repeated. It has the same id, so the receiver recognises it.
+      if (seen.has(id)) return true;
+      seen.add(id);
+      for (const { id: alert, rule, host, state, text } of alerts)
+        if (state === 'firing') list.push({ at: clock.monotonic(), alert, rule, host, text });
+      return true;
+    };
   }
 
   function takeUnlessDown(): boolean {
@@ -56,23 +73,40 @@ export async function receiveAlerts(stage: Stage): Promise<AlertReceivers> {
     return !isDown;
   }
 
-  async function open(name: string, accept: (body: string) => boolean): Promise<() => void> {
-    const { url, close } = await stage.openWebhook(accept);
-    const path = `/api/v1/alerts/receivers/${name}`;
+  async function put(what: 'rule' | 'receiver', name: string, document: object): Promise<void> {
+    const path = `/api/v1/alerts/${what}s/${name}`;
     const http = brokers[0]?.http ?? '';
-    const { status, body } = await fetchJson(http, path, { method: 'PUT', body: { url } });
+    const { status, body } = await fetchJson(http, path, { method: 'PUT', body: document });
     if (status >= 300)
-      throw new VedetteError('FAILED_PRECONDITION', `the receiver of alerts is refused: ${JSON.stringify(body)}`);
-    return () => {
-      close();
-      void fetchJson(http, path, { method: 'DELETE', body: undefined }).catch(() => {});
-    };
+      throw new VedetteError('FAILED_PRECONDITION', `the ${what} ${name} is refused: ${JSON.stringify(body)}`);
+    closes.push(() => void fetchJson(http, path, { method: 'DELETE', body: undefined }).catch(() => {}));
   }
 
-  const closes = [await open('scenario', take), await open('scenario-2', takeUnlessDown)];
+  async function open(name: string, accept: (body: string) => boolean, fields: object = {}): Promise<void> {
+    const { url, close } = await stage.openWebhook(accept);
+    closes.push(close);
+    await put('receiver', name, { ...fields, url });
+  }
+
+  const stop = () => closes.forEach((close) => close());
+  try {
+    await open('scenario', takeInto(notified));
+    await open('scenario-2', takeUnlessDown);
+    // With version 0, nothing of a cluster that is in use is replaced.
+    for (const [name, routing] of Object.entries(scenario.receivers)) {
+      const list: Notification[] = [];
+      byReceiver.set(name, list);
+      await open(name, takeInto(list), { ...routing, version: 0 });
+    }
+    for (const [name, rule] of Object.entries(scenario.rules)) await put('rule', name, { ...rule, version: 0 });
+  } catch (error) {
+    stop();
+    throw error;
+  }
 
   return {
     notified,
+    byReceiver,
     crash() {
       isDown = true;
       return {
@@ -82,8 +116,51 @@ export async function receiveAlerts(stage: Stage): Promise<AlertReceivers> {
         },
       };
     },
-    stop: () => closes.forEach((close) => close()),
+    stop,
   };
+}
+
+/** Acknowledges the alerts of a rule about some hosts, at the first broker that does it. @throws Error if none does. */
+export async function acknowledge(stage: Stage, rule: string, hosts: readonly string[]): Promise<Effect> {
+  let reason = 'no broker answers';
+  for (const { http } of stage.brokers) {
+    try {
+      const { alerts } = (await stage.fetchJson(http, '/api/v1/alerts')).body as Json<'AlertList'>;
+      const meant = alerts.filter((alert) => alert.rule === rule && hosts.includes(alert.hostId));
+      if (meant.length === 0) throw new Error(`${rule} has no alert about ${hosts.join(', ')}`);
+      for (const { id } of meant) {
+        const change = { method: 'POST', body: { id, by: 'the scenario' } } as const;
+        const { status, body } = await stage.fetchJson(http, '/api/v1/alerts/acknowledge', change);
+        if (status >= 300) throw new Error(JSON.stringify(body));
+      }
+      return { touched: () => meant.length, heal() {} };
+    } catch (error) {
+      reason = describeError(error);
+    }
+  }
+  throw new Error(reason);
+}
+
+export function told(facts: Facts, { receiver, alerts, times, notBeforeMs, after }: ExpectationOf<'told'>): Finding {
+  const begin = beginOf(facts, after);
+  const all = facts.alerts?.byReceiver.get(receiver) ?? [];
+  const nameOf = ({ rule, host }: Notification): string => `${rule}/${host}`;
+  const { repeatMs } = routeOf(facts.scenario.receivers[receiver] ?? {});
+  // A message may take a second longer on its way than the next one.
+  const leastGapMs = repeatMs === 0 ? Number.POSITIVE_INFINITY : repeatMs * (1 - limits.alerts.reminderSlack) - 1_000;
+  const early = all.find((one, at) =>
+    all.slice(0, at).some((other) => other.alert === one.alert && one.at - other.at < leastGapMs),
+  );
+  if (early !== undefined) return missed(`${receiver} got ${nameOf(early)} again, although no reminder was due`);
+  const since = all.filter(({ at }) => at >= begin);
+  const timesOf = (name: string) => since.filter((each) => nameOf(each) === name).map(({ at }) => at - begin);
+  const lines = [...new Set([...alerts, ...since.map(nameOf)])].map((name) =>
+    timesOf(name).length === 0 ? `never got ${name}` : `got ${name} after ${timesOf(name).map(inWords).join(', ')}`,
+  );
+  const isMet =
+    since.every((each) => alerts.includes(nameOf(each)) && each.at - begin >= notBeforeMs) &&
+    alerts.every((name) => timesOf(name).length >= times);
+  return { isMet, evidence: `${receiver} ${lines.join('; ') || 'got nothing'}` };
 }
 
 export function alertOnce(

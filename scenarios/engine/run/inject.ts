@@ -6,7 +6,7 @@ import type { Random } from '../../../src/streams/random.ts';
 import { type Step, type StepOf, targetsOf } from '../format/steps.ts';
 import { type LinkTarget, type Target } from '../format/targets.ts';
 import type { ScenarioHost } from './agents.ts';
-import type { AlertReceivers } from './alerts.ts';
+import { acknowledge, type AlertReceivers } from './alerts.ts';
 import { disturbClocks } from './clocks.ts';
 import { chooseBrokers } from './choose-brokers.ts';
 import type { Observed } from './facts.ts';
@@ -63,6 +63,8 @@ export function operationOf(step: Step): string {
       return 'memory check';
     case 'redis':
       return 'operation';
+    case 'acknowledge':
+      return 'alert';
     case 'metric':
       return 'sample';
     case 'load':
@@ -285,6 +287,10 @@ export async function inject(
     }
     case 'metric':
       return changeMetric(step);
+    case 'acknowledge': {
+      const names = hostsOf(step.targets).map(({ name }) => name);
+      return { victims: names.map((name) => `agent:${name}`), effect: await acknowledge(stage, step.rule, names) };
+    }
     case 'memory': {
       const brokers = brokersOf(step.targets);
       return applied({ type: 'memory', brokers, bytes: step.bytes }, brokers);

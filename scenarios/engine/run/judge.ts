@@ -1,7 +1,7 @@
 // Checks the expectations of a scenario against what happened in its run.
 import { describeError } from '../../../src/core/errors.ts';
 import { type Expectation, stepNameOf } from '../format/expectations.ts';
-import { alertOnce, onlyAlerts } from './alerts.ts';
+import { alertOnce, onlyAlerts, told } from './alerts.ts';
 import { type Facts, type Finding, type Mark, missed } from './facts.ts';
 import { clonesWarnedWithin, queryShare, viewersServedWithin } from './judge-clients.ts';
 import { balancedWithin, memoryFreedWithin, replicasRestoredWithin, spreadWithin } from './judge-cluster.ts';
@@ -57,6 +57,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return alertOnce(facts, expectation);
     case 'only-alerts':
       return onlyAlerts(facts, expectation);
+    case 'told':
+      return told(facts, expectation);
     case 'is-or-reaches':
       return isOrReaches(facts, expectation);
     case 'never':

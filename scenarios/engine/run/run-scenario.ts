@@ -12,7 +12,7 @@ import type { ExpectationName } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
 import { createHost, createSeries } from './agents.ts';
-import { receiveAlerts } from './alerts.ts';
+import { receiveAlerts, usesAlerts } from './alerts.ts';
 import type { Facts, Mark } from './facts.ts';
 import { startRowWatcher } from './row-watcher.ts';
 import { type Begun, inject, lastsFor, operationOf } from './inject.ts';
@@ -29,7 +29,7 @@ import { eventually } from './waiting.ts';
 
 const READY_MS = 120_000;
 const SETTLE_MS = 60_000;
-const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric'];
+const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge'];
 const NEED_CLUSTER_WATCH: readonly ExpectationName[] = [
   'replicas-restored-within',
   'replicas-spread-within',
@@ -112,7 +112,7 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
   const reader = expects('linearizable') ? startReader(stage, hosts, random.fork('reader')) : null;
   const rowWatcher = expects('no-gap') ? startRowWatcher(stage, 'every') : null;
   const cluster = NEED_CLUSTER_WATCH.some(expects) ? watchCluster(stage, scenario.cluster.replicas) : null;
-  const alerts = expects('alert-once') || expects('only-alerts') ? await receiveAlerts(stage) : null;
+  const alerts = usesAlerts(scenario) ? await receiveAlerts(stage, scenario) : null;
   for (const observer of [reader, rowWatcher, cluster, alerts])
     if (observer !== null) running.stops.push(() => observer.stop());
 

@@ -8,17 +8,19 @@ import { countText } from '../../core/units.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
-import { type Style } from '../common/paint.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
-import { cell, table } from '../common/table.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
+import { acknowledge, list } from './active.ts';
+import { print, timeText } from './output.ts';
 import { readRuleFile } from './rule-file.ts';
+import { silence, silenceFlags, silences, unsilence } from './silences.ts';
 
 type Action = (values: Values, words: readonly string[]) => Promise<number>;
 
 const ACTIONS: Readonly<Record<string, Action>> = {
   list,
+  acknowledge,
   rules: printRules,
   check,
   apply,
@@ -32,15 +34,14 @@ const ACTIONS: Readonly<Record<string, Action>> = {
 
 export const alertsCommand: Command = {
   name: 'alerts',
-  summary: 'list alerts, check and test rules, silence hosts, send test messages',
+  summary: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
   words:
-    'list | rules | check FILE | apply FILE | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
+    'list | acknowledge ID | rules | check FILE | apply FILE | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
     since: { value: 'DURATION', default: '1d', help: 'test: length of the time range before now' },
-    for: { value: 'DURATION', default: '1h', help: 'silence: duration' },
-    why: { value: 'TEXT', help: 'silence: a note for others' },
+    ...silenceFlags,
     json: { help: 'print JSON, as the HTTP API does' },
   },
   run(values) {
@@ -53,33 +54,6 @@ export const alertsCommand: Command = {
     );
   },
 };
-
-const print = (text: string) => process.stdout.write(text);
-const timeText = (ms: number): string => new Date(ms).toLocaleString('sv');
-
-const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
-
-async function list(values: Values): Promise<number> {
-  const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/alerts');
-  if (values.switch('json')) print(jsonLine(answer));
-  else if (answer.alerts.length === 0) print('There are no active alerts.\n');
-  else
-    print(
-      table(
-        ['state', 'since', 'alert', 'notified'],
-        answer.alerts.map(({ state, beganMs, firedMs, text, notified }) => [
-          cell(state, STYLES[state] ?? 'dim'),
-          cell(timeText(firedMs || beganMs)),
-          cell(text),
-          cell(notified.join(', ') || '–'),
-        ]),
-      ),
-    );
-  if (!answer.complete)
-    hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');
-  return 0;
-}
 
 /** Prints the rules that people have stored, as a file for `apply`. */
 async function printRules(values: Values): Promise<number> {
@@ -167,56 +141,6 @@ async function test(values: Values, words: readonly string[]): Promise<number> {
     for (const { hostId, firedMs } of result.fired) print(`  ${timeText(firedMs)}  ${hostId}\n`);
   }
   if (values.switch('json')) print(jsonLine(results));
-  return 0;
-}
-
-async function silence(values: Values, [host, rule, extra]: readonly string[]): Promise<number> {
-  if (host === undefined || extra !== undefined)
-    throw invalidArgument(
-      'words',
-      'vedette alerts silence takes a host, and perhaps a rule: silence backup-1 cpu-high',
-    );
-  const ask = await findBrokers(values);
-  const rules = rule === undefined ? [] : [rule];
-  const body = { hosts: [host], rules, for: values.text('for'), why: values.optional('why') ?? '' };
-  const answer = await ask('POST /api/v1/silences', { body });
-  const what = rule === undefined ? host : `${rule} of ${host}`;
-  print(values.switch('json') ? jsonLine(answer) : `${what} is silenced until ${timeText(answer.until)}\n`);
-  hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
-  for (const warning of answer.warnings) hint(`warning: ${warning}`);
-  return 0;
-}
-
-async function silences(values: Values): Promise<number> {
-  const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/silences');
-  if (values.switch('json')) print(jsonLine(answer));
-  else if (answer.silences.length === 0) print('Nothing is silenced.\n');
-  else
-    print(
-      table(
-        ['id', 'until', 'hosts', 'rules', 'why'],
-        answer.silences.map(({ id, until, hosts, rules, why }) => [
-          cell(id),
-          cell(timeText(until)),
-          cell(hosts.join(', ') || 'all'),
-          cell(rules.join(', ') || 'all'),
-          cell(why),
-        ]),
-      ),
-    );
-  return 0;
-}
-
-async function unsilence(values: Values, [id, extra]: readonly string[]): Promise<number> {
-  if (id === undefined || extra !== undefined)
-    throw invalidArgument(
-      'words',
-      'vedette alerts unsilence takes the id of a silence; vedette alerts silences lists them',
-    );
-  const ask = await findBrokers(values);
-  const answer = await ask('DELETE /api/v1/silences/{id}', { params: { id } });
-  print(values.switch('json') ? jsonLine(answer) : `the silence ${id} has ended\n`);
   return 0;
 }
 

@@ -62,11 +62,16 @@ export function createDispatch(state: DispatchState): Dispatch {
   const isSilenced = silencer([...state.silences.values()], now);
   const isAboutOffline = ({ rule }: Pick<Alert, 'rule'>): boolean => watchesOffline(rules.get(rule));
   // A host that is back needs a moment to send its rows. Then the alerts that only their absence caused are over.
-  const justBack = alerts.past.filter(({ sinceMs }) => Math.abs(now - sinceMs) < backOnlineMs);
+  const justBack = alerts.past.filter(({ sinceMs }) => Math.abs(now - sinceMs) < backOnlineMs.query);
   const offline = new Map(
     [...justBack, ...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]),
   );
-  const heldBy = (alert: Selectable) => (isAboutOffline(alert) ? undefined : offline.get(alert.host));
+
+  function heldBy(alert: Selectable): AgreedAlert | undefined {
+    const cause = isAboutOffline(alert) ? undefined : offline.get(alert.host);
+    const waitMs = rules.get(alert.rule)?.promql ? backOnlineMs.query : backOnlineMs.metric;
+    return cause?.state === 'ended' && now - cause.sinceMs >= waitMs ? undefined : cause;
+  }
 
   const isChosen = (alert: Selectable, name: string, receiver: Receiver): boolean =>
     isSentTo(rules.get(alert.rule), name) &&

@@ -33,8 +33,8 @@ export const alerts = {
   groupMs: 2_000,
   groupQuietMs: 4_000,
   groupMaxMs: 20_000,
-  /** The other alerts of an offline host are held back until it has been online for this time. */
-  backOnlineMs: 10_000,
+  /** The other alerts of an offline host are held back until it has been online for this time. A query needs `rowsLateMs` to end one. */
+  backOnlineMs: { metric: 9_000, query: 20_000 },
   /** The longest `after` and `repeat` of a receiver. */
   routingMaxMs: 30 * 24 * 60 * 60 * 1000,
   /** A reminder may be early by this share of `repeat`, to share a message with another one. */

@@ -1,0 +1,35 @@
+// The alert rules and receivers of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
+import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
+import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
+import { checkFields, checkName, parseRule } from '../../../src/core/alerts/rule.ts';
+import { describeError } from '../../../src/core/errors.ts';
+import { isObject } from '../../../src/core/is-object.ts';
+import { type Codec, FieldError } from '../fields.ts';
+
+export type Named<T> = Readonly<Record<string, T>>;
+
+const named = <T>(parse: (name: string, written: unknown) => T): Codec<Named<T>> => ({
+  schema: { type: 'object', additionalProperties: { type: 'object', additionalProperties: {} } },
+  read(value, path) {
+    if (!isObject(value)) throw new FieldError(path, 'must be an object with a name for each');
+    const entries = Object.entries(value).map(([name, written]): [string, T] => {
+      try {
+        return [name, parse(name, written)];
+      } catch (error) {
+        throw new FieldError([...path, name], `is not valid: ${describeError(error)}`);
+      }
+    });
+    return Object.fromEntries(entries);
+  },
+  write: (value) => value,
+});
+
+export const alertRules: Codec<Named<object>> = named((name, written) => {
+  parseRule(name, withBuiltIn(name, written));
+  return written as object;
+});
+
+export const alertReceivers: Codec<Named<Routing>> = named((name, written) => {
+  checkName(name);
+  return parseRouting(checkFields(written, ROUTING_FIELDS, 'receiver of a scenario'));
+});

@@ -1,0 +1,80 @@
+// `vedette alerts list` and `vedette alerts acknowledge`.
+import { userInfo } from 'node:os';
+import type { Json } from '../../actors/api/table/json.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import type { Values } from '../common/flags.ts';
+import type { Style } from '../common/paint.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+import { print, timeText } from './output.ts';
+
+const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
+
+function stateText({ state, acknowledged, heldBy }: Json<'Alert'>): string {
+  if (state !== 'firing') return state;
+  if (acknowledged !== null) return `firing, acknowledged by ${acknowledged.by}`;
+  return heldBy === '' ? state : 'firing, held: its host is offline';
+}
+
+const notifiedText = ({ notified, refusedBy }: Json<'Alert'>): string =>
+  notified.map((name) => (refusedBy.includes(name) ? `${name} (refused)` : name)).join(', ') || '–';
+
+/** Brokers of release 0.1.0 do not send these fields. */
+const FORMER = { severity: 'warning', acknowledged: null, heldBy: '', refusedBy: [] };
+
+export async function list(values: Values): Promise<number> {
+  const ask = await findBrokers(values);
+  const answer = await ask('GET /api/v1/alerts');
+  const alerts = answer.alerts.map((alert): Json<'Alert'> => ({ ...FORMER, ...alert }));
+  if (values.switch('json')) print(jsonLine(answer));
+  else if (alerts.length === 0) print('There are no active alerts.\n');
+  else
+    print(
+      table(
+        ['state', 'severity', 'since', 'alert', 'notified', 'id'],
+        alerts.map((alert) => [
+          cell(stateText(alert), STYLES[stateText(alert)] ?? 'dim'),
+          cell(alert.severity),
+          cell(timeText(alert.firedMs || alert.beganMs)),
+          cell(alert.text),
+          cell(notifiedText(alert)),
+          cell(alert.id, 'dim'),
+        ]),
+      ),
+    );
+  if (!answer.complete)
+    hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');
+  return 0;
+}
+
+/** A container may run as a user without a name. */
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return '';
+  }
+}
+
+export async function acknowledge(values: Values, words: readonly string[]): Promise<number> {
+  if (words.length === 0)
+    throw invalidArgument(
+      'words',
+      'vedette alerts acknowledge takes the id of an alert, or RULE/HOST; vedette alerts list shows the ids',
+    );
+  const ask = await findBrokers(values);
+  const { alerts } = await ask('GET /api/v1/alerts');
+  const ids = words.flatMap((word) => {
+    const meant = alerts.filter(({ rule, hostId, firedMs }) => firedMs > 0 && word === `${rule}/${hostId}`);
+    return meant.length === 0 ? word : meant.map(({ id }) => id);
+  });
+  for (const id of ids) {
+    const alert = await ask('POST /api/v1/alerts/acknowledge', { body: { id, by: userName() } });
+    const { by = '', atMs = 0 } = alert.acknowledged ?? {};
+    const line = `${printable(`acknowledged by ${by} at ${timeText(atMs)}: ${alert.text}`)}\n`;
+    print(values.switch('json') ? jsonLine(alert) : line);
+  }
+  return 0;
+}

@@ -1,0 +1,155 @@
+// `vedette alerts silence`, `silences` and `unsilence`.
+import type { Json } from '../../actors/api/table/json.ts';
+import { NO_END } from '../../core/alerts/silence.ts';
+import { parseWeekly, type Weekly } from '../../core/alerts/weekly.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import { labelsFrom } from '../../core/names.ts';
+import { durationOf, parseDate } from '../../core/units.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import type { Flags, Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+import { print, timeText } from './output.ts';
+
+export const silenceFlags: Flags = {
+  for: { value: 'DURATION', help: 'silence: duration; by default 1h, and no end with --weekly' },
+  from: { value: 'TIME', help: 'silence: begin later, such as 2026-01-31T22:00, or in 2h' },
+  until: { value: 'TIME', insteadOf: 'for', help: 'silence: the end, instead of --for' },
+  label: {
+    value: 'NAME=VALUE',
+    repeats: true,
+    variable: 'VEDETTE_SILENCE_LABEL',
+    help: 'silence: only alerts with this label, of their own or of their host',
+  },
+  weekly: { value: 'TIMES', help: 'silence: only at these times, such as "sat,sun 02:00-04:00"' },
+  zone: {
+    value: 'NAME',
+    variable: 'VEDETTE_SILENCE_ZONE',
+    help: 'silence: the time zone of --weekly, such as Europe/Berlin; by default that of this host',
+  },
+  why: { value: 'TEXT', help: 'silence: a note for others' },
+};
+
+const LIKE_DURATION = /^(\d+(\.\d+)? ?(ms|s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?))+$/i;
+
+/** A duration among the words would be taken for a host or a rule, and nothing would be silenced. */
+function checkWords(values: Values, words: readonly string[]): void {
+  const hasEnd = (values.optional('for') ?? values.optional('until')) !== undefined;
+  if (values.optional('for') !== undefined && values.optional('until') !== undefined)
+    throw invalidArgument('until', 'give either --for or --until');
+  const span = words.find((word) => LIKE_DURATION.test(word));
+  if (span !== undefined && !hasEnd) {
+    const meant =
+      durationOf(span) === null ? 'write the duration after --for, such as --for 90m' : `did you mean --for ${span}?`;
+    throw invalidArgument('words', `${JSON.stringify(span)} is not the name of a host or a rule; ${meant}`);
+  }
+  if (words.length > 2 || (words.length === 0 && values.optional('label') === undefined))
+    throw invalidArgument(
+      'words',
+      'vedette alerts silence takes a host, and perhaps a rule, or --label: silence backup-1 cpu-high --for 2h',
+    );
+}
+
+/** A time without a zone is in the zone of this host, which a broker does not know. */
+function timeFlag(values: Values, name: 'from' | 'until'): number | undefined {
+  const text = values.optional(name);
+  if (text === undefined) return undefined;
+  const inMs = durationOf(text.replace(/^\+/, ''));
+  // JavaScript reads a date without a time as UTC.
+  const full = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text;
+  const time = inMs !== null ? Date.now() + inMs : /^\d{4}-/.test(text) ? parseDate(full) : Number.NaN;
+  if (!Number.isNaN(time)) return time;
+  throw invalidArgument(
+    name,
+    `--${name} ${JSON.stringify(text)} is not a time: write 2026-01-31T22:00, 2026-01-31T21:00Z, or 2h for two hours from now`,
+  );
+}
+
+function weeklyFlag(values: Values): Weekly | undefined {
+  const [text, zone] = [values.optional('weekly'), values.optional('zone')];
+  if (text === undefined && zone !== undefined) throw invalidArgument('zone', '--zone is only for --weekly');
+  if (text === undefined) return undefined;
+  const [, days, from, to] = /^([a-z, ]+)(?:([\d:]+) ?[-–] ?([\d:]+))?$/i.exec(text.trim()) ?? [];
+  if (days === undefined)
+    throw invalidArgument(
+      'weekly',
+      `--weekly is ${JSON.stringify(text)}; write the days and a time: "sat,sun 02:00-04:00"`,
+    );
+  return parseWeekly({
+    ...{ days: days.split(/[, ]+/).filter(Boolean), from, to },
+    zone: zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+  });
+}
+
+const labelsText = ({ labels = {} }: Json<'Silence'>): string =>
+  Object.entries(labels)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(', ');
+
+/** `until 2026-01-31 12:00:00`, `every sat 02:00-04:00 (Europe/Berlin)`. */
+function whenText({ from = 0, until, weekly }: Json<'Silence'>): string {
+  return [
+    ...(weekly === undefined ? [] : [`every ${weekly.days.join(', ')} ${weekly.from}-${weekly.to} (${weekly.zone})`]),
+    ...(from > Date.now() ? [`from ${timeText(from)}`] : []),
+    ...(until === NO_END ? [] : [`until ${timeText(until)}`]),
+  ].join(' ');
+}
+
+export async function silence(values: Values, words: readonly string[]): Promise<number> {
+  checkWords(values, words);
+  const [from, until, weekly] = [timeFlag(values, 'from'), timeFlag(values, 'until'), weeklyFlag(values)];
+  const span = values.optional('for') ?? (until === undefined && weekly === undefined ? '1h' : undefined);
+  const pairs = values.optional('label')?.split(',');
+  const body: Json<'NewSilence'> = {
+    ...{ hosts: words.slice(0, 1), rules: words.slice(1), why: values.optional('why') ?? '' },
+    ...(pairs !== undefined && { labels: labelsFrom(pairs, 'label') }),
+    ...(from !== undefined && { from }),
+    ...(until !== undefined && { until }),
+    ...(span !== undefined && { for: span }),
+    ...(weekly !== undefined && { weekly }),
+  };
+  const ask = await findBrokers(values);
+  const answer = await ask('POST /api/v1/silences', { body });
+  const what = `${words.toReversed().join(' of ') || 'everything'}${pairs ? ` with ${labelsText(answer)}` : ''}`;
+  print(values.switch('json') ? jsonLine(answer) : `${printable(what)} is silenced ${whenText(answer)}\n`);
+  if (weekly !== undefined && answer.window !== null)
+    hint(`${answer.active ? 'now' : 'next'}: ${timeText(answer.window.from)} to ${timeText(answer.window.until)}`);
+  hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
+  for (const warning of answer.warnings) hint(`warning: ${warning}`);
+  return 0;
+}
+
+export async function silences(values: Values): Promise<number> {
+  const ask = await findBrokers(values);
+  const answer = await ask('GET /api/v1/silences');
+  if (values.switch('json')) print(jsonLine(answer));
+  else if (answer.silences.length === 0) print('Nothing is silenced.\n');
+  else
+    print(
+      table(
+        ['id', 'when', 'hosts', 'rules', 'labels', 'why'],
+        answer.silences.map((each) => [
+          cell(each.id),
+          cell(whenText(each), each.active ? undefined : 'dim'),
+          cell(each.hosts.join(', ') || 'all'),
+          cell(each.rules.join(', ') || 'all'),
+          cell(labelsText(each) || '–'),
+          cell(each.why),
+        ]),
+      ),
+    );
+  return 0;
+}
+
+export async function unsilence(values: Values, [id, extra]: readonly string[]): Promise<number> {
+  if (id === undefined || extra !== undefined)
+    throw invalidArgument(
+      'words',
+      'vedette alerts unsilence takes the id of a silence; vedette alerts silences lists them',
+    );
+  const ask = await findBrokers(values);
+  const answer = await ask('DELETE /api/v1/silences/{id}', { params: { id } });
+  print(values.switch('json') ? jsonLine(answer) : `the silence ${id} has ended\n`);
+  return 0;
+}

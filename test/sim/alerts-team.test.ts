@@ -1,0 +1,186 @@
+// watchdog: 120s
+// Who is told of which alert, and when. Complete brokers run on virtual time. scenarios/alerts/team.yaml adds the death of the leader.
+import { rejects } from 'node:assert/strict';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
+
+const test = suite('alerts for a team');
+
+const BROKER = 'broker-1' as BrokerId;
+/** Fires for every host that reports. */
+const REPORTS = { metric: 'test.counter', fn: 'count', window: '5m', threshold: 0 };
+
+interface Message {
+  readonly id: string;
+  readonly to: string;
+  readonly at: number;
+  /** `RULE/HOST STATE` */
+  readonly alerts: readonly string[];
+}
+
+async function alone(receivers: Readonly<Record<string, object>>, { shards = 1, holdsFormats = false } = {}) {
+  const messages: Message[] = [];
+  const sendMessage: SendMessage = async ({ url }, { body }) => {
+    const { id, alerts } = JSON.parse(body) as { id: string; alerts: Record<string, string>[] };
+    const texts = alerts.map(({ rule, host, state }) => `${rule}/${host} ${state}`);
+    messages.push({ id, to: new URL(url).hostname, at: cluster.clock.monotonic(), alerts: texts });
+  };
+  const cluster = createWorld({ brokers: 1, shards, replicas: 1, seed: 1, sendMessage });
+  cluster.start(BROKER, { holdsFormats });
+  await cluster.until('the broker is ready', allReady(cluster));
+  const alerts = () => cluster.broker(BROKER).alerts;
+  const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is done', call);
+  for (const [name, fields] of Object.entries(receivers))
+    await done(alerts().putReceiver(name, { url: `https://${name}/secret`, ...fields }));
+  return {
+    ...{ cluster, messages, alerts, done },
+    putRule: (name: string, rule: object) => done(alerts().putRule(name, rule, undefined)),
+    got: (name: string) => messages.flatMap(({ to, alerts: texts }) => (to === name ? texts : [])),
+    active: (rule: string) =>
+      alerts()
+        .list()
+        .alerts.find((alert) => alert.rule === rule),
+    async restart() {
+      cluster.crash(BROKER);
+      cluster.start(BROKER);
+      await cluster.until('the broker is ready again', allReady(cluster));
+    },
+  };
+}
+
+test('receivers and silences choose alerts by the labels of their host', async () => {
+  const receivers = { db: { match: { labels: { role: 'db' } } }, urgent: { match: { severity: 'Critical' } }, all: {} };
+  const { cluster, alerts, done, putRule, got, restart } = await alone(receivers);
+  for (const [n, role] of ['db', 'web', 'test'].entries()) startAgent(cluster, role, n, 2_000, { labels: { role } });
+  await done(alerts().putSilence(null, { labels: { role: 'test' }, for: '1h' }, undefined));
+  await done(alerts().putSilence(null, { hosts: ['*'], from: '1h', for: '1h' }, undefined));
+  await putRule('reports', REPORTS);
+  await cluster.advance(12_000);
+  await restart();
+  await cluster.advance(12_000);
+  assert.equal(got('db'), ['reports/db firing']);
+  assert.equal(got('all').sort(), ['reports/db firing', 'reports/web firing']);
+  assert.equal(got('urgent'), []);
+});
+
+test('an acknowledgement stops reminders and escalations, outlasts a silence and a recovery, and ends with the alert', async () => {
+  const { cluster, messages, alerts, done, putRule, got, active, restart } = await alone({
+    ops: { repeat: '10s' },
+    boss: { after: '25s' },
+  });
+  const { events } = startSubscriber(cluster, vedette.v1.Delivery.LATEST);
+  const setValue = (value: number) => putRule('high', { promql: `vector(${value})`, threshold: 5, for: '6s' });
+  await setValue(9);
+  await cluster.until('it is pending', () => active('high') !== undefined);
+  const id = active('high')?.id ?? '';
+  await rejects(done(alerts().acknowledge(id, 'Anna')), /has not fired yet/);
+  await cluster.until('ops is reminded', () => messages.length === 2, 30_000);
+  assert.is.not(messages[0]?.id, messages[1]?.id, 'a reminder does not look like a repeated message');
+  assert.is(active('high')?.escalations[0]?.receiver, 'boss');
+  const { state, acknowledged } = await done(alerts().acknowledge(id, 'Anna'));
+  assert.equal([state, acknowledged?.by], ['firing', 'Anna']);
+  assert.equal((await done(alerts().acknowledge(id, 'Ben'))).acknowledged, acknowledged);
+
+  await done(alerts().putSilence(null, { rules: ['high'], for: '5s' }, undefined));
+  await cluster.until('it is silenced', () => active('high')?.state === 'silenced');
+  await cluster.until('the silence is over', () => active('high')?.state === 'firing');
+  await setValue(0);
+  await cluster.until('it recovers', () => active('high')?.state === 'recovering', 30_000);
+  await setValue(9);
+  await restart();
+  await cluster.advance(20_000);
+  assert.equal([active('high')?.id, active('high')?.acknowledged, messages.length], [id, acknowledged, 2]);
+  assert.ok(events.some((text) => text.startsWith('acknowledged by Anna: ')));
+
+  await setValue(0);
+  await cluster.until('ops is told of the end', () => messages.length === 3, 40_000);
+  await rejects(done(alerts().acknowledge(id, 'Anna')), /has ended/);
+  assert.equal(got('boss'), []);
+  await setValue(9);
+  await cluster.until('the next alert is escalated', () => got('boss').length === 1, 45_000);
+});
+
+test('the time for an escalation begins when a silence is over', async () => {
+  const { cluster, messages, alerts, done, putRule } = await alone({ ops: {}, boss: { after: '10s' } });
+  await done(alerts().putSilence(null, { rules: ['always'], for: '20s' }, undefined));
+  await putRule('always', { promql: 'vector(1)' });
+  await cluster.until('both are told', () => messages.length === 2, 45_000);
+  const [ops, boss] = messages;
+  assert.ok(boss?.to === 'boss' && boss.at - (ops?.at ?? 0) >= 9_000);
+});
+
+test('the other alerts of an offline host are sent when it is back, if they still fire', async () => {
+  const { cluster, putRule, got, active } = await alone({ ops: {} });
+  const { agent } = startAgent(cluster, 'web-1', 1);
+  await cluster.advance(6_000);
+  await putRule('quiet', { promql: 'absent_over_time({instance="web-1", part="a"}[8s])' });
+  agent.stop();
+  await cluster.until('somebody is told', () => got('ops').length > 0, 30_000);
+  await putRule('reports', REPORTS);
+  await cluster.advance(20_000);
+  assert.equal([active('quiet')?.heldBy, active('reports')?.heldBy], Array(2).fill(active('host-offline')?.id));
+  startAgent(cluster, 'web-1', 2);
+  await cluster.advance(35_000);
+  assert.equal(got('ops'), ['host-offline/web-1 firing', 'host-offline/web-1 ended', 'reports/web-1 firing']);
+});
+
+test('hosts that go offline within some seconds are one message, and a lone one waits only for a moment', async () => {
+  const { cluster, messages, active } = await alone({ ops: {} }, { shards: 4 });
+  const [lone, first, ...others] = Array.from(
+    { length: 201 },
+    (_, n) => startAgent(cluster, `web-${n}`, n, 10_000).agent,
+  );
+  await cluster.advance(2_000);
+  first?.stop();
+  await cluster.advance(4_000);
+  for (const agent of others) {
+    agent.stop();
+    await cluster.advance(30);
+  }
+  await cluster.advance(30_000);
+  assert.equal(
+    messages.map(({ alerts }) => alerts.length),
+    [200],
+  );
+  lone?.stop();
+  await cluster.until('it has an alert', () => active('host-offline')?.hostId === 'web-0', 30_000);
+  await cluster.advance(3_500);
+  assert.equal(messages[1]?.alerts, ['host-offline/web-0 firing']);
+});
+
+test('a receiver can be changed without its secret URL', async () => {
+  const { cluster, alerts, done, putRule, got } = await alone({ ops: { match: { severity: ['critcal'] } } });
+  const { version, warnings = [] } = alerts().receivers()[0] ?? {};
+  assert.match(warnings.join(), 'no rule has the severity "critcal"');
+  await done(alerts().putReceiver('ops', { match: { severity: ['warning'] } }, version));
+  await rejects(done(alerts().putReceiver('ops', { repeat: '1h' }, version)), { code: 'ABORTED' });
+  await rejects(done(alerts().putReceiver('ops', { repeat: 60 })), /repeat is 60; it must be a duration/);
+  await putRule('always', { promql: 'vector(1)' });
+  await cluster.until('it is told', () => got('ops').length === 1, 10_000);
+});
+
+test('until the new formats are on, alerts are sent, and what release 0.1.0 cannot read is refused', async () => {
+  const { cluster, alerts, done, putRule, got, active } = await alone({ ops: {} }, { holdsFormats: true });
+  await putRule('always', { promql: 'vector(1)' });
+  await cluster.until('it is told', () => got('ops').length === 1, 10_000);
+  const calls = [
+    () => alerts().acknowledge(active('always')?.id ?? '', 'Anna'),
+    () => alerts().putReceiver('ops', { after: '5m' }),
+    () => alerts().putSilence(null, { labels: { a: 'b' }, for: '1h' }, undefined),
+  ];
+  for (const call of calls) await rejects(done<unknown>(call()), /needs the new formats/);
+  const {
+    id,
+    version,
+    warnings: _,
+    ...read
+  } = await done(alerts().putSilence(null, { hosts: '*', for: '1h' }, undefined));
+  await done(alerts().putSilence(id, read, version));
+});
+
+test.run();

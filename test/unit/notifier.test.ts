@@ -1,0 +1,131 @@
+// The notifier and a receiver that answers in different ways, on a virtual clock.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createNotifier } from '../../src/actors/alerts/notifier.ts';
+import type { Outcome } from '../../src/actors/alerts/sender.ts';
+import { alertId } from '../../src/core/alerts/alert-log.ts';
+import { builtInRules } from '../../src/core/alerts/built-in.ts';
+import { createDispatch } from '../../src/core/alerts/dispatch.ts';
+import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+
+const test = suite('the notifier');
+
+function story(fields: object) {
+  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const state = createControlState();
+  const receivers = new Map([['ops', parseReceiver({ url: 'https://example.com/', ...fields })]]);
+  const answers: Outcome[] = [];
+  const warnings: string[] = [];
+  /** `SECOND: HOST, HOST ended` */
+  const sent: string[] = [];
+  let [index, version] = [0, 1];
+  const apply = (change: ControlChange) =>
+    state.apply(++index, encodeControlEntry({ ...change, stampMs: clock.now() }));
+  const start = () =>
+    createNotifier({
+      ...{ clock, random: createRandom(1), warn: (message) => void warnings.push(message) },
+      ...{ isLeading: () => true, hasNewFormats: () => true, isAnnounced: () => false, hosts: () => new Map() },
+      dispatch: () =>
+        createDispatch({
+          ...{ alerts: state.alerts, rules: builtInRules, receivers, silences: new Map() },
+          ...{ versionOf: () => version, now: clock.now() },
+        }),
+      record: async (change) => apply(change) !== null,
+      async send(_, alerts) {
+        const texts = alerts.map(({ subject, endedMs }) => `${subject}${endedMs === null ? '' : ' ended'}`);
+        sent.push(`${clock.monotonic() / 1000}: ${texts.join(', ')}`);
+        return answers.shift() ?? { type: 'sent' };
+      },
+    });
+  let notifier = start();
+
+  function change(host: string, to: 'firing' | 'recovering' | 'ended', rule = 'cpu-high'): string {
+    const now = clock.now();
+    const { beganMs = now } = state.alerts.active.get(`${rule}/${host}`) ?? {};
+    const alert = { rule, subject: host, state: to, beganMs, sinceMs: now, firedMs: beganMs, to: ['ops'] };
+    apply({ alertsChanged: { alerts: [alert] } });
+    return alertId(alert);
+  }
+
+  return {
+    ...{ answers, warnings, sent, change, apply },
+    outcome: () => notifier.outcomes.get('ops'),
+    async wait(seconds: number) {
+      for (let second = 0; second < seconds; second++) {
+        clock.advance(1_000);
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    },
+    /** Another broker continues from a snapshot. */
+    failOver() {
+      notifier.stop();
+      state.restore(state.encode());
+      notifier = start();
+    },
+    repair() {
+      receivers.set('ops', parseReceiver({ url: 'https://example.com/right' }));
+      version++;
+    },
+  };
+}
+
+test('nothing is sent before the time that the service has asked for', async () => {
+  const { answers, sent, change, wait } = story({});
+  answers.push({ type: 'retry', reason: '429', afterMs: 60_000 });
+  change('a', 'firing');
+  await wait(20);
+  change('b', 'firing');
+  await wait(60);
+  assert.equal(sent, ['3: a', '63: a, b']);
+});
+
+test('a message that is refused for good blocks nothing, and is sent again only to a repaired receiver', async () => {
+  const { answers, warnings, sent, change, wait, outcome, failOver, repair } = story({});
+  answers.push({ type: 'refused', reason: '404' });
+  change('a', 'firing');
+  await wait(30);
+  assert.equal([outcome(), warnings.length], ['404', 1]);
+  failOver();
+  change('b', 'firing');
+  await wait(30);
+  repair();
+  await wait(30);
+  assert.equal(sent, ['3: a', '33: b', '63: a']);
+});
+
+test('a new leader keeps the rhythm of reminders, and those that are nearly due share a message', async () => {
+  const { sent, change, wait, failOver } = story({ repeat: '100s' });
+  change('a', 'firing');
+  await wait(8);
+  change('b', 'firing');
+  await wait(50);
+  failOver();
+  await wait(150);
+  assert.equal(sent, ['3: a', '11: b', '103: a, b', '203: a, b']);
+});
+
+test('Alertmanager gets its alerts every minute, also those of offline hosts, and an end for five minutes', async () => {
+  const { sent, change, wait } = story({ kind: 'alertmanager' });
+  change('a', 'firing', 'host-offline');
+  change('a', 'firing');
+  await wait(30);
+  change('a', 'ended', 'host-offline');
+  change('a', 'recovering');
+  await wait(340);
+  const again = [65, 125, 185, 245, 305].map((second) => `${second}: a ended, a`);
+  assert.equal(sent, ['5: a, a', '33: a ended', ...again, '365: a']);
+});
+
+test('Alertmanager does not get an old end again after the problem has come back', async () => {
+  const { sent, change, wait } = story({ kind: 'alertmanager' });
+  for (const state of ['firing', 'ended', 'firing'] as const) {
+    change('a', state);
+    await wait(25);
+  }
+  assert.equal(sent, ['3: a', '28: a ended', '53: a', '63: a']);
+});
+
+test.run();
