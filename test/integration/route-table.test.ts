@@ -117,7 +117,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'version'>> = {
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
     ...{ when: 'above', threshold: '0 %', recover: 0, for: '0s', ahead: '1h', message: '', why: '', to: [], off: true },
-    severity: 'critical',
+    ...{ severity: 'critical', each: 'series', related: { size: METRIC } },
   };
   const silence: Required<Json<'NewSilence'>> = {
     ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks' },

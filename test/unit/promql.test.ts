@@ -180,8 +180,7 @@ test('an alert rule sees a value of minus infinity', () => {
     { labels: { instance: 'web-1' }, values: Float64Array.of(-Infinity), has: Uint8Array.of(1), dropsName: false },
   ];
   const answer = { value: { type: 'vector', series } as const, warnings: [] };
-  const { subjects } = finish(promqlValues(answer, rule, { startMs: 1_000, endMs: 1_000, stepMs: 1_000 }));
-  assert.is(subjects.get('web-1')?.get(1_000), Number.NEGATIVE_INFINITY);
+  assert.is(finish(promqlValues(answer, rule)).values.get('web-1'), Number.NEGATIVE_INFINITY);
 });
 
 test('while the files cannot be read, the metric `up` comes from memory, and the answer says that rows are missing', async () => {

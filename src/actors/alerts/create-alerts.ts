@@ -4,11 +4,11 @@ import { builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/bu
 import { createDispatch } from '../../core/alerts/dispatch.ts';
 import { type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
 import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { NEW_FIELDS, parseRule, type Rule, ruleJson, storedRule } from '../../core/alerts/rule.ts';
+import { parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { storedRule } from '../../core/alerts/stored-rule.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { DocumentKind } from '../../core/control/documents.ts';
-import { needsNewFormats } from '../../core/control/features.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -66,7 +66,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const { state } = control;
   const stored = createStoredDocuments({ state, change, caughtUp, warn });
   const { put, remove } = stored;
-  const documents = createAlertDocuments(stored);
+  const hasNewFormats = () => control.features.has('alerts');
+  const documents = createAlertDocuments(stored, hasNewFormats);
   const readings = createReadings({
     pool,
     promql,
@@ -90,7 +91,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const common = { isLeading, record, clock, warn, rules: documents.rules };
   const storedVersion = (kind: DocumentKind, name: string): number => state.documents.get(kind, name)?.version ?? 0;
   const versionOf = (receiver: string): number => storedVersion('receiver', receiver);
-  const hasNewFormats = () => control.features.has('alerts');
   const dispatch = () =>
     createDispatch({
       alerts: state.alerts,
@@ -199,9 +199,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       }),
     async putRule(name, written, version) {
       const rule = parseRule(name, withBuiltIn(name, written));
-      const body = storedRule(rule);
-      const newField = NEW_FIELDS.find((field) => field in body);
-      if (newField !== undefined && !control.features.has('alerts')) throw needsNewFormats(newField);
+      const body = storedRule(rule, hasNewFormats());
       const warnings = [
         ...warningsAbout(rule, await namesFor(rule)),
         ...(await queryWarnings(promql, rule, clock.now())),

@@ -12,13 +12,24 @@ export interface AlertDocuments {
   receivers(): ReadonlyMap<string, Receiver>;
 }
 
-export function createAlertDocuments({ parsed }: Pick<StoredDocuments, 'parsed'>): AlertDocuments {
+/** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
+const builtInByHost: ReadonlyMap<string, Rule> = new Map(
+  [...builtInRules].map(([name, rule]) => [name, { ...rule, each: 'host' }]),
+);
+
+/** @param hasNewFormats true once the cluster has the feature `alerts`. */
+export function createAlertDocuments(
+  { parsed }: Pick<StoredDocuments, 'parsed'>,
+  hasNewFormats: () => boolean,
+): AlertDocuments {
   const storedRules = parsed('rule', parseStoredRule);
-  let [before, all]: [unknown, ReadonlyMap<string, Rule>] = [null, builtInRules];
+  let before: readonly unknown[] = [];
+  let all = builtInRules;
   return {
     rules() {
-      const current = storedRules();
-      if (current !== before) [before, all] = [current, new Map([...builtInRules, ...current])];
+      const [builtIn, stored] = [hasNewFormats() ? builtInRules : builtInByHost, storedRules()];
+      if (builtIn !== before[0] || stored !== before[1])
+        [before, all] = [[builtIn, stored], new Map([...builtIn, ...stored])];
       return all;
     },
     silences: parsed('silence', (_, written) => parseSilence(written, null)),

@@ -10,22 +10,21 @@
 //      (excuses.ts).
 
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { type Alert, alertKey, type AgreedAlert } from '../../core/alerts/alert-log.ts';
+import { type Alert, alertKey, type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
+import { findingsOf } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
-import { alertText } from '../../core/alerts/text.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
-import { runMachine, type Running } from '../../streams/run-machine.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import type { Excuses } from './excuses.ts';
 import type { Reading, Readings } from './readings.ts';
 import { isRoutedAlike, type Router } from './routing-fields.ts';
+import { hasFired, phaseOfAlert, updateAlert, type WatchedAlert, watchAlert } from './watched-alert.ts';
 
 export interface EvaluatorPorts {
   readonly self: BrokerId;
@@ -43,32 +42,16 @@ export interface EvaluatorPorts {
   readonly warn: (message: string) => void;
 }
 
-interface WatchedAlert {
-  readonly rule: string;
-  /** The subject of the alert, such as a host (readings.ts). */
-  readonly subject: string;
-  readonly machine: Running<{ readonly value: unknown }, AlertEvent>;
-  /** The times at which it left `inactive`, entered its current state, and first fired (0 if it has not). */
-  beganMs: Millis;
-  sinceMs: Millis;
-  firedMs: Millis;
-  value: number;
-  text: string;
-  host: string;
-  severity: string;
-  annotations: Readonly<Record<string, string>>;
-  labels: Readonly<Record<string, string>>;
-  /** The time at which the problem first seemed to be over; null while it persists. */
-  seemsOverMs: Millis | null;
-}
-
 const { readConcurrency, everyMs, everyMaxMs, perWindow, activeMax, perEntryMax } = limits.alerts;
 
-const hasFired = (alert: WatchedAlert | undefined): boolean =>
-  alert !== undefined && alert.machine.snapshot.value !== 'inactive' && alert.firedMs !== 0;
+const differs = (before: Alert, now: Alert): boolean =>
+  before.state !== now.state ||
+  before.beganMs !== now.beganMs ||
+  !isRoutedAlike(before, now) ||
+  (now.firedMs > 0 && before.series?.join() !== now.series?.join());
 
 export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRuns; stop(): void } {
-  const { self, isLeading, readings, clock, inspector, recorded } = ports;
+  const { isLeading, readings, clock, recorded } = ports;
   const watched = new Map<string, WatchedAlert>();
   /** The time at which each rule is evaluated next. */
   const dueAt = new Map<string, Millis>();
@@ -78,63 +61,20 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   let isFull = false;
 
   function watch(rule: string, subject: string, before: AgreedAlert | null): WatchedAlert {
-    const now = clock.now();
-    const { beganMs, sinceMs, firedMs, value, text, labels, host, severity, annotations } = before ?? {
-      beganMs: now,
-      sinceMs: now,
-      firedMs: 0,
-      value: 0,
-      text: '',
-      labels: {},
-      host: '',
-      severity: DEFAULT_SEVERITY,
-      annotations: {},
-    };
-    let phase: AlertPhase = before === null || before.state === 'ended' ? 'inactive' : before.state;
-    const machine = runMachine(alertMachine, {
-      id: `${self}/alert/${rule}/${subject}`,
-      kind: 'alert',
-      input: { state: phase, heldMs: Math.max(0, now - sinceMs), at: clock.monotonic() },
-      clock,
-      inspector,
-      onEffect() {},
-      onStep(snapshot, event) {
-        if (event === null || phaseOf(snapshot.value) === phase) return;
-        const at = clock.now();
-        if (phase === 'inactive') Object.assign(alert, { beganMs: at, firedMs: 0 });
-        phase = phaseOf(snapshot.value);
-        alert.sinceMs = at;
-        if (phase === 'firing' && alert.firedMs === 0) alert.firedMs = at;
-      },
-    });
-    const alert: WatchedAlert = {
-      rule,
-      subject,
-      machine,
-      beganMs,
-      sinceMs,
-      firedMs,
-      value,
-      text,
-      labels,
-      host,
-      severity,
-      annotations,
-      seemsOverMs: null,
-    };
-    watched.set(alertKey(alert), alert);
+    const alert = watchAlert(ports, { rule, subject }, before);
+    watched.set(alertKey(alert.facts), alert);
     return alert;
   }
 
   function forget(alert: WatchedAlert): void {
     alert.machine.stop();
-    watched.delete(alertKey(alert));
+    watched.delete(alertKey(alert.facts));
   }
 
   /** Call this when the problem seems to be over. Returns true once all rows up to the first such moment have arrived. */
   function confirmOver(alert: WatchedAlert, { arrivedUntil }: Reading): boolean {
     if (arrivedUntil === undefined) return true;
-    const arrived = arrivedUntil(alert.subject, alert.firedMs);
+    const arrived = arrivedUntil(hostOrSubject(alert.facts), alert.facts.firedMs);
     if (arrived === null) {
       alert.seemsOverMs = null;
       return false;
@@ -146,15 +86,20 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   /** The recovery of a pending alert needs no confirmation. Otherwise short recoveries would be missed, and the alert would fire. */
   const isRecoveryConfirmed = (alert: WatchedAlert, reading: Reading): boolean =>
-    alert.firedMs === 0 || confirmOver(alert, reading);
+    !hasFired(alert) || confirmOver(alert, reading);
 
   /** Sends the values of a rule to the statecharts of its alerts. */
   function applyReading(rule: Rule, reading: Reading, ruleAlerts: readonly WatchedAlert[]): void {
-    const { values, reasons, labels, isGone } = reading;
+    const { values, reasons, series, isGone } = reading;
     const isExcused = ports.excuses.isExcused(rule, reading.isPartial === true);
-    for (const [subject, value] of values) {
-      const level = levelOf(rule, value);
-      let alert = watched.get(alertKey({ rule: rule.name, subject }));
+    const at = clock.monotonic();
+    const alertOf = (subject: string) => watched.get(alertKey({ rule: rule.name, subject }));
+    const found = new Set<string>();
+    for (const finding of findingsOf(rule, values, series, (subject) => alertOf(subject)?.failing.marks())) {
+      const { subject } = finding;
+      found.add(subject);
+      const level = levelOf(rule, finding.value);
+      let alert = alertOf(subject);
       if (alert === undefined && level !== 'breached') continue;
       if (isExcused && level === 'breached' && !hasFired(alert)) continue;
       if (alert === undefined && watched.size >= activeMax) {
@@ -165,23 +110,14 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       alert ??= watch(rule.name, subject, null);
       if (level !== 'normal') alert.seemsOverMs = null;
       else if (!isRecoveryConfirmed(alert, reading)) continue;
-      alert.value = value;
-      if (level === 'breached') {
-        const facts = { reason: reasons?.get(subject) ?? '', labels: labels?.get(subject) ?? {} };
-        alert.text = alertText(rule, subject, value, facts);
-        alert.severity = rule.severity;
-        const isHost =
-          subject !== 'cluster' && !subject.includes('=') && !/^vedette\.(broker|receiver)\./.test(rule.metric);
-        alert.host = isHost ? subject : '';
-        // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
-        if (alert.firedMs === 0 || alert.machine.snapshot.value === 'inactive') alert.labels = facts.labels;
-      }
-      alert.machine.send({ type: level, at: clock.monotonic(), forMs: rule.forMs });
+      updateAlert(alert, rule, finding, reasons?.get(subject) ?? '', at);
+      alert.machine.send({ type: level, at, forMs: rule.forMs });
     }
     for (const alert of ruleAlerts) {
-      if (values.has(alert.subject)) continue;
-      const at = clock.monotonic();
-      if (isGone(alert.subject)) {
+      if (found.has(alert.facts.subject)) continue;
+      const owner = hostOrSubject(alert.facts);
+      // If the host has a value, only this series of it is gone.
+      if (isGone(owner) || (rule.promql === '' && values.has(owner))) {
         if (confirmOver(alert, reading)) alert.machine.send({ type: 'gone', at });
       } else if (rule.promql !== '' && isRecoveryConfirmed(alert, reading))
         // A query leaves out the series that do not meet its condition.
@@ -200,7 +136,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const evaluateRule = (rule: Rule): Promise<void> =>
     runner.run(rule.name, clock.now(), async () => {
       const reading = await readings.read(rule);
-      const ruleAlerts = [...watched.values()].filter((alert) => alert.rule === rule.name);
+      const ruleAlerts = [...watched.values()].filter(({ facts }) => facts.rule === rule.name);
       if (isLeading()) applyReading(rule, reading, ruleAlerts);
     });
 
@@ -211,7 +147,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     const overloadRule = rules.get(OVERLOAD_RULE);
     if (overloadRule?.metric === OVERLOAD_METRIC && isDue(overloadRule)) {
       await evaluateRule(overloadRule);
-      if (isLeading()) await finishRound(rules, (alert) => alert.rule === OVERLOAD_RULE);
+      if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === OVERLOAD_RULE);
     }
     await readings.refresh();
     const due = [...rules.values()].filter(isDue);
@@ -229,13 +165,12 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   ): Promise<void> {
     const router = ports.router();
     const alerts = [...watched.values()].filter(isMeant);
-    for (const alert of alerts) {
-      const { rule, machine } = alert;
+    for (const { facts, machine } of alerts) {
       const at = clock.monotonic();
-      if (rules.get(rule)?.off !== false) machine.send({ type: 'gone', at });
-      const before = recorded().get(alertKey(alert));
-      machine.send({ type: router.isSilenced(alert, before) ? 'silenced' : 'unsilenced', at });
-      if (before?.acknowledged && before.beganMs === alert.beganMs) machine.send({ type: 'acknowledged', at });
+      if (rules.get(facts.rule)?.off !== false) machine.send({ type: 'gone', at });
+      const before = recorded().get(alertKey(facts));
+      machine.send({ type: router.isSilenced(facts, before) ? 'silenced' : 'unsilenced', at });
+      if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
     }
     await save(alerts, router);
   }
@@ -244,14 +179,18 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   async function save(alerts: readonly WatchedAlert[], router: Router): Promise<void> {
     const changes: Alert[] = [];
     for (const alert of alerts) {
-      const { machine, seemsOverMs: _, ...facts } = alert;
-      const before = recorded().get(alertKey(alert));
-      const phase = phaseOf(machine.snapshot.value as AlertPhase);
+      const { facts } = alert;
+      const before = recorded().get(alertKey(facts));
+      const phase = phaseOfAlert(alert);
       const state = phase === 'inactive' ? 'ended' : phase;
-      const routing = router.fieldsOf(alert, state, before);
+      const change: Alert = {
+        ...facts,
+        ...router.fieldsOf(facts, state, before),
+        state,
+        series: alert.failing.marks(),
+      };
       if (state === 'ended' && before === undefined) forget(alert);
-      else if (before?.state !== state || before.beganMs !== alert.beganMs || !isRoutedAlike(before, routing))
-        changes.push({ ...facts, ...routing, state });
+      else if (before === undefined || differs(before, change)) changes.push(change);
     }
     for (let from = 0; from < changes.length; from += perEntryMax)
       if (!(await ports.record({ alertsChanged: { alerts: changes.slice(from, from + perEntryMax) } }))) return;

@@ -69,11 +69,13 @@ const CHECK_EVERY_MS = 1_000;
 const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].includes(occasion);
 
 function notificationOf(name: string, { alert, occasion }: Due, { rules }: Dispatch): NotifiedAlert {
+  // A further series of the alert has failed.
+  const isSentAgain = !alert.notified.includes(name) && alert.deliveries.some(({ receiver }) => receiver === name);
   return {
     ...toNotification(name, alert, rules.get(alert.rule)),
     acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
     ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
-    ...(occasion === 'reminder' && { lastSentMs: deliveryOf(alert, name).atMs }),
+    ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: deliveryOf(alert, name).atMs }),
   };
 }
 

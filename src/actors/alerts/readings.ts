@@ -1,6 +1,6 @@
 // The input of alert rules: samples of the hosts, reduced by host, and metrics that the brokers compute (core/alerts/built-in.ts).
 import { isBuiltInMetric, BUILT_IN_METRICS, type BuiltInMetric } from '../../core/alerts/built-in.ts';
-import { worseOf } from '../../core/alerts/level.ts';
+import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
@@ -11,7 +11,7 @@ import { limits } from '../../core/limits.ts';
 import { labelOf, matchNames } from '../../core/names.ts';
 import { isOwnHost, matchHosts, NO_HOST, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
-import { each } from '../../core/work.ts';
+import { each, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/fetch-hosts.ts';
@@ -20,15 +20,16 @@ import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
-import { ruleSamples, subjectSeries } from './rule-samples.ts';
+import { isReadBySeries, ruleSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
+import { lastPoint, type SeriesByHost, seriesByHost, withRelated } from './series-values.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
   readonly values: ReadonlyMap<string, number>;
   /** Known reasons, for the placeholder {reason} of messages. */
   readonly reasons?: ReadonlyMap<string, string>;
-  /** The labels of the series that has the value of a subject, if the rule is a query. */
-  readonly labels?: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** The series behind the value of a subject. They may be missing if the value is normal. */
+  readonly series?: SeriesByHost;
   /** True if the rows of some shards are missing from the values. */
   readonly isPartial?: boolean;
   /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
@@ -260,12 +261,10 @@ export function createReadings(ports: ReadingsPorts): Readings {
     const now = clock.now();
     const range = { startMs: now, endMs: now, stepMs: 1_000 };
     const answer = await ports.promql.query(rule.promql, range, { isRule: true });
-    const { subjects, labels, complete } = await runWork(promqlValues(answer, rule, range), clock);
-    const values = new Map<string, number>();
-    for (const [subject, points] of subjects) for (const value of points.values()) values.set(subject, value);
+    const { values, series, complete } = await runWork(promqlValues(answer, rule), clock);
     return {
       values,
-      labels,
+      series,
       isPartial: !complete,
       // Only a host can be gone. The other subjects are `cluster`, and sets of labels.
       isGone: (subject) => subject !== 'cluster' && !subject.includes('=') && isDeleted(subject),
@@ -277,16 +276,19 @@ export function createReadings(ports: ReadingsPorts): Readings {
     const { windowMs, aheadMs } = rule;
     const now = clock.now();
     const stepMs = aheadMs === 0 ? 0 : Math.ceil(windowMs / TREND_STEPS);
-    const { series, complete } = await ruleSamples(pool, rule, { startMs: now - windowMs, endMs: now, stepMs });
+    const range = { startMs: now - windowMs, endMs: now, stepMs };
+    const { series, complete } = await ruleSamples(pool, rule, range);
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
+    const valueOf = (entry: vedette.v1.IAggregateSeries): number | null =>
+      aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
     const add = (entry: vedette.v1.IAggregateSeries) => {
-      const { subject, times, points } = subjectSeries(rule, entry);
-      const value = (aheadMs === 0 ? points.at(-1) : valueAhead(times, points, windowMs, aheadMs)) ?? null;
+      const [{ subject }, value] = [subjectSeries(rule, entry), valueOf(entry)];
       if (value !== null) values.set(subject, worseOf(rule, value, values.get(subject)));
       withSamples.add(subject);
     };
-    await runWork(each(series, 300, add), clock);
+    const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock);
+    await run(each(series, 300, add));
     if (rule.together) {
       // The leader reports its own rows. So if no broker has the series, it no longer exists. For example, Redis is no longer used.
       const isSeriesGone = complete && series.length === 0 && rule.hosts.some(isOwnHost);
@@ -297,9 +299,16 @@ export function createReadings(ports: ReadingsPorts): Readings {
         arrivedUntil: (_, firedMs) => (complete ? allArrivedUntil(rule, firedMs) : null),
       };
     }
+    const failing = [...values].flatMap(([host, value]) => (levelOf(rule, value) === 'normal' ? [] : [host]));
+    const detailed = isReadBySeries(rule)
+      ? series
+      : failing.length === 0
+        ? []
+        : await seriesSamples(pool, rule, failing, range);
     const isNamed = matchHosts(rule.hosts);
     return {
       values,
+      series: await withRelated({ pool, run }, rule, await run(seriesByHost(detailed, valueOf)), failing, now),
       isGone: (subject) => !withSamples.has(subject),
       arrivedUntil(subject) {
         if (isDeleted(subject) || !isNamed(subject)) return Number.POSITIVE_INFINITY;

@@ -1,10 +1,15 @@
 // Tests a rule: runs its statechart over the samples of the past, and returns when it would have fired.
+import { keyOf } from '../../core/alerts/findings.ts';
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
+import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import type { QueryValue } from '../../core/promql/evaluate.ts';
+import { labelUnits, presentSteps } from '../../core/promql/samples.ts';
+import { isMissingData } from '../../core/promql/warnings.ts';
 import type { vedette } from '../../core/proto.ts';
 import { durationText } from '../../core/units.ts';
 import { sorted, type Work } from '../../core/work.ts';
@@ -14,8 +19,9 @@ import { createQueryQueue } from '../../streams/concurrency.ts';
 import { runWork, withDeadline } from '../../streams/run-work.ts';
 import { createStepper } from '../../streams/stepper.ts';
 import type { QueryPool } from '../api/query-client.ts';
+import type { PromqlRange } from '../promql/promql.ts';
 import type { RuleTest } from './alerts.ts';
-import { promqlValues, type RuleQueries } from './promql-values.ts';
+import { placeOf, resultSeries, type RuleQueries } from './promql-values.ts';
 import { ruleSamples, subjectSeries } from './rule-samples.ts';
 
 const STEPS_MAX = 1_440;
@@ -30,7 +36,8 @@ interface TesterPorts {
 }
 
 type Outcome = Omit<RuleTest, 'warnings'>;
-type Subjects = ReadonlyMap<string, ReadonlyMap<Millis, number>>;
+/** The values of each possible alert, by its subject. */
+type Subjects = Map<string, { readonly hostId: string; readonly points: Map<Millis, number> }>;
 
 /** The function throws VedetteError DEADLINE_EXCEEDED if a test takes too long, and RESOURCE_EXHAUSTED if too many are waiting. */
 export function createRuleTester({ pool, promql, clock }: TesterPorts) {
@@ -53,9 +60,8 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
       const { series, complete } = await ruleSamples(pool, rule, range, signal);
       return { ...(await run(replay(rule, await run(worstValues(rule, series)), null))), complete };
     }
-    const { subjects, complete } = await run(
-      promqlValues(await promql.query(rule.promql, range, { signal }), rule, range),
-    );
+    const { value, warnings } = await promql.query(rule.promql, range, { signal });
+    const [subjects, complete] = [await run(queryValues(rule, value, range)), !warnings.some(isMissingData)];
     const times = Array.from(
       { length: Math.floor((now - startMs) / stepMs) + 1 },
       (_, step) => startMs + step * stepMs,
@@ -69,12 +75,28 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
     );
 }
 
+const pointsOf = (subjects: Subjects, rule: Rule, hostId: string, key: string): Map<Millis, number> =>
+  cached(subjects, rule.each === 'series' ? hostId + key : hostId, () => ({ hostId, points: new Map() })).points;
+
+function* queryValues(rule: Rule, result: QueryValue, range: PromqlRange): Work<Subjects> {
+  const subjects: Subjects = new Map();
+  for (const one of resultSeries(result)) {
+    const { owner, key } = placeOf(one.labels);
+    const worst = pointsOf(subjects, rule, owner, key);
+    for (const step of presentSteps(one)) {
+      const [at, value] = [range.startMs + step * range.stepMs, one.values[step] ?? Number.NaN];
+      if (!Number.isNaN(value)) worst.set(at, worseOf(rule, value, worst.get(at)));
+    }
+    yield labelUnits(one) + 10 * one.values.length;
+  }
+  return subjects;
+}
+
 function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]): Work<Subjects> {
-  const subjects = new Map<string, Map<Millis, number>>();
+  const subjects: Subjects = new Map();
   for (const entry of series) {
     const { subject, times, points } = subjectSeries(rule, entry);
-    const worst = subjects.get(subject) ?? new Map<Millis, number>();
-    subjects.set(subject, worst);
+    const worst = pointsOf(subjects, rule, subject, keyOf(entry.group ?? {}));
     for (const [step, at] of times.entries()) {
       const value = valueAt(rule, times, points, step);
       if (value !== null) worst.set(at, worseOf(rule, value, worst.get(at)));
@@ -87,13 +109,14 @@ function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]
 /** @param allTimes the times at which the rule is evaluated; null for only those at which a subject has a value. */
 function* replay(rule: Rule, subjects: Subjects, allTimes: readonly Millis[] | null): Work<Omit<Outcome, 'complete'>> {
   const fired: (Firing & { readonly hostId: string })[] = [];
-  for (const [hostId, points] of subjects) {
+  for (const { hostId, points } of subjects.values()) {
     const times = allTimes ?? [...points.keys()].sort((a, b) => a - b);
     const values = times.map((at) => points.get(at));
     for (const firing of firingsOf(rule, times, values)) fired.push({ hostId, ...firing });
     yield STEP_UNITS * times.length;
   }
-  return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts: subjects.size };
+  const hosts = new Set([...subjects.values()].map(({ hostId }) => hostId)).size;
+  return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts };
 }
 
 /** The value that the rule compares at this step: the point itself, or the prediction from the points before it. */

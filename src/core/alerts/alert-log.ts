@@ -5,9 +5,11 @@
 //   1. An alert has one id from its beginning to its end: rule, subject and the moment it began.
 //   2. When an alert ends, a receiver is notified if it knows of the alert, or if it should have been told but could not be reached.
 //      Attempts stop after `giveUpAfterMs`.
+//   3. When a further series of an alert fails, no receiver counts as notified. So all are told again.
 import type { LogIndex, Millis } from '../ids.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
+import { promqlLabel } from '../prometheus/names.ts';
 import type { vedette } from '../proto.ts';
 import { DEFAULT_SEVERITY } from './rule.ts';
 
@@ -31,8 +33,10 @@ export interface Alert {
   readonly firedMs: Millis;
   readonly value: number;
   readonly text: string;
-  /** The labels of the series, if the rule is a PromQL query. Otherwise empty. */
+  /** The labels of the series, with `instance`. Empty for a rule with `metric` and one alert for each host. */
   readonly labels: Readonly<Record<string, string>>;
+  /** If the alert stands for a whole host: its failing series (failing-series.ts). */
+  readonly series?: string[];
   /** The receivers that must be notified, even if the alert ends before they can be reached. Empty while it is pending or silenced. */
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
@@ -88,10 +92,11 @@ export const alertKey = ({ rule, subject }: Pick<Alert, 'rule' | 'subject'>): st
 export const hostOrSubject = ({ host, subject }: Pick<Alert, 'host' | 'subject'>): string => host || subject;
 
 /** The labels by which Prometheus and Alertmanager know an alert. An alert about the cluster has no `instance`. */
-export const alertLabels = ({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>) => ({
-  ...(Object.keys(labels).length > 0 ? labels : subject === 'cluster' ? {} : { instance: instanceName(subject) }),
-  alertname: rule,
-});
+export function alertLabels({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>): Alert['labels'] {
+  const own = Object.entries(labels).map(([name, value]) => [promqlLabel(name), value] as const);
+  const implied = own.length > 0 || subject === 'cluster' ? {} : { instance: instanceName(subject) };
+  return { ...Object.fromEntries(own), ...implied, alertname: rule };
+}
 
 export const alertId = (alert: Pick<Alert, 'rule' | 'subject' | 'beganMs'>): string =>
   `${alertKey(alert)}/${alert.beganMs}`;
@@ -105,6 +110,11 @@ export function activeAlert({ active }: Pick<AlertLog, 'active'>, id: string): A
 /** The receivers that still have to be notified that this alert has ended. */
 export const awaitingEnd = ({ to, notified, notifiedOfEnd }: AgreedAlert): string[] =>
   [...to, ...notified].filter((receiver) => !notifiedOfEnd.includes(receiver));
+
+function hasFurtherSeries(before: Alert, { series = [] }: Alert): boolean {
+  const known = new Set(before.series);
+  return known.size > 0 && series.some((mark) => !known.has(mark));
+}
 
 export function createAlertLog(
   savedActive: readonly AgreedAlert[] = [],
@@ -137,7 +147,8 @@ export function createAlertLog(
     if (alert.state === 'ended') return;
     const kept = isSame ? before : undefined;
     const firedIndex = kept?.firedIndex || (alert.firedMs > 0 ? index : 0);
-    const { notified = [], deliveries = [], acknowledged = null } = kept ?? {};
+    const { deliveries = [], acknowledged = null } = kept ?? {};
+    const notified = kept === undefined || hasFurtherSeries(kept, alert) ? [] : kept.notified;
     active.set(key, { ...alert, firedIndex, endedIndex: 0, notified, notifiedOfEnd: [], deliveries, acknowledged });
   }
 
@@ -213,6 +224,7 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     value: saved.value ?? 0,
     text: saved.text ?? '',
     labels: saved.labels ?? {},
+    series: saved.series ?? [],
     to: saved.to ?? [],
     firedIndex: saved.firedIndex ?? 0,
     endedIndex: saved.endedIndex ?? 0,

@@ -31,6 +31,8 @@ export interface Rule {
   readonly labels: Readonly<Record<string, string>>;
   /** True to compute one value for all hosts, instead of one for each. */
   readonly together: boolean;
+  /** One alert for each host, or for each of its series. */
+  readonly each: 'host' | 'series';
   readonly when: 'above' | 'below';
   readonly threshold: number;
   /** The alert ends when the value returns to this level. If it equals the threshold, a value near it may alert again and again. */
@@ -41,6 +43,8 @@ export interface Rule {
   readonly aheadMs: Millis;
   /** The text of the alert, with placeholders. If it is '', the text is made from the other fields. */
   readonly message: string;
+  /** Selectors by name. `{related.NAME}` in the message is the last value of the series whose labels agree with those of the alert. */
+  readonly related: Readonly<Record<string, string>>;
   /** The reason why the alert matters. */
   readonly why: string;
   /** Any word. Receivers can choose alerts by it. */
@@ -70,12 +74,14 @@ const FIELDS = [
   'hosts',
   'labels',
   'together',
+  'each',
   'when',
   'threshold',
   'recover',
   'for',
   'ahead',
   'message',
+  'related',
   'why',
   'severity',
   'to',
@@ -142,7 +148,14 @@ export function parseStoredRule(name: string, written: unknown): Rule {
       `recover (${recover}) must be ${when === 'above' ? 'at most' : 'at least'} the threshold (${threshold}): the alert ends there`,
     );
   const message = shortTextOf(json, 'message');
-  checkTemplate(message, 'message');
+  const related = relatedOf(json['related']);
+  checkTemplate(message, 'message', Object.keys(related));
+  const together = switchOf(json, 'together');
+  const each = textOf(json, 'each', 'host');
+  if (each !== 'host' && each !== 'series')
+    throw invalidArgument('each', `each is ${JSON.stringify(each)}; it must be host or series`);
+  if (each === 'series' && together && promql === '')
+    throw invalidArgument('each', 'together gives one value for all hosts, so there is no alert for each series');
   const { windowMaxMs } = limits.alerts;
   const windowMs = spanOf(json, 'window', 60_000);
   if (windowMs < 1_000 || windowMs > windowMaxMs)
@@ -158,13 +171,15 @@ export function parseStoredRule(name: string, written: unknown): Rule {
     windowMs,
     hosts: listOf(json, 'hosts'),
     labels: labelsOf(json['labels']),
-    together: switchOf(json, 'together'),
+    together,
+    each,
     when,
     threshold,
     recover,
     forMs: spanOf(json, 'for', 0),
     aheadMs: spanOf(json, 'ahead', 0),
     message,
+    related,
     why: shortTextOf(json, 'why'),
     severity: shortTextOf(json, 'severity').trim() || DEFAULT_SEVERITY,
     to: listOf(json, 'to'),
@@ -188,9 +203,11 @@ export const isSentTo = (rule: Rule | undefined, receiver: string): boolean =>
   rule !== undefined && (rule.to.length === 0 || rule.to.includes(receiver));
 
 /** Returns the rule with all fields, in the form that `parseRule` reads. */
-export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, recover, ...rule }: Rule) {
+export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, recover, each, related, ...rule }: Rule) {
   return {
     ...rule,
+    ...(each === 'host' ? {} : { each }),
+    ...(Object.keys(related).length === 0 ? {} : { related }),
     ...(threshold === THRESHOLD_NONE ? {} : { when, threshold, recover }),
     ...(promql === '' ? {} : { promql }),
     window: durationText(windowMs),
@@ -198,15 +215,6 @@ export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, re
     ...(aheadMs === 0 ? {} : { ahead: durationText(aheadMs) }),
   };
 }
-
-/** Leaves out the fields that release 0.1.0 does not know, if they have their defaults. So that release can read the rule. */
-export function storedRule(rule: Rule): RuleJson {
-  const { severity, ...json } = ruleJson(rule);
-  return severity === DEFAULT_SEVERITY ? json : { ...json, severity };
-}
-
-/** The fields that need the feature `alerts` (core/control/features.ts). */
-export const NEW_FIELDS: readonly Field[] = ['severity'];
 
 /** @throws VedetteError INVALID_ARGUMENT naming an unknown field and the nearest right one. */
 export function checkFields(written: unknown, known: readonly string[], what: string): RuleJson {
@@ -268,6 +276,21 @@ function spanOf(json: RuleJson, field: Field, preset: Millis): Millis {
   const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
   if (ms !== null) return ms;
   throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a duration such as 30s, 2m or 6h`);
+}
+
+function relatedOf(value: unknown): Record<string, string> {
+  if (value === undefined) return {};
+  const { relatedMax } = limits.alerts;
+  const entries = isObject(value) ? Object.entries(value) : null;
+  const isValid = ([name, selector]: [string, unknown]) => /^[A-Za-z]\w*$/.test(name) && typeof selector === 'string';
+  if (entries === null || entries.length > relatedMax || !entries.every(isValid))
+    throw invalidArgument(
+      'related',
+      `related is ${JSON.stringify(value)}; it must have up to ${relatedMax} names with a metric each, such as {"size": "system.filesystem.limit"}`,
+    );
+  const related = labelsOf(value);
+  matchSeries(Object.values(related), 'related');
+  return related;
 }
 
 export function labelsOf(value: unknown): Record<string, string> {

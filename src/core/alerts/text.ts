@@ -1,26 +1,31 @@
-// The text of an alert. A rule may have its own text, with placeholders: `The queue of {host} has {value} jobs`. The text of a PromQL rule also
-// says which series of the host it is about: `DiskFull of web-1: 0.03 (device=sda1)`.
+// The text of an alert. A rule may have its own text, with placeholders: `The queue of {host} has {value} jobs`. If that names no label, the
+// text says which series of the host it is about: `DiskFull of web-1: 0.03 (device=sda1)`.
 import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { invalidArgument } from '../errors.ts';
-import { labelOf } from '../names.ts';
+import { labelOf, parseSelector, sortedLabels, VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import { fromPromqlLabels } from '../prometheus/series.ts';
 import { durationText, sizeText } from '../units.ts';
 import type { AgreedAlert } from './alert-log.ts';
+import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
 
 const PLACEHOLDERS = ['host', 'value', 'threshold', 'metric', 'rule', 'for', 'reason'];
 const PLACEHOLDER = /\{([^{}]*)\}/g;
 /** The placeholder for a label of the series. */
-const LABEL = /^labels\.([A-Za-z_]\w*)$/;
+const LABEL = /^labels\.([A-Za-z_][\w.:/-]*)$/;
+const RELATED = /^related\.(\w+)$/;
 const LABELS_LENGTH_MAX = 200;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the placeholder that does not exist. */
-export function checkTemplate(template: string, field: string): void {
+export function checkTemplate(template: string, field: string, related: readonly string[] = []): void {
   for (const [, name = ''] of template.matchAll(PLACEHOLDER)) {
     if (PLACEHOLDERS.includes(name) || LABEL.test(name)) continue;
+    const value = RELATED.exec(name)?.[1];
+    if (value !== undefined && related.includes(value)) continue;
+    if (value !== undefined) throw invalidArgument(field, `${field} has {${name}}, but related has no ${value}`);
     const near = nearest(name, PLACEHOLDERS);
     const hint =
       near === undefined ? `there are {${PLACEHOLDERS.join('}, {')}} and {labels.NAME}` : `did you mean {${near}}?`;
@@ -40,8 +45,11 @@ const TITLES: Readonly<Record<string, string>> = {
 export interface AlertTextFields {
   /** The text for `{reason}`, which built-in rules use. */
   readonly reason?: string;
-  /** The labels of the series, for PromQL rules. */
-  readonly labels?: Readonly<Record<string, string>>;
+  /** The labels of the series, and the values of the rule's `related`. */
+  readonly labels?: SeriesValue['labels'];
+  readonly related?: SeriesValue['related'];
+  /** Other series of the host that fail, too. */
+  readonly others?: readonly SeriesValue[];
 }
 
 /** @param value the result of the rule's function. */
@@ -49,7 +57,7 @@ export function alertText(
   rule: Rule,
   host: string,
   value: number,
-  { reason = '', labels = {} }: AlertTextFields = {},
+  { reason = '', labels = {}, related = {}, others = [] }: AlertTextFields = {},
 ): string {
   const { promql, metric, message, threshold, when, aheadMs, forMs, name } = rule;
   const [base = ''] = metric.split('{');
@@ -67,31 +75,59 @@ export function alertText(
     rule: name,
     for: durationText(forMs),
     reason,
+    ...Object.fromEntries(
+      Object.entries(rule.related).map(([key, selector]) => {
+        const found = Object.hasOwn(related, key) ? related[key] : undefined;
+        return [`related.${key}`, found === undefined ? '?' : valueText({ metric: selector, fn: 'last' }, found)];
+      }),
+    ),
   };
   const text = template.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
     return label === undefined ? (values[placeholder] ?? whole) : (labelOf(labels, label) ?? '');
   });
+  const named = [...template.matchAll(PLACEHOLDER)].flatMap(
+    ([, placeholder = '']) => LABEL.exec(placeholder)?.[1] ?? [],
+  );
+  const own = named.length > 0 ? '' : seriesText(rule, host, labels, []);
+  const also = others.slice(0, LABELS_LENGTH_MAX).map((other) => seriesText(rule, host, other.labels, named));
+  const details = [own, also.length === 0 ? '' : `also ${also.join('; ')}`].filter((part) => part !== '');
   // `Broker broker-1` becomes `broker-1`.
-  return `${text.replace(/broker (?=broker)/i, '')}${template.includes('{labels.') ? '' : seriesText(host, labels)}`;
+  return `${text.replace(/broker (?=broker)/i, '')}${inParentheses(details.join('; '))}`;
 }
 
 /** The text of an alert that is over. If a value ended it, the text is made again with that value. */
-export function endText(rule: Rule, { subject, value, text, labels }: AgreedAlert): string {
+export function endText(rule: Rule, { subject, host, value, text, labels }: AgreedAlert): string {
   if (levelOf(rule, value) === 'breached')
     // A query drops the series that no longer meet its condition.
     return rule.promql === '' ? `${text} (it is no longer watched)` : text;
-  // The text cannot be made again, because `{reason}` is not recorded.
-  if (rule.message.includes('{reason}')) return text;
-  return alertText(rule, subject, value, { labels });
+  // The text cannot be made again from what is recorded.
+  const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
+  if (lacksLabels || /\{(?:reason\}|related\.)/.test(rule.message)) return text;
+  return alertText(rule, host || subject, value, { labels });
 }
 
-/** The labels that `host` does not name: ` (device=sda1, job=node)`. */
-function seriesText(host: string, labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
-  const text = pairs.filter((pair) => !pair.startsWith('instance=') && !host.includes(pair)).join(', ');
-  if (text === '') return '';
-  return ` (${text.length > LABELS_LENGTH_MAX ? `${text.slice(0, LABELS_LENGTH_MAX)}…` : text})`;
+/** ` (text)`, cut to a readable length; '' for ''. */
+function inParentheses(text: string): string {
+  if (text.length <= LABELS_LENGTH_MAX) return text === '' ? '' : ` (${text})`;
+  return ` (${text.slice(0, LABELS_LENGTH_MAX).replace(/\p{Surrogate}$/u, '')}…)`;
+}
+
+/**
+ * The labels that neither `host` nor the rule's selector names: `device=sda1, job=node`. A dotted name is shortened to its last part.
+ * @param only if it is not empty, other labels are left out.
+ */
+function seriesText(rule: Rule, host: string, labels: SeriesValue['labels'], only: readonly string[]): string {
+  const selected = parseSelector(rule.metric).labels;
+  const isImplied = (name: string, value: string) =>
+    ['instance', VERBATIM].includes(name) ||
+    host.includes(`${name}=${value}`) ||
+    selected.some(([label, pattern]) => label === name && pattern === value);
+  const shortened = (name: string) => (rule.promql === '' ? /[^.]*(?=(?:\.name|\.id)?$)/.exec(name)?.[0] : name);
+  return Object.entries(sortedLabels(labels))
+    .filter(([name, value]) => (only.length === 0 ? !isImplied(name, value) : only.includes(name)))
+    .map(([name, value]) => `${shortened(name)}=${value}`)
+    .join(', ');
 }
 
 /** Returns `share` for metrics from 0 to 1, and otherwise the unit as OpenTelemetry writes it: `By`, `s`. */

@@ -63,8 +63,9 @@ export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
 }
 
 /** Warns about fields that a PromQL rule ignores: its query selects and combines the series itself. */
-function unusedWarnings({ hosts, labels, together, aheadMs }: Rule): string[] {
-  const isSet = { hosts: hosts.length > 0, labels: Object.keys(labels).length > 0, together, ahead: aheadMs > 0 };
+function unusedWarnings({ hosts, labels, together, aheadMs, related }: Rule): string[] {
+  const has = (object: object) => Object.keys(object).length > 0;
+  const isSet = { hosts: has(hosts), labels: has(labels), together, ahead: aheadMs > 0, related: has(related) };
   return Object.entries(isSet).flatMap(([field, set]) =>
     set ? [`${field} has no effect with promql; write it into the query`] : [],
   );

@@ -24,6 +24,10 @@ export const alerts = {
   readConcurrency: 10,
   /** The maximum number of active alerts. No more are started then, and a warning is logged. */
   activeMax: 10_000,
+  /** The failing series that an alert for a whole host remembers. Further ones are not announced. */
+  seriesPerAlertMax: 1_000,
+  /** Related values of a rule. Each takes a query while the rule has alerts. */
+  relatedMax: 5,
   /** The maximum number of changed alerts in one log entry. */
   perEntryMax: 1_000,
   /**

@@ -16,12 +16,19 @@ const Rule = z.object({
   hosts: texts.describe('Names or globs. Empty selects all.'),
   labels,
   together: z.boolean().describe('True to compute one value for all hosts, instead of one for each.'),
+  each: z
+    .enum(['host', 'series'])
+    .exactOptional()
+    .describe('One alert for each host, which is the default, or for each series.'),
   when: z.enum(['above', 'below']).exactOptional(),
   threshold: z.number().exactOptional().describe('Without it, there is an alert for whatever `promql` returns.'),
   recover: z.number().exactOptional().describe('The alert ends when the value returns to this level.'),
   for: duration,
   ahead: duration.exactOptional().describe('Compares the value that the trend predicts this far ahead.'),
   message: text,
+  related: labels
+    .exactOptional()
+    .describe('Metrics by name. `{related.NAME}` in the message is the last value of one.'),
   why: text,
   severity: text.describe('Any word; `warning` by default.'),
   to: texts.describe('The receivers to notify. Empty notifies all.'),
@@ -59,7 +66,7 @@ const Alert = z.object({
   firedMs: time.describe('The time at which the alert fired; 0 if it has not.'),
   value,
   text,
-  labels: labels.describe('The labels of the series, if the rule is a PromQL query.'),
+  labels: labels.describe('The labels of the series. Empty for a rule with `metric` and one alert for each host.'),
   to: texts.describe('The receivers that must be notified.'),
   notified: texts,
   notifiedOfEnd: texts,

@@ -1,0 +1,79 @@
+// One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
+import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
+import { type Description, describe } from '../../core/alerts/describe.ts';
+import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
+import type { Finding } from '../../core/alerts/findings.ts';
+import { levelOf } from '../../core/alerts/level.ts';
+import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Inspector } from '../../streams/inspector.ts';
+import { runMachine, type Running } from '../../streams/run-machine.ts';
+
+type Facts = Description & Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value'>;
+
+export interface WatchedAlert {
+  readonly machine: Running<{ readonly value: unknown }, AlertEvent>;
+  readonly failing: FailingSeries;
+  facts: Facts;
+  /** The time at which the problem first seemed to be over; null while it persists. */
+  seemsOverMs: Millis | null;
+}
+
+export interface WatchPorts {
+  readonly self: BrokerId;
+  readonly clock: Clock;
+  readonly inspector: Inspector;
+}
+
+export const phaseOfAlert = ({ machine }: WatchedAlert): AlertPhase => phaseOf(machine.snapshot.value as AlertPhase);
+
+export const hasFired = (alert: WatchedAlert | undefined): boolean =>
+  alert !== undefined && phaseOfAlert(alert) !== 'inactive' && alert.facts.firedMs !== 0;
+
+const NEW = { firedMs: 0, value: 0, text: '', labels: {}, host: '', severity: DEFAULT_SEVERITY, annotations: {} };
+
+/** @param before the record to continue from; null for a new alert. */
+export function watchAlert(
+  { self, clock, inspector }: WatchPorts,
+  { rule, subject }: Pick<Alert, 'rule' | 'subject'>,
+  before: AgreedAlert | null,
+): WatchedAlert {
+  const now = clock.now();
+  const { beganMs, sinceMs } = before ?? { beganMs: now, sinceMs: now };
+  const { firedMs, value, text, labels, host, severity, annotations } = before ?? NEW;
+  let phase: AlertPhase = before === null || before.state === 'ended' ? 'inactive' : before.state;
+  const alert: WatchedAlert = {
+    machine: runMachine(alertMachine, {
+      id: `${self}/alert/${rule}/${subject}`,
+      kind: 'alert',
+      input: { state: phase, heldMs: Math.max(0, now - sinceMs), at: clock.monotonic() },
+      clock,
+      inspector,
+      onEffect() {},
+      onStep(snapshot, event) {
+        if (event === null || phaseOf(snapshot.value) === phase) return;
+        const at = clock.now();
+        const facts = phase === 'inactive' ? { ...alert.facts, beganMs: at, firedMs: 0 } : alert.facts;
+        phase = phaseOf(snapshot.value);
+        alert.facts = { ...facts, sinceMs: at, firedMs: facts.firedMs || (phase === 'firing' ? at : 0) };
+      },
+    }),
+    failing: createFailingSeries(before?.series ?? []),
+    facts: { rule, subject, beganMs, sinceMs, firedMs, value, text, labels, host, severity, annotations },
+    seemsOverMs: null,
+  };
+  return alert;
+}
+
+/** Brings the facts of an alert up to date. Call it before the statechart gets the value. @param at monotonic. */
+export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, reason: string, at: Millis): void {
+  const mode = !hasFired(alert) ? 'quiet' : phaseOfAlert(alert) === 'silenced' ? 'held' : 'told';
+  const isWhole = finding.subject === finding.owner;
+  const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
+  const description = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : {};
+  // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
+  const kept = hasFired(alert) ? { labels: alert.facts.labels } : {};
+  alert.facts = { ...alert.facts, ...description, ...kept, value: finding.value };
+}
