@@ -47,7 +47,7 @@ export interface SampleRecord {
 }
 
 /** See src/machines/host-session.ts. */
-export type HostState = 'unseen' | 'online' | 'suspect' | 'offline' | 'stale' | 'retired';
+export type HostState = 'unseen' | 'online' | 'suspect' | 'offline' | 'stale' | 'removed' | 'retired';
 
 /** An agent with its network address. */
 export interface AgentAddress {

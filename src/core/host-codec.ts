@@ -4,7 +4,15 @@ import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
 
-const STATES: ReadonlySet<string> = new Set<HostState>(['unseen', 'online', 'suspect', 'offline', 'stale', 'retired']);
+const STATES: ReadonlySet<string> = new Set<HostState>([
+  'unseen',
+  'online',
+  'suspect',
+  'offline',
+  'stale',
+  'removed',
+  'retired',
+]);
 
 function isHostState(text: string): text is HostState {
   return STATES.has(text);

@@ -9,7 +9,7 @@ import { compute, promql, queries, subscriptions, webTransport } from './limits/
 import { redis } from './limits/redis.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
-import { series } from './limits/series.ts';
+import { figures, series } from './limits/series.ts';
 import { KIB, MIB } from './limits/units.ts';
 
 export const limits = {
@@ -20,6 +20,7 @@ export const limits = {
   schemas,
   scrape,
   series,
+  figures,
   shard,
   subscriptions,
   queries,

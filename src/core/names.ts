@@ -1,5 +1,5 @@
 // Names of metrics, hosts and labels, and patterns that select them. A pattern is a name or a glob (`*` matches any characters, `?` one).
-// Metric patterns may have labels in braces: `system.network.io{network.io.direction=receive}`.
+// Metric patterns may have labels in braces: `system.network.io{network.io.direction=receive}`. `{state=}` matches series without `state`.
 import { cached } from './cached.ts';
 import { invalidArgument } from './errors.ts';
 import type { SeriesDefinition } from './frame.ts';
@@ -133,9 +133,10 @@ export function matchSeries(selectors: readonly string[], field = 'metrics'): (s
 function compileSelector(selector: string, field: string): (series: SeriesDefinition) => boolean {
   const { name, labels } = parseSelector(selector, field);
   const matchesName = compileGlob(name);
-  const tests = labels.map(([key, pattern]) => ({ key, matches: compileGlob(pattern) }));
+  const tests = labels.map(([key, pattern]) => ({ key, matches: compileGlob(pattern), isEmpty: pattern === '' }));
   return ({ metric, labels: has }) =>
-    matchesName(metric) && tests.every(({ key, matches }) => Object.hasOwn(has, key) && matches(has[key] ?? ''));
+    matchesName(metric) &&
+    tests.every(({ key, matches, isEmpty }) => (Object.hasOwn(has, key) ? matches(has[key] ?? '') : isEmpty));
 }
 
 export interface Selector {

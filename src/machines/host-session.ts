@@ -5,7 +5,7 @@
 //                      └────────────beat─────────────┴───────beat───────┴───────beat────────┘     I: the heartbeat interval
 //
 //   online, suspect ──beat, but no rows for long──▶ stale ──rows──▶ online        stale ──1.5 I of silence──▶ suspect
-//   unseen ──forget──▶ retired
+//   unseen, removed ──forget──▶ retired        any but retired ──remove──▶ removed ──rows──▶ unseen        removed ──beat──▶ online
 //
 // Invariants
 //   1. Rows do not show that a host is alive, because other programs may send them. A host with rows but without heartbeats is `unseen`, and
@@ -13,7 +13,7 @@
 //   2. A host is reported offline between 3 I and 3.5 I after its last heartbeat: after three missed ones, not two or four.
 //   3. A new leader starts from the replicated state, with a full timeout. So a change of the leader makes no host offline.
 //   4. A host is stale only if it was alive for the whole time without rows.
-//   5. Only a host that is offline, or never sent a heartbeat, can be deleted. If it reports again, it returns.
+//   5. Only a host that is offline or removed, or never sent a heartbeat, can be deleted. If it reports again, it returns.
 //   6. Time that the brokers lose does not count as silence, or as time without rows (`LostTime`). Invariant 2 holds if they lose none.
 //   7. A forwarder knows the hosts that report by remote write or OTLP only from their reports, which may be minutes apart. So if a
 //      forwarder is lost, these hosts have as long to report again as it would have waited for them.
@@ -42,8 +42,8 @@ export interface HostSessionInput {
 
 export interface HostSessionContext {
   /**
-   * The state in which the statechart started. It is reset to `unseen` when a deleted host has rows again, so that the chart does not
-   * return to `retired` at once.
+   * The state in which the statechart started. It is reset to `unseen` when a deleted or removed host has rows again, so that the chart
+   * does not return to that state at once.
    */
   readonly initial: HostState;
   readonly intervalMs: Millis;
@@ -73,8 +73,10 @@ export type HostSessionEvent = { readonly at: Millis; readonly lost: LostTime } 
       readonly rowsTimeoutMs: Millis;
       readonly isForwarded: boolean;
     }
-  /** Rows were stored. Only `stale` and `retired` hosts need this event. */
+  /** Rows were stored. Only `stale`, `removed` and `retired` hosts need this event. */
   | { readonly type: 'rows' }
+  /** Prometheus has removed the target. */
+  | { readonly type: 'remove' }
   /** A user deletes the host. */
   | { readonly type: 'forget' }
 );
@@ -147,6 +149,9 @@ const comesBack = {
   target: 'online',
   actions: ['noteReturn', 'noteBeat', announce('online')],
 } as const;
+const remove = { target: 'removed', actions: announce('removed') } as const;
+const forget = { target: 'retired', actions: announce('retired') } as const;
+const beginsAnew = { target: 'unseen', actions: ['beginAnew', announce('unseen')] } as const;
 
 export const hostSessionMachine = setup({
   types: { context: {} as HostSessionContext, events: {} as HostSessionEvent, input: {} as HostSessionInput },
@@ -159,6 +164,7 @@ export const hostSessionMachine = setup({
     wasStale: ({ context }: Scope) => context.initial === 'stale',
     wasSuspect: ({ context }: Scope) => context.initial === 'suspect',
     wasOffline: ({ context }: Scope) => context.initial === 'offline',
+    wasRemoved: ({ context }: Scope) => context.initial === 'removed',
     wasRetired: ({ context }: Scope) => context.initial === 'retired',
   },
   delays: { timer: ({ context }: Scope) => context.timerDelay },
@@ -197,11 +203,13 @@ export const hostSessionMachine = setup({
         { guard: 'wasStale', target: 'stale' },
         { guard: 'wasSuspect', target: 'suspect' },
         { guard: 'wasOffline', target: 'offline' },
+        { guard: 'wasRemoved', target: 'removed' },
         { guard: 'wasRetired', target: 'retired' },
       ],
       on: {
         beat: { target: 'online', actions: ['noteReturn', 'noteBeat', announce('online')] },
-        forget: { target: 'retired', actions: announce('retired') },
+        forget,
+        remove,
       },
     },
     online: {
@@ -212,6 +220,7 @@ export const hostSessionMachine = setup({
           { guard: 'newerWithoutRows', target: 'stale', actions: ['noteBeat', announce('stale')] },
           { guard: 'newer', actions: 'noteBeat' },
         ],
+        remove,
       },
     },
     stale: {
@@ -220,6 +229,7 @@ export const hostSessionMachine = setup({
       on: {
         beat: { guard: 'newer', actions: 'noteBeat' },
         rows: { target: 'online', actions: ['waitForSuspect', announce('online')] },
+        remove,
       },
     },
     suspect: {
@@ -235,15 +245,20 @@ export const hostSessionMachine = setup({
           { guard: 'newerWithoutRows', target: 'stale', actions: ['noteBeat', announce('stale')] },
           { guard: 'newer', target: 'online', actions: ['noteBeat', announce('online')] },
         ],
+        remove,
       },
     },
     offline: {
       description: 'Three heartbeats were missed.',
-      on: { beat: comesBack, forget: { target: 'retired', actions: announce('retired') } },
+      on: { beat: comesBack, forget, remove },
+    },
+    removed: {
+      description: 'Prometheus has removed the target. If it reports again, it returns.',
+      on: { beat: comesBack, rows: beginsAnew, forget },
     },
     retired: {
       description: 'Deleted by a user. If it reports again, it returns.',
-      on: { beat: comesBack, rows: { target: 'unseen', actions: ['beginAnew', announce('unseen')] } },
+      on: { beat: comesBack, rows: beginsAnew },
     },
   },
 });

@@ -46,6 +46,7 @@ function start(state: HostState, isForwarded = false) {
       }),
     rows: () => machine.send({ type: 'rows', lost, at: clock.monotonic() }),
     forget: () => machine.send({ type: 'forget', lost, at: clock.monotonic() }),
+    remove: () => machine.send({ type: 'remove', lost, at: clock.monotonic() }),
     /** Lets this time pass, and the brokers lose all of it. */
     lose(ms: number, how: 'delayed' | 'deaf' = 'delayed') {
       for (let passed = 0; passed < ms; passed += 100) {
@@ -70,7 +71,7 @@ function start(state: HostState, isForwarded = false) {
   };
 }
 
-for (const state of ['unseen', 'online', 'stale', 'suspect', 'offline', 'retired'] as const) {
+for (const state of ['unseen', 'online', 'stale', 'suspect', 'offline', 'removed', 'retired'] as const) {
   test(`a new leader continues with the state ${state}, without an event`, () => {
     const host = start(state);
     assert.equal(host.state(), state);
@@ -279,6 +280,18 @@ test('only the hosts of a lost forwarder have five minutes to report again', () 
   host.clock.advance(100);
   host.beat();
   host.turns(1_500, 'suspect');
+});
+
+test('a removed target never becomes offline; it can return, or be deleted', () => {
+  const ends = { unseen: 'rows', online: 'beat', retired: 'forget' } as const;
+  for (const state of ['unseen', 'online', 'stale', 'suspect', 'offline'] as const)
+    for (const [to, event] of Object.entries(ends)) {
+      const host = start(state);
+      host.remove();
+      host.clock.advance(100 * INTERVAL);
+      host[event]();
+      assert.deepEqual(host.announced(), ['removed', to]);
+    }
 });
 
 test.run();

@@ -83,7 +83,7 @@ const NO_HOSTS: HostsAnswer = { hosts: [], complete: false, reason: '' };
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state, leaderlessShards } = ports;
   const fetchHosts = createFetchHosts(pool);
-  /** The hosts, as they were at the start of this round. */
+  /** The hosts, as they were at the start of this round. Targets that Prometheus has removed count as deleted. */
   let hosts: ReadonlyMap<string, HostAnswer> = new Map();
   let hasAllHosts = false;
 
@@ -351,7 +351,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     names: () => names().catch(() => null),
     async refresh() {
       const answer = await fetchHosts([]).catch(() => NO_HOSTS);
-      hosts = new Map(answer.hosts.map((host) => [host.hostId, host]));
+      hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
       hasAllHosts = answer.complete;
     },
     async read(rule) {

@@ -76,6 +76,7 @@ function isUp({ brokers, events }: FigurePorts['state'], id: BrokerId): boolean 
 /** The number of hosts, without deleted ones and the brokers themselves. */
 function countHosts(hosts: Shard['hosts']): number {
   let count = 0;
-  for (const { host, state } of hosts.values()) if (state !== 'retired' && !isOwnHost(host)) count++;
+  for (const { host, state } of hosts.values())
+    if (state !== 'retired' && state !== 'removed' && !isOwnHost(host)) count++;
   return count;
 }

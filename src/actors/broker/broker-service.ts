@@ -95,7 +95,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     redis: storage.reads,
     published: broker.redis?.aggregates ?? null,
   });
-  const aggregates = createAggregates({ directory, clock, reach, reader });
+  const aggregates = createAggregates({ directory, clock, reach, reader, hasSamples: ports.takesRecords });
   const queries = createQueries({ directory, clock, reach, reader });
   const promql = createPromql({ directory, clock, reach, reader, alerts: ports.alerts });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);

@@ -3,9 +3,11 @@ import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../core
 import { merge, type PartialResult, type ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { withOldAgents, withoutDoubles } from '../../core/host-figures/requests.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { durationText } from '../../core/units.ts';
+import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { createPace, runWork, withDeadline } from '../../streams/run-work.ts';
@@ -27,6 +29,8 @@ export interface AggregatesPorts {
   readonly clock: Clock;
   readonly reach: ReachShard;
   readonly reader: Reader;
+  /** True once the feature `samples` is on. Before that, nothing is derived, and a broker may not know selectors such as `{state=}`. */
+  readonly hasSamples: () => boolean;
 }
 
 export function createAggregates(ports: AggregatesPorts): Aggregates {
@@ -67,8 +71,15 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     eventual: boolean,
     signal: AbortSignal,
   ): Promise<[ReduceResult, Gaps]> {
-    const { partials, missing, unconfirmed } = await gathering.gather(request, eventual, signal);
-    const result = await runWork(merge(request, partials), clock, signal);
+    const exact = ports.hasSamples() ? withoutDoubles(request) : request;
+    const wider = withOldAgents(exact);
+    const { partials, missing, unconfirmed } = await gathering.gather(wider?.request ?? exact, eventual, signal);
+    function* merged(): Work<ReduceResult> {
+      const selected: PartialResult[] = [];
+      for (const partial of partials) selected.push(wider === null ? partial : yield* wider.select(partial));
+      return yield* merge(request, selected);
+    }
+    const result = await runWork(merged(), clock, signal);
     if (missing.length === 0) ports.reader.publish(request, result);
     return [result, { missing, unconfirmed }];
   }

@@ -2,9 +2,9 @@
 // consistency, the reader's copy or any replica may answer instead. Shards that could not be read are tried again until the deadline, and then reported
 // as missing.
 import { invalidArgument } from '../../core/errors.ts';
-import type { HostRecord, HostState } from '../../core/frame.ts';
+import type { HostRecord } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
-import { type BrokerId, type HostId, parseHostId, type ShardId } from '../../core/ids.ts';
+import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { learnNames } from '../../core/names.ts';
 import { matchHosts } from '../../core/own-hosts.ts';
@@ -43,7 +43,7 @@ interface Part {
   readonly missing: readonly ShardId[];
 }
 
-const { hostsMax, listMs, attemptMs } = limits.queries;
+const { hostsMax, listMs, attemptMs, removedListedMs } = limits.queries;
 /** The number of missing shards that a message lists. */
 const NAMED_MAX = 8;
 
@@ -68,9 +68,11 @@ function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory
   };
 }
 
-/** Deleted (`retired`) hosts are listed only if they are requested by name. */
-const shouldList = (host: HostId, state: HostState, { patterns }: Listing): boolean =>
-  state !== 'retired' || patterns.includes(host);
+/** Deleted (`retired`) hosts, and targets that were removed a while ago, are listed only if they are requested by name. */
+function shouldList({ host, state, stateSinceMs = 0 }: HostRecord, { patterns }: Listing, now: Millis): boolean {
+  const isGone = state === 'retired' || (state === 'removed' && now - stateSinceMs >= removedListedMs);
+  return !isGone || patterns.includes(host);
+}
 
 /** The shards to read. Names without a glob need only their own shards. */
 export function shardsOf(patterns: readonly string[], { shardCount, shardOf }: Directory): ShardId[] {
@@ -101,10 +103,12 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       learnNames(listing.patterns, () => read.flatMap(({ hosts }) => [...hosts.keys()])),
       clock,
     );
+    const now = clock.now();
     const found = read.flatMap((shard) =>
       [...shard.hosts.values()]
         .filter(
-          ({ host, state }) => host > listing.afterHost && listing.matches(host) && shouldList(host, state, listing),
+          (record) =>
+            record.host > listing.afterHost && listing.matches(record.host) && shouldList(record, listing, now),
         )
         .map((record) => ({ record, shard })),
     );
@@ -211,7 +215,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     if (found === null) return null;
     const page = found.slice(0, limit);
     const hosts = page
-      .filter(({ host, state }) => shouldList(host, state, listing))
+      .filter((record) => shouldList(record, listing, clock.now()))
       .map((record) => hostMessage(record, directory.leaderOf(directory.shardOf(record.host))));
     return { hosts, more: found.length > limit, through: page.at(-1)?.host, missing: [] };
   }

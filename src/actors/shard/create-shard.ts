@@ -18,6 +18,7 @@ import type { Inspector } from '../../streams/inspector.ts';
 import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
+import { createFigureDeriver } from './hosts/derive-figures.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
 import { createHotWindow } from './window/hot-window.ts';
@@ -114,7 +115,17 @@ export function createShard(ports: ShardPorts): Shard {
     heartbeats: ports.heartbeats,
     heartbeatMs: ports.heartbeatMs,
     lostTime: ports.lostTime,
+    series: () => series,
     announce: (update) => proposer.announce(update),
+  });
+  const figures = createFigureDeriver({
+    series: () => series,
+    seriesLimits: ports.seriesLimits,
+    window,
+    hosts: hosts.records,
+    intern: ports.schemas.intern,
+    propose: (proposal, done) => proposer.propose(proposal, done),
+    clock,
   });
 
   // A snapshot that was restored meanwhile has already started the timer.
@@ -125,8 +136,7 @@ export function createShard(ports: ShardPorts): Shard {
     if (status.serving === serving) return;
     serving = status.serving;
     proposer.leadershipChanged();
-    if (serving) hostStates.begin();
-    else hostStates.end();
+    for (const part of [hostStates, figures]) part[serving ? 'begin' : 'end']();
   });
 
   function sweep(): void {
@@ -163,7 +173,8 @@ export function createShard(ports: ShardPorts): Shard {
     }
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
-    hostStates.stored(decoded.samples);
+    hostStates.storedSamples(decoded.samples);
+    figures.stored(decoded.samples);
     if (entry.index % limits.shard.forgetEvery === 0) {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
@@ -308,6 +319,7 @@ export function createShard(ports: ShardPorts): Shard {
       stopped = true;
       statusSubscription.unsubscribe();
       hostStates.stop();
+      figures.end();
       proposer.stop();
       raft.stop();
       applied.complete();

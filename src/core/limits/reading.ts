@@ -49,6 +49,8 @@ export const subscriptions = {
 
 /** Queries at a broker. */
 export const queries = {
+  /** A target that Prometheus has removed stays in lists of hosts for this time. Its samples stay like all others. */
+  removedListedMs: 5 * 60_000,
   /** Rows in one response. The next page has the rest. */
   rowsMax: 10_000,
   /** Values in one response. They take 2 MB, and gRPC clients accept 4 MB by default. The next page has the rest. */

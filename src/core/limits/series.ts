@@ -34,3 +34,21 @@ export const series = {
   /** The counts that another broker sends for one shard. Beyond this, the rarest values are left out, and the answer says so. */
   statusBytesMax: 1 * MIB,
 } as const;
+
+/** The figures that are derived for hosts without an agent (actors/shard/hosts/derive-figures.ts). */
+export const figures = {
+  /** A shard derives figures this long after samples have arrived, but at most once in `everyMs`, because that adds an entry to its log. */
+  gatherMs: 50,
+  everyMs: 1_000,
+  /** The time to wait for the rest of a scrape. Prometheus holds a sample for up to five seconds. After that, a figure does without. */
+  waitMs: 20_000,
+  /** An agent, or one of several exporters of a host, no longer counts if it is this far behind. */
+  silentMs: 2 * 60_000,
+  /** The interval at which the series of a host are looked at again, even if their number is the same. */
+  replanMs: 60_000,
+  /** Series of one host: enough for 1,000 file systems. Further ones get no figures. */
+  seriesMax: 6_100,
+  /** The scrapes of one host, and the samples of all hosts, that are read without a pause. */
+  scrapesAtOnce: 250,
+  samplesAtOnce: 50_000,
+} as const;

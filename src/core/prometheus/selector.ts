@@ -1,6 +1,7 @@
 // Splits the matchers of a selector into those for hosts and those for their series.
 import { cached } from '../cached.ts';
 import type { Schema, SeriesDefinition } from '../frame.ts';
+import { DERIVED_FROM_IN_PROMQL } from '../host-figures/derived.ts';
 import { formerHostId, hostIdFrom, mayBeFormerId, NO_HOST } from '../instances.ts';
 import { labelOf, seriesKey } from '../names.ts';
 import { instanceOf, toPromqlLabels } from './series.ts';
@@ -22,6 +23,9 @@ export interface SeriesSelector {
   learnHosts<Host extends string>(hosts: readonly Host[]): Work<readonly Host[]>;
   learnSchema(schema: Schema): Work<readonly number[]>;
 }
+
+/** A selector sees derived series only if it names their label. */
+const NOT_DERIVED: Matcher = { label: DERIVED_FROM_IN_PROMQL, op: '=', value: '' };
 
 const namesHost = ({ label, op, value }: Matcher): boolean =>
   label === 'instance' && (op === '=' || op === '!=') && value !== '';
@@ -52,9 +56,10 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
   const matchesInstance = yield* compileMatchers(ofHosts.filter((matcher) => !namesHost(matcher)));
   const matchesHost = (host: string) => names.every((test) => test(host)) && matchesInstance(instanceOf(host));
   const matchesName = yield* compileMatchers(matchers.filter(({ label }) => label === '__name__'));
-  const matchesOthers = yield* compileMatchers(
-    matchers.filter(({ label }) => label !== 'instance' && label !== '__name__'),
-  );
+  const matchesOthers = yield* compileMatchers([
+    ...(matchers.some(({ label }) => label === NOT_DERIVED.label) ? [] : [NOT_DERIVED]),
+    ...matchers.filter(({ label }) => label !== 'instance' && label !== '__name__'),
+  ]);
   function* slowly(labels: Labels): Work<boolean> {
     return (yield* resolved(matchesName(labels))) && (yield* resolved(matchesOthers(labels)));
   }

@@ -6,6 +6,7 @@
 import { cached } from '../cached.ts';
 import type { AppliedEntry, HostRows, SampleRecord, SeriesDefinition } from '../frame.ts';
 import type { FoundSamples } from '../history/found-series.ts';
+import { isDerived } from '../host-figures/derived.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { seriesKey } from '../names.ts';
@@ -110,7 +111,7 @@ export class SentSeries {
     const host = this.#hostOf(record.host);
     columns.forEach((column, at) => {
       const definition = schema.series[column];
-      if (definition === undefined) return;
+      if (definition === undefined || isDerived(definition)) return;
       const series = this.#seriesOf(host, schema.keys[column] ?? '', definition);
       series.needsMarker = false;
       const time = timeAt(record, at);

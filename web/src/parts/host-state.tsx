@@ -33,6 +33,8 @@ export function stateText(host: Pick<Host, 'state' | 'current' | 'lastSeen'>, ne
       return `offline ${duration(serverNow() - host.lastSeen)}`;
     case 'unseen':
       return 'no heartbeat yet';
+    case 'removed':
+      return 'target removed';
     case 'retired':
       return 'deleted';
     default:

@@ -3,11 +3,12 @@
 //   heartbeats of the shard ─┬▶ events ─▶ routeBy(host) ─▶ the inbox of each host's chart
 //   stored rows, deletions ──┘
 import type { Observable } from 'rxjs';
-import type { AgentAddress, HostRecord, HostRows, HostState } from '../../../core/frame.ts';
+import type { AgentAddress, HostRecord, HostRows, HostState, SampleRecord } from '../../../core/frame.ts';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { isOwnHost } from '../../../core/own-hosts.ts';
 import { isProtocolForwarder } from '../../../core/protocols/reporting-hosts.ts';
+import { isMeasured } from '../../../core/series/sample-record.ts';
 import {
   type HostSessionEffect,
   type HostSessionEvent,
@@ -20,6 +21,8 @@ import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts'
 import type { Inspector } from '../../../streams/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
+import { endsUp, hostsWithEndedUp, targetState } from './removed-targets.ts';
+import type { SeriesStore } from '../series/series-store.ts';
 import { type Running, runMachine } from '../../../streams/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
 
@@ -40,7 +43,8 @@ export interface HostStates {
   applied(record: HostRecord): void;
   /** Called when rows were applied. */
   stored(rows: readonly Pick<HostRows, 'host'>[]): void;
-  /** Deletes a host if it is offline or has never sent a heartbeat. @returns its state afterwards: `retired` if it is deleted. */
+  storedSamples(samples: readonly SampleRecord[]): void;
+  /** Deletes a host if it is offline or removed, or has never sent a heartbeat. @returns its state afterwards: `retired` if it is deleted. */
   forget(host: HostId): HostState;
   /** Stops the statechart of a host whose record was removed. */
   close(host: HostId): void;
@@ -56,6 +60,7 @@ export interface HostStatesPorts {
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
+  readonly series: () => SeriesStore;
   readonly announce: (update: HostUpdate) => void;
 }
 
@@ -127,6 +132,8 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
     const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
+    // The broker that took the samples of a target goes on with its heartbeats.
+    if (agent === '' && isRemoved(host)) return [];
     const at = clock.monotonic();
     const withoutRowsMs = at - (storedAt.get(host) ?? Number.NEGATIVE_INFINITY);
     // If a host has no agent, a broker keeps sending heartbeats for some minutes after its last report. So use the time of its rows.
@@ -142,6 +149,22 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     events.next({ type: 'beat', host, ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, isForwarded, lost, at });
     agents.receive(beat, at);
     return checkAgents(host);
+  }
+
+  const isRemoved = (host: HostId): boolean => charts.get(host)?.snapshot.value === 'removed';
+
+  function checkRemoval(host: HostId): void {
+    // Only agents give their host labels. Such a host does not depend on Prometheus.
+    if (Object.keys(hosts.get(host)?.labels ?? {}).length === 0 && targetState(ports.series(), host) === 'removed')
+      events.next({ type: 'remove', host, lost: lostTime(host), at: clock.monotonic() });
+  }
+
+  function noteRows(host: HostId): void {
+    const at = clock.monotonic();
+    storedAt.set(host, at);
+    const state = charts.get(host)?.snapshot.value;
+    if (state === 'stale' || state === 'retired' || state === 'removed')
+      events.next({ type: 'rows', host, lost: lostTime(host), at });
   }
 
   function close(host: HostId): void {
@@ -178,6 +201,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
         open(host);
         if (duplicates.length > 0) agents.restore(host, duplicates, heartbeatMs(), clock.monotonic());
       }
+      for (const host of hostsWithEndedUp(ports.series())) checkRemoval(host);
       refreshLater();
     },
     end,
@@ -185,12 +209,15 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       if (refresh !== null) open(host);
     },
     stored(rows) {
+      if (refresh !== null) for (const { host } of rows) noteRows(host);
+    },
+    storedSamples(samples) {
       if (refresh === null) return;
-      const at = clock.monotonic();
-      for (const { host } of rows) {
-        storedAt.set(host, at);
-        const state = charts.get(host)?.snapshot.value;
-        if (state === 'stale' || state === 'retired') events.next({ type: 'rows', host, lost: lostTime(host), at });
+      for (const record of samples) {
+        const { host } = record;
+        const hasReturned = () => record.values.some(isMeasured) && targetState(ports.series(), host) === 'reports';
+        if (!isRemoved(host) || hasReturned()) noteRows(host);
+        if (endsUp(record)) checkRemoval(host);
       }
     },
     forget(host) {

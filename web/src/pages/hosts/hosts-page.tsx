@@ -24,7 +24,7 @@ const VIEWS = [
 type View = (typeof VIEWS)[number][0];
 
 const WITH_ALERTS = 'with alerts';
-const STATES = ['online', 'suspect', 'stale', 'offline', 'unseen', 'unknown', WITH_ALERTS];
+const STATES = ['online', 'suspect', 'stale', 'offline', 'unseen', 'removed', 'unknown', WITH_ALERTS];
 const isIn = (host: Host, state: string | null): boolean =>
   state === WITH_ALERTS ? alertsOf(host.hostId).length > 0 : stateOf(host) === state;
 /** More cards do not fit on the screen of a laptop. */

@@ -1,0 +1,38 @@
+// A host without an agent gets the agent's main metrics from the series of its exporter (sources.ts). These derived series have a label that
+// tells them from what was sent:
+//
+//   PromQL        sees them only if a selector names the label, so its answers are those of Prometheus
+//   remote write  leaves them out
+//   aggregates    never count a derived series together with its source (requests.ts)
+import type { SeriesDefinition } from '../frame.ts';
+
+/** Its value is a `Source`. Stored data depends on both. */
+export const DERIVED_FROM = 'vedette.derived_from';
+export const DERIVED_FROM_IN_PROMQL = 'vedette_derived_from';
+
+export type Source = 'node_exporter' | 'windows_exporter' | 'collector';
+
+export const isDerived = ({ labels }: Pick<SeriesDefinition, 'labels'>): boolean => Object.hasOwn(labels, DERIVED_FROM);
+
+/** The Collector uses the agent's names of metrics, but with these labels. */
+export const COLLECTOR_LABELS: readonly string[] = ['state', 'cpu', 'device', 'direction', 'mountpoint'];
+
+/** An agent has one series of these for the whole host. The Collector and OpenTelemetry's SDKs have one for each state, idle included. */
+export const SHARES: readonly string[] = [
+  'system.cpu.utilization',
+  'system.memory.utilization',
+  'system.paging.utilization',
+];
+export const STATE_LABELS: readonly string[] = [
+  'state',
+  'cpu.mode',
+  'system.cpu.state',
+  'system.memory.state',
+  'system.paging.state',
+];
+
+/** For a series with the name of an agent's metric: true if it also has the agent's meaning. */
+export function isLikeAgents({ metric, labels }: SeriesDefinition): boolean {
+  const foreign = SHARES.includes(metric) ? STATE_LABELS : COLLECTOR_LABELS;
+  return !foreign.some((label) => Object.hasOwn(labels, label));
+}

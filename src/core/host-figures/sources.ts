@@ -1,0 +1,311 @@
+// The figures of a host, from the series of node_exporter, windows_exporter or the receiver `hostmetrics` of the OpenTelemetry Collector.
+// Names are those of PromQL, so it does not matter by which protocol a series came.
+import { cached } from '../cached.ts';
+import type { Source } from './derived.ts';
+import { countedDisks, countedInterfaces, holdsData } from './devices.ts';
+import { cpuFromShares, cpuFromTimes, type Figure, gauges, type Input, type Labels, sums, total } from './figures.ts';
+
+export interface Inputs<In extends Input> {
+  /** The series of a metric that have these labels. */
+  readonly all: (metric: string, labels?: Labels) => readonly In[];
+  readonly newestValue: (input: In) => number;
+}
+
+/** Returns the source whose figures may need a metric. */
+export function sourceOf(metric: string): Source | null {
+  if (metric.startsWith('node_')) return NODE_METRIC.test(metric) ? 'node_exporter' : null;
+  if (metric.startsWith('windows_')) return WINDOWS_METRIC.test(metric) ? 'windows_exporter' : null;
+  return COLLECTOR_METRIC.test(metric) ? 'collector' : null;
+}
+
+const NODE_METRIC =
+  /^node_(?:cpu_seconds_total|load\d+|boot_time_seconds|memory_[A-Z]\w+_bytes|zfs_arc_(?:size|c_min)|filesystem_\w+|disk_(?:read|written)_bytes_total|bonding_slaves|network_(?:(?:receive|transmit)_bytes_total|iface_(?:id|link)|address_assign_type|protocol_type))$/;
+const WINDOWS_METRIC =
+  /^windows_(?:cpu_time_total|(?:memory|os|cs|pagefile|logical_disk)_\w+_bytes|logical_disk_readonly|\w+_disk_(?:read|write)_bytes_total|net_bytes_\w+_total|system_\w+_time\w*)$/;
+const COLLECTOR_METRIC = /^system_(?:cpu|memory|paging|filesystem|disk_io|network_io)_/;
+
+/** The labels that tell the series of one metric apart. The others, such as `job`, are the same for all series of a scrape. */
+export const DIMENSIONS: ReadonlySet<string> = new Set([
+  ...['__name__', 'cpu', 'core', 'mode', 'state', 'device', 'device_error', 'direction', 'master', 'file'],
+  ...['mountpoint', 'fstype', 'type', 'volume', 'disk', 'nic'],
+  ...['cpu_mode', 'cpu_logical_number', 'system_cpu_state', 'system_cpu_logical_number', 'system_memory_state'],
+]);
+
+/** A figure has no inputs if the host lacks its series. If two figures have the same metric, the first one counts. */
+export function figuresOf<In extends Input>(source: Source, inputs: Inputs<In>): Figure<In>[] {
+  const figures = { node_exporter: node, windows_exporter: windows, collector }[source](inputs);
+  // Load alone does not make an exporter of hosts.
+  const isExporter = figures.some(({ inputs: { length }, outputs }) => length > 0 && !outputs[0]?.[0].includes('load'));
+  return isExporter ? figures.filter(({ inputs: { length } }) => length > 0) : [];
+}
+
+const memoryState = (state: string): Labels => ({ 'system.memory.state': state });
+const pagingState = (state: string): Labels => ({ 'system.paging.state': state });
+const labelOf = (input: Input, name: string): string => input.labels[name] ?? '';
+
+const load = <In extends Input>(of: (minutes: number) => In | undefined): Figure<In> =>
+  gauges({ one: of(1), five: of(5), fifteen: of(15) }, [
+    ['system.cpu.load_average.1m', ({ one }) => one],
+    ['system.cpu.load_average.5m', ({ five }) => five],
+    ['system.cpu.load_average.15m', ({ fifteen }) => fifteen],
+  ]);
+
+const uptime = <In extends Input>(boot: In | undefined): Figure<In> =>
+  gauges({ boot }, [['system.uptime', ({ boot: seconds }, timeMs) => Math.max(0, timeMs / 1000 - seconds)]]);
+
+const swap = <In extends Input>(sizes: readonly In[], frees: readonly In[]): Figure<In> =>
+  sums({ size: sizes, free: frees }, [
+    ['system.paging.usage', ({ size, free }) => size - free, pagingState('used')],
+    ['system.paging.usage', ({ free }) => free, pagingState('free')],
+    ['system.paging.utilization', ({ size, free }) => (size === 0 ? 0 : 1 - free / size)],
+  ]);
+
+function traffic<In extends Input>(
+  kind: 'network' | 'disk',
+  directions: Readonly<Record<string, readonly In[]>>,
+  label: string,
+  counted: (names: readonly string[]) => readonly string[],
+): Figure<In>[] {
+  const all = Object.values(directions).flat();
+  const names = new Set(counted([...new Set(all.map((input) => labelOf(input, label)))]));
+  return Object.entries(directions).map(([direction, inputs]) =>
+    total(
+      inputs.filter((input) => names.has(labelOf(input, label))),
+      [`system.${kind}.host.io`, { [`${kind}.io.direction`]: direction }],
+    ),
+  );
+}
+
+interface Space {
+  readonly used: number;
+  /** Without the space that only root may use. */
+  readonly free: number;
+  readonly size: number;
+  readonly inodes?: number;
+  readonly readonly: number;
+}
+
+/** @param parts the series of all file systems, by a name for `spaceOf`. */
+function filesystems<In extends Input, Name extends string>(
+  parts: Readonly<Record<Name, readonly In[]>>,
+  mountOf: (input: In) => readonly [device: string, mountpoint: string, type: string],
+  spaceOf: (values: Readonly<Record<Name, number>>, some: In) => Space & { readonly share?: number },
+): Figure<In>[] {
+  const none = Object.fromEntries(Object.keys(parts).map((name) => [name, undefined]));
+  const mounts = new Map<string, { readonly some: In; readonly named: Record<string, In | undefined> }>();
+  for (const [name, inputs] of Object.entries<readonly In[]>(parts))
+    for (const input of inputs) {
+      const mount = mountOf(input);
+      if (holdsData(mount[1], mount[2]))
+        cached(mounts, JSON.stringify(mount), () => ({ some: input, named: { ...none } })).named[name] = input;
+    }
+  return Array.from(mounts.values(), ({ some, named }) => {
+    const [device, mountpoint, type] = mountOf(some);
+    const labels = {
+      'system.device': device,
+      'system.filesystem.mountpoint': mountpoint,
+      'system.filesystem.type': type,
+    };
+    const state = (name: string) => ({ ...labels, 'system.filesystem.state': name });
+    const of = (pick: (space: ReturnType<typeof spaceOf>) => number) => (values: Readonly<Record<string, number>>) => {
+      const space = spaceOf(values as Record<Name, number>, some);
+      return space.size === 0 ? Number.NaN : pick(space);
+    };
+    return gauges(named, [
+      ['system.filesystem.utilization', of(({ used, free, share }) => share ?? used / (used + free)), labels],
+      ['system.filesystem.usage', of(({ used }) => used), state('used')],
+      ['system.filesystem.usage', of(({ free }) => free), state('free')],
+      ['system.filesystem.limit', of(({ size }) => size), labels],
+      ['system.filesystem.inodes.utilization', of(({ inodes = Number.NaN }) => inodes), labels],
+      ['system.filesystem.readonly', of(({ readonly }) => readonly), labels],
+    ]);
+  });
+}
+
+function node<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] {
+  const one = (name: string) => all(`node_${name}`)[0];
+  const memory = (name: string) => one(`memory_${name}_bytes`);
+  const facts = (name: string) =>
+    new Map(all(`node_network_${name}`).map((input) => [labelOf(input, 'device'), newestValue(input)]));
+  const [ids, links, addresses, protocols] = ['iface_id', 'iface_link', 'address_assign_type', 'protocol_type'].map(
+    facts,
+  );
+  const bonds = new Set(all('node_bonding_slaves').map((input) => labelOf(input, 'master')));
+  const [ETHERNET, INFINIBAND, STOLEN] = [1, 32, 2];
+  const isStacked = (name: string) =>
+    bonds.has(name) ||
+    (ids?.get(name) ?? links?.get(name)) !== (links?.get(name) ?? ids?.get(name)) ||
+    addresses?.get(name) === STOLEN ||
+    ![ETHERNET, INFINIBAND].includes(protocols?.get(name) ?? ETHERNET);
+  const ofMemory = {
+    size: memory('MemTotal'),
+    available: memory('MemAvailable'),
+    free: memory('MemFree'),
+    buffers: memory('Buffers'),
+    files: memory('Cached'),
+    slabs: memory('SReclaimable'),
+    arc: one('zfs_arc_size'),
+    arcMin: one('zfs_arc_c_min'),
+  };
+  type Memory = Readonly<Record<keyof typeof ofMemory, number>>;
+  // ZFS gives its cache back down to `c_min`, but the kernel does not know that.
+  const arcOf = ({ arc, arcMin }: Memory) => Math.max(0, arc - arcMin) || 0;
+  const cacheOf = (of: Memory) => of.files + (of.slabs || 0) + arcOf(of);
+  // Kernels before 3.14 have no MemAvailable.
+  const availableOf = (of: Memory) =>
+    ofMemory.available === undefined ? of.free + of.buffers + cacheOf(of) : of.available + arcOf(of);
+  const usedOf = (of: Memory) => of.size - (of.free + of.buffers + cacheOf(of) || availableOf(of));
+  const filesystem = (name: string) => all(`node_filesystem_${name}`);
+  return [
+    cpuFromTimes(all('node_cpu_seconds_total')),
+    load((minutes) => one(`load${minutes}`)),
+    uptime(one('boot_time_seconds')),
+    gauges(ofMemory, [
+      ['system.memory.utilization', (of) => Math.max(0, 1 - availableOf(of) / of.size)],
+      ['system.memory.limit', ({ size }) => size],
+      ['system.memory.usage', (of) => Math.max(0, usedOf(of)), memoryState('used')],
+      ['system.memory.usage', ({ buffers }) => buffers, memoryState('buffers')],
+      ['system.memory.usage', cacheOf, memoryState('cached')],
+      ['system.memory.usage', ({ free }) => free, memoryState('free')],
+    ]),
+    swap(all('node_memory_SwapTotal_bytes'), all('node_memory_SwapFree_bytes')),
+    ...traffic(
+      'network',
+      { receive: all('node_network_receive_bytes_total'), transmit: all('node_network_transmit_bytes_total') },
+      'device',
+      (names) => countedInterfaces(names, isStacked),
+    ),
+    ...traffic(
+      'disk',
+      { read: all('node_disk_read_bytes_total'), write: all('node_disk_written_bytes_total') },
+      'device',
+      countedDisks,
+    ),
+    ...filesystems(
+      {
+        size: filesystem('size_bytes'),
+        unused: filesystem('free_bytes'),
+        free: filesystem('avail_bytes'),
+        files: filesystem('files'),
+        filesFree: filesystem('files_free'),
+        readonly: filesystem('readonly'),
+      },
+      (input) => [labelOf(input, 'device'), labelOf(input, 'mountpoint'), labelOf(input, 'fstype')],
+      ({ size, unused, free, files, filesFree, readonly }) => ({
+        used: size - (Number.isNaN(unused) ? free : unused),
+        free,
+        size,
+        inodes: 1 - filesFree / files,
+        readonly,
+      }),
+    ),
+  ];
+}
+
+function windows<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
+  /** Versions of the exporter differ in their names. */
+  const first = (...names: string[]) => names.map((name) => all(`windows_${name}`)).find(({ length }) => length) ?? [];
+  const [size] = first('memory_physical_total_bytes', 'os_visible_memory_bytes', 'cs_physical_memory_bytes');
+  const [free] = first('memory_available_bytes', 'memory_physical_free_bytes', 'os_physical_memory_free_bytes');
+  const isPhysical = first('physical_disk_read_bytes_total').length > 0;
+  const [disk, diskLabel] = isPhysical ? ['physical_disk', 'disk'] : ['logical_disk', 'volume'];
+  return [
+    cpuFromTimes(first('cpu_time_total')),
+    uptime(first('system_boot_time_timestamp', 'system_boot_time_timestamp_seconds', 'system_system_up_time')[0]),
+    gauges({ size, free }, [
+      ['system.memory.utilization', (of) => 1 - of.free / of.size],
+      ['system.memory.limit', (of) => of.size],
+      ['system.memory.usage', (of) => of.size - of.free, memoryState('used')],
+      ['system.memory.usage', (of) => of.free, memoryState('free')],
+    ]),
+    swap(first('pagefile_limit_bytes'), first('pagefile_free_bytes')),
+    ...traffic(
+      'network',
+      { receive: first('net_bytes_received_total'), transmit: first('net_bytes_sent_total') },
+      'nic',
+      (names) => countedInterfaces(names, () => false),
+    ),
+    ...traffic(
+      'disk',
+      { read: first(`${disk}_read_bytes_total`), write: first(`${disk}_write_bytes_total`) },
+      diskLabel,
+      countedDisks,
+    ),
+    ...filesystems(
+      {
+        size: first('logical_disk_size_bytes'),
+        free: first('logical_disk_free_bytes'),
+        readonly: first('logical_disk_readonly'),
+      },
+      (input) => [labelOf(input, 'volume'), labelOf(input, 'volume'), 'volume'],
+      (of) => ({ ...of, used: of.size - of.free }),
+    ),
+  ];
+}
+
+function collector<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
+  const inState = (metric: string, state: string) =>
+    [...all(metric, { state }), ...all(metric, { system_memory_state: state })][0];
+  const usage = (state: string) => inState('system_memory_usage_bytes', state);
+  const ofMemory = {
+    used: usage('used'),
+    free: usage('free'),
+    buffers: usage('buffered') ?? usage('buffers'),
+    cached: usage('cached'),
+    inactive: usage('inactive'),
+    limit: all('system_memory_limit_bytes')[0],
+  };
+  // The states `slab_…` are parts of the others.
+  const sizeOf = (of: Readonly<Record<keyof typeof ofMemory, number>>) =>
+    of.limit || of.used + of.free + (of.buffers || 0) + (of.cached || 0) + (of.inactive || 0);
+  const directions = (metric: string, ...names: string[]) =>
+    Object.fromEntries(names.map((direction) => [direction, all(metric, { direction })]));
+  const paging = (state: string) => all('system_paging_usage_bytes', { state });
+  const space = (state: string) => all('system_filesystem_usage_bytes', { state });
+  const inodes = (state: string) => all('system_filesystem_inodes_usage', { state });
+  const hasMode = ({ labels }: In) => ['state', 'cpu_mode', 'system_cpu_state'].some((label) => label in labels);
+  return [
+    cpuFromShares(all('system_cpu_utilization_ratio').filter(hasMode)),
+    cpuFromTimes(all('system_cpu_time_seconds_total')),
+    load((minutes) => all(`system_cpu_load_average_${minutes}m`)[0]),
+    gauges({ share: inState('system_memory_utilization_ratio', 'used') }, [
+      ['system.memory.utilization', ({ share }) => share],
+    ]),
+    gauges(ofMemory, [
+      ['system.memory.utilization', (of) => of.used / sizeOf(of)],
+      ['system.memory.limit', sizeOf],
+      ['system.memory.usage', ({ used }) => used, memoryState('used')],
+      ['system.memory.usage', ({ buffers }) => buffers, memoryState('buffers')],
+      ['system.memory.usage', ({ cached: bytes }) => bytes, memoryState('cached')],
+      ['system.memory.usage', ({ free }) => free, memoryState('free')],
+    ]),
+    sums({ used: paging('used'), free: paging('free') }, [
+      ['system.paging.usage', ({ used }) => used, pagingState('used')],
+      ['system.paging.usage', ({ free }) => free, pagingState('free')],
+      ['system.paging.utilization', ({ used, free }) => (used === 0 ? 0 : used / (used + free))],
+    ]),
+    ...traffic('network', directions('system_network_io_bytes_total', 'receive', 'transmit'), 'device', (names) =>
+      countedInterfaces(names, () => false),
+    ),
+    ...traffic('disk', directions('system_disk_io_bytes_total', 'read', 'write'), 'device', countedDisks),
+    ...filesystems(
+      {
+        used: space('used'),
+        free: space('free'),
+        reserved: space('reserved'),
+        files: inodes('used'),
+        filesFree: inodes('free'),
+        share: all('system_filesystem_utilization_ratio').filter(({ labels }) => 'mountpoint' in labels),
+      },
+      (input) => [labelOf(input, 'device'), labelOf(input, 'mountpoint'), labelOf(input, 'type')],
+      ({ used, free, reserved, files, filesFree, share }, some) => ({
+        used,
+        free,
+        size: used + free + (reserved || 0),
+        inodes: files / (files + filesFree),
+        readonly: Number(labelOf(some, 'mode') === 'ro'),
+        ...(Number.isNaN(used + free) ? { share } : {}),
+      }),
+    ),
+  ];
+}

@@ -1,0 +1,304 @@
+// Hosts that report through an exporter or the Collector, and agents of release 0.1.0: whole brokers on virtual time.
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import type { SeriesDefinition } from '../../src/core/frame.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
+import { hostRows } from '../support/rows.ts';
+import { reportFromRemoteWrite } from '../support/remote-write.ts';
+import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
+
+const test = suite('hosts of exporters');
+const GIB = 2 ** 30;
+/** Stands for a stale marker, whose bits JavaScript may not keep. */
+const STALE = 123.456;
+
+/** `name{label=value,…}` and its value. */
+type Page = readonly (readonly [series: string, value: number])[];
+
+function parse(series: string): [name: string, labels: [string, string][]] {
+  const [name = '', pairs = ''] = series.replace(/\}$/, '').split('{');
+  return [name, pairs === '' ? [] : pairs.split(',').map((pair) => pair.split('=') as [string, string])];
+}
+
+const door = (cluster: World, at: number): BrokerId => {
+  const running = cluster.ids.filter((id) => cluster.isRunning(id));
+  return running[at % running.length] as BrokerId;
+};
+
+async function post(cluster: World, at: number, request: vedette.v1.IWriteRequest): Promise<void> {
+  const call = { forwarded: false, remoteAddress: '' };
+  const answer = await answerOf(cluster, 'the write', cluster.broker(door(cluster, at)).service.write(request, call));
+  assert.is(answer.rejected, 0, answer.reason ?? '');
+}
+
+function write(cluster: World, instance: string, timestamp: number, page: Page, at = 0, job = 'node'): Promise<void> {
+  const timeseries = page.map(([series, value]) => {
+    const [name, own] = parse(series);
+    const labels = Object.entries({ __name__: name, instance, job, ...Object.fromEntries(own) });
+    return { labels: labels.map(([name, value]) => ({ name, value })), samples: [{ timestamp, value }] };
+  });
+  const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const marker = Buffer.from(Float64Array.of(STALE).buffer);
+  for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
+    bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
+  return post(cluster, at, { body: SnappyJS.compress(bytes) });
+}
+
+function collect(cluster: World, host: string, page: Page): Promise<void> {
+  const attribute = ([key, stringValue]: readonly [string, string]) => ({ key, value: { stringValue } });
+  const metrics = page.map(([series, asDouble]) => {
+    const [name, labels] = parse(series);
+    const dataPoints = [{ attributes: labels.map(attribute), timeUnixNano: cluster.clock.now() * 1e6, asDouble }];
+    if (name.endsWith('.utilization')) return { name, unit: '1', gauge: { dataPoints } };
+    const unit = name.endsWith('time') ? 's' : name.includes('inodes') ? '{inodes}' : 'By';
+    return { name, unit, sum: { dataPoints, aggregationTemporality: 2, isMonotonic: /\.(io|time)$/.test(name) } };
+  });
+  const resourceMetrics = [{ resource: { attributes: [attribute(['host.name', host])] }, scopeMetrics: [{ metrics }] }];
+  const body = opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest.encode({ resourceMetrics });
+  return post(cluster, 0, { body: body.finish(), format: vedette.v1.WriteFormat.OTLP_PROTOBUF });
+}
+
+const get = async <T>(cluster: World, path: string): Promise<T> =>
+  (await answerOf(cluster, path, cluster.fetchJson(`http-${door(cluster, 0)}:1`, path))).body as T;
+
+/** The value of each host in Top. */
+async function top(cluster: World, metric: string, fn = 'avg'): Promise<Record<string, number>> {
+  await cluster.advance(1_100);
+  const client = cluster.broker(door(cluster, 0)).service;
+  const request = vedette.v1.TopKRequest.create({ metric, by: fn, k: 10 });
+  const { rows, hostsConsidered } = await answerOf(cluster, metric, client.topK(request));
+  assert.is(hostsConsidered, rows?.length);
+  return Object.fromEntries((rows ?? []).map(({ hostId, value }) => [hostId, Number(value?.toPrecision(4))]));
+}
+
+async function promql(cluster: World, query: string): Promise<number[]> {
+  const path = `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`;
+  const body = await get<unknown>(cluster, path);
+  const text =
+    body instanceof Uint8Array || typeof body === 'string' ? Buffer.from(body).toString() : JSON.stringify(body);
+  const { data } = JSON.parse(text) as { data: { result: { value: [number, string] }[] } };
+  return data.result.map(({ value }) => Number(value[1]));
+}
+
+const firing = (cluster: World): string[] =>
+  cluster
+    .broker(door(cluster, 0))
+    .alerts.list()
+    .alerts.filter(({ state }) => state === 'firing')
+    .map(({ rule, hostId }) => `${rule} ${hostId}`)
+    .sort();
+
+const IN = 'system.network.host.io{network.io.direction=receive}';
+const READ = 'system.disk.host.io{disk.io.direction=read}';
+
+/** A server with a bond under a bridge, LVM on RAID, and ZFS. @param up its uptime in seconds. */
+function server(up: number): Page {
+  const modes = { idle: 0.7, iowait: 0.05, user: 0.2, system: 0.05 };
+  const root = '{device=/dev/dm-0,fstype=ext4,mountpoint=/}';
+  return [
+    ...[0, 1].flatMap((cpu) =>
+      Object.entries(modes).map(
+        ([mode, share]) => [`node_cpu_seconds_total{cpu=${cpu},mode=${mode}}`, share * up] as const,
+      ),
+    ),
+    ...Object.entries({ eno1: 600, eno2: 400, uplink: 1000, vmbr0: 1000, 'eno1.7': 50, lo: 9 }).map(
+      ([name, rate]) => [`node_network_receive_bytes_total{device=${name}}`, rate * up] as const,
+    ),
+    ['node_bonding_slaves{master=uplink}', 2],
+    ...['sda', 'sdb', 'md0', 'dm-0'].map((name) => [`node_disk_read_bytes_total{device=${name}}`, 100 * up] as const),
+    ['node_memory_MemTotal_bytes', 32 * GIB],
+    ['node_memory_MemAvailable_bytes', GIB],
+    ['node_zfs_arc_size', 24 * GIB],
+    ['node_zfs_arc_c_min', GIB],
+    [`node_filesystem_size_bytes${root}`, 105 * GIB],
+    [`node_filesystem_free_bytes${root}`, 45 * GIB],
+    [`node_filesystem_avail_bytes${root}`, 40 * GIB],
+    ['node_filesystem_size_bytes{device=/dev/loop0,fstype=squashfs,mountpoint=/snap/core/1}', GIB],
+    ['node_filesystem_avail_bytes{device=/dev/loop0,fstype=squashfs,mountpoint=/snap/core/1}', 0],
+  ];
+}
+
+test('a node_exporter has true figures, though scrapes come in parts, the leader dies and the host reboots', async () => {
+  const onwards = new Set<string>();
+  const remoteWrite = {
+    name: 'other',
+    async send(body: Uint8Array) {
+      for (const { definition } of reportFromRemoteWrite(body).series) onwards.add(definition.metric);
+    },
+  };
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1, remoteWrite });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  await cluster.advance(3_000);
+  const begin = cluster.clock.now();
+  for (let round = 0; round < 7; round++) {
+    const page = server(round < 5 ? 9_000 + 15 * round : 15 * (round - 4));
+    if (round === 3) {
+      cluster.crash(cluster.ids.find((id) => cluster.broker(id).shards.get(0)?.raft.status.serving) as BrokerId);
+      await cluster.advance(3_000);
+    }
+    for (const part of [2, 0, 1]) {
+      const some = page.filter((_, at) => at % 3 === part);
+      await write(cluster, 'nas', begin + 15_000 * round, some, part);
+      // A second job scrapes the same exporter.
+      await write(cluster, 'nas', begin + 15_000 * round + 1, some.slice(2), part, 'again');
+      await cluster.advance(round === 0 ? 0 : 2_000);
+    }
+    await cluster.advance(Math.max(0, begin + 15_000 * (round + 1) - cluster.clock.now()));
+  }
+  for (const fn of ['min', 'max']) {
+    assert.equal(await top(cluster, 'system.cpu.utilization', fn), { nas: 0.25 });
+    assert.equal(await top(cluster, 'system.memory.utilization', fn), { nas: 0.25 });
+    assert.equal(await top(cluster, 'system.filesystem.utilization', fn), { nas: 0.6 });
+  }
+  assert.equal(await top(cluster, 'system.cpu.utilization', 'count'), { nas: 6 });
+  assert.equal([await top(cluster, IN, 'rate'), await top(cluster, READ, 'rate')], [{ nas: 1000 }, { nas: 200 }]);
+
+  assert.equal(await promql(cluster, 'count({instance="nas",job!="again",__name__!="target_info"})'), [
+    server(0).length,
+  ]);
+  assert.equal(await promql(cluster, 'system_cpu_utilization_ratio{vedette_derived_from="node_exporter"}'), [0.25]);
+  assert.ok(onwards.size > 0 && [...onwards].every((metric) => metric.startsWith('node_')), [...onwards].join());
+});
+
+test('the Collector has figures from its default metrics or its shares, and does not dilute an agent', async () => {
+  const cluster = await started(2, 1, 1);
+  const shares = (user: number): Page => [
+    ...Object.entries({ user, idle: 1 - user, wait: 0, nice: 0 }).map(
+      ([state, share]) => [`system.cpu.utilization{cpu=cpu0,state=${state}}`, share] as const,
+    ),
+    ['system.memory.utilization{state=used}', 0.5],
+    ['system.memory.utilization{state=free}', 0.1],
+  ];
+  const disk = 'device=/dev/sda1,mode=rw,mountpoint=/,type=ext4';
+  const defaults = (up: number): Page => [
+    ['system.cpu.time{cpu=cpu0,state=user}', 0.4 * up],
+    ['system.cpu.time{cpu=cpu0,state=idle}', 0.6 * up],
+    ...Object.entries({ used: 3, free: 1, buffered: 1, cached: 5, slab_reclaimable: 2 }).map(
+      ([state, gib]) => [`system.memory.usage{state=${state}}`, gib * GIB] as const,
+    ),
+    ...Object.entries({ used: 30, free: 10, reserved: 2 }).map(
+      ([state, gib]) => [`system.filesystem.usage{${disk},state=${state}}`, gib * GIB] as const,
+    ),
+    ...['sda', 'sda1'].map((name) => [`system.disk.io{device=${name},direction=read}`, 70 * up] as const),
+    // An interface vanishes without a stale marker.
+    ...['eth0', 'lo', ...(up < 30 ? ['eth1'] : [])].map(
+      (name) => [`system.network.io{device=${name},direction=receive}`, name === 'eth1' ? 5 : 500 * up] as const,
+    ),
+  ];
+  const cpu: SeriesDefinition = { metric: 'system.cpu.utilization', labels: {}, unit: '1', kind: 'gauge' };
+  const begin = cluster.clock.now();
+  for (let up = 0; up <= 140; up += 10) {
+    await cluster.advance(begin + 1_000 * (up + 1) - cluster.clock.now());
+    await collect(cluster, 'plain', defaults(up));
+    await commit(cluster, hostRows('agent', [cpu], [cluster.clock.now()], [0.6]));
+    for (const [host, user] of Object.entries({ busy: 1, idle: 0.02, agent: 0.1 }))
+      await collect(cluster, host, shares(user));
+  }
+  assert.equal(await top(cluster, 'system.cpu.utilization'), { busy: 1, agent: 0.6, plain: 0.4, idle: 0.02 });
+  assert.equal(await top(cluster, 'system.memory.utilization'), { busy: 0.5, idle: 0.5, plain: 0.3 });
+  assert.equal(await top(cluster, 'system.filesystem.utilization'), { plain: 0.75 });
+  assert.equal([await top(cluster, IN, 'rate'), await top(cluster, READ, 'rate')], [{ plain: 500 }, { plain: 70 }]);
+  assert.equal(await top(cluster, IN, 'count'), { plain: 15 });
+  assert.equal(firing(cluster), ['cpu-high busy']);
+
+  assert.equal(await top(cluster, 'system.cpu.utilization{state=idle}'), { idle: 0.98, agent: 0.9, busy: 0 });
+  assert.equal(await top(cluster, 'system.cpu.time', 'rate'), { plain: 1 });
+  assert.equal(await promql(cluster, 'sum(system_cpu_utilization_ratio{instance="busy",state!="idle"})'), [1]);
+});
+
+test('a windows_exporter has figures, also for samples of the past, and they give way at a limit', async () => {
+  const cluster = await started(3, 1, 1);
+  const page = (up: number): Page => [
+    ...Object.entries({ idle: 0.5, user: 0.3, privileged: 0.2, dpc: 0.05, interrupt: 0.05 }).map(
+      ([mode, share]) => [`windows_cpu_time_total{core=0;0,mode=${mode}}`, share * up] as const,
+    ),
+    ['windows_memory_physical_total_bytes', 16 * GIB],
+    ['windows_memory_available_bytes', 4 * GIB],
+    ['windows_logical_disk_size_bytes{volume=C:}', 100 * GIB],
+    ['windows_logical_disk_free_bytes{volume=C:}', 80 * GIB],
+    ['windows_logical_disk_size_bytes{volume=HarddiskVolume1}', GIB],
+    ['windows_logical_disk_free_bytes{volume=HarddiskVolume1}', 0],
+    ['windows_logical_disk_read_bytes_total{volume=C:}', 30 * up],
+    ['windows_physical_disk_read_bytes_total{disk=0}', 30 * up],
+    ['windows_net_bytes_received_total{nic=Intel[R] Ethernet}', 800 * up],
+  ];
+  const begin = cluster.clock.now() - 600_000;
+  for (let up = 0; up < 30; up++) await write(cluster, 'win', begin + 1_000 * up, page(up));
+  await cluster.advance(3_000);
+  const found = [];
+  for (const part of ['cpu', 'memory', 'filesystem'])
+    found.push(await top(cluster, `system.${part}.utilization`, 'max'));
+  found.push(await top(cluster, IN, 'rate'), await top(cluster, READ, 'rate'));
+  found.push(await top(cluster, 'system.cpu.utilization', 'count'));
+  assert.equal(
+    found,
+    [0.5, 0.75, 0.2, 800, 30, 29].map((win) => ({ win })),
+  );
+
+  const broker = cluster.broker(door(cluster, 0));
+  await answerOf(cluster, 'the limit', broker.admin.setConfig(0, { 'series.perHostMax': page(0).length + 1 }));
+  for (const up of [0, 1]) {
+    await write(cluster, 'tight', cluster.clock.now(), page(up));
+    await cluster.advance(2_000);
+  }
+  assert.is(broker.figures().refusedSamples, 0);
+});
+
+test('an agent of release 0.1.0 has totals from its devices, until it reports them itself', async () => {
+  const cluster = await started(4, 1, 1);
+  const counter = (metric: string, labels = {}): SeriesDefinition => ({
+    metric,
+    labels: { ...labels, 'network.io.direction': 'receive' },
+    unit: 'By',
+    kind: 'counter',
+  });
+  const devices = ['eno1', 'eno2', 'bond0'].map((name) =>
+    counter('system.network.io', { 'network.interface.name': name }),
+  );
+  const times = [20, 10].map((ago) => cluster.clock.now() - 1_000 * ago);
+  const grown = [0, 6_000, 0, 4_000, 0, 10_000];
+  await commit(
+    cluster,
+    hostRows('old', devices, times, grown),
+    hostRows('new', [...devices, counter('system.network.host.io')], times, [...grown, 0, 9_000]),
+  );
+  assert.equal(await top(cluster, IN, 'rate'), { old: 1000, new: 900 });
+});
+
+test('a target that Prometheus has removed is not offline, leaves the list, keeps its samples, and may return', async () => {
+  const cluster = await started(5, 1, 1);
+  const states = async () =>
+    (await listHosts(cluster, door(cluster, 0))).map(({ hostId, state }) => `${hostId} ${state}`);
+  const scrape = async (ups: Readonly<Record<string, number>>, job = 'pods') => {
+    for (const [host, up] of Object.entries(ups)) await write(cluster, host, cluster.clock.now(), [['up', up]], 0, job);
+    await cluster.advance(20_000);
+  };
+  await scrape({ both: 1 }, 'other');
+  await scrape({ both: 1, down: 1, dying: 1, pod: 1, silent: 1 });
+  await scrape({ down: 0, dying: 0 });
+  assert.equal(firing(cluster), ['host-offline down', 'host-offline dying']);
+  await scrape({ both: STALE, dying: STALE, pod: STALE });
+  await write(cluster, 'pod', cluster.clock.now(), [['instance:errors:rate5m', 0]], 1);
+  await cluster.advance(10_000);
+  assert.equal(await states(), ['both online', 'down offline', 'dying removed', 'pod removed', 'silent online']);
+  const id = door(cluster, 0);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.advance(6 * 60_000);
+  await scrape({ both: 1, down: 0 }, 'other');
+  assert.equal(await states(), ['both online', 'down offline', 'silent offline']);
+  assert.equal(
+    firing(cluster).filter((alert) => alert.startsWith('host-')),
+    ['host-offline down', 'host-offline silent'],
+  );
+  assert.equal(await promql(cluster, 'count_over_time(up{instance="pod"}[1h])'), [1]);
+  await scrape({ pod: 1, dying: 0 });
+  assert.equal((await states()).slice(2, 4), ['dying unseen', 'pod online']);
+});
+
+test.run();
