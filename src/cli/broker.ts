@@ -25,7 +25,7 @@ import { createGrpcPeers } from '../actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../actors/transports/grpc/grpc-server.ts';
 import { createGrpcSnapshots } from '../actors/transports/grpc/grpc-snapshots.ts';
 import { openRemoteWriteTarget } from '../actors/transports/remote-write-target.ts';
-import { sendMessage } from '../actors/transports/send-message.ts';
+import { sendMessage } from '../actors/transports/notifications/send-message.ts';
 import { startHttpServer } from '../actors/transports/http-server.ts';
 import { reduce } from '../core/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';

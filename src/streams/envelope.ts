@@ -92,6 +92,8 @@ export interface LoadReport {
   readonly isAnnouncing: boolean;
   /** True while it warns of its own clock (actors/broker/checked-clock.ts). */
   readonly doubtsClock: boolean;
+  /** The reason why its storage is degraded; '' if it is ready. */
+  readonly storageProblem: string;
 }
 
 /** Agents that report under one host's id at the same time. */

@@ -367,6 +367,11 @@ export const networkParsers: readonly Parser[] = [
       { name: 'a', url: 'https://hooks.slack.com/x', secret: 's' },
       { url: 'smtp://u:p@host/?from=a@b&to=c@d', kind: 'email' },
       { url: 'http://a/', match: { severity: ['a'], hosts: ['b*'], labels: { c: 'd' } }, after: '5m', repeat: '1h' },
+      {
+        url: 'https://events.pagerduty.com/v2/enqueue?routing_key=k',
+        proxy: 'http://u:p@proxy:3128',
+        ca: '-----BEGIN CERTIFICATE-----\n',
+      },
     ],
     parseReceiver,
   ),

@@ -1,12 +1,17 @@
 // What vedette sends to other systems over HTTP: messages about alerts, and rows by remote write.
-import { rejects } from 'node:assert/strict';
+import { deepEqual, rejects } from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import { type AddressInfo, connect, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
-import { sendMessage } from '../../src/actors/transports/send-message.ts';
+import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
+import { createAuthority } from '../../src/actors/transports/sign-certificates.ts';
+import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
+import { notifiedAlert } from '../support/notified-alert.ts';
 
 const test = suite<{ server: Server; url: string }>('HTTP targets');
 
@@ -40,6 +45,68 @@ test('a user and a password in the URL are sent, and errors show no secret part 
   const withPassword = (password: string) => `${url.replace('//', `//ops:${password}@`)}/private/T0KEN-123?key=abc`;
   await send(withPassword('p%40ss'));
   await rejects(send(withPassword('wrong')), { message: 'it answered 401: Cannot POST /…' });
+});
+
+/** Resolves to the port. The server does not keep the test from ending. */
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+function sendAlert(written: object, host = 'web-1'): Promise<void> {
+  const receiver = parseReceiver(written);
+  return sendMessage(receiver, payloadOf(receiver, [notifiedAlert(host, { severity: 'critical' })], 1));
+}
+
+test('messages pass a proxy that wants a password, which errors do not show', async () => {
+  const authority = await createAuthority();
+  const { certificate: cert, key } = await authority.sign('broker', ['chat.example']);
+  const seen: string[] = [];
+  const note = ({ method, url }: IncomingMessage) => seen.push(`${method} ${url}`);
+  const chat = await listen(createTlsServer({ cert, key }, (request, response) => response.end(String(note(request)))));
+  const isKnown = ({ headers }: IncomingMessage) => headers['proxy-authorization'] === `Basic ${btoa('ops:p@ss')}`;
+  const server = createServer((request, response) =>
+    isKnown(request) ? response.end(String(note(request))) : response.writeHead(407).end('ops:hunter2 is unknown'),
+  ).on('connect', (request: IncomingMessage, socket: Socket) => {
+    if (!isKnown(request)) return void socket.end('HTTP/1.1 407 Who are you\r\n\r\n');
+    note(request);
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    const onwards = connect(chat, '127.0.0.1').on('error', () => {});
+    socket
+      .on('error', () => {})
+      .pipe(onwards)
+      .pipe(socket);
+  });
+  const address = `127.0.0.1:${await listen(server)}`;
+  const [proxy, wrong, ca] = [`http://ops:p%40ss@${address}`, `http://ops:hunter2@${address}`, authority.certificate];
+
+  await sendAlert({ url: 'http://chat.example/hook?a=1', proxy });
+  await sendAlert({ url: 'https://chat.example/hook', proxy, ca });
+  deepEqual(seen, ['POST http://chat.example/hook?a=1', 'CONNECT chat.example:443', 'POST /hook']);
+  await rejects(sendAlert({ url: 'https://chat.example/hook', proxy }), /put its certificate into the field ca/);
+  await rejects(sendAlert({ url: 'https://other.example/hook', proxy, ca }), /does not match/);
+  await rejects(sendAlert({ url: 'http://chat.example/', proxy: wrong }), {
+    message: 'it answered 407: …:… is unknown',
+  });
+  await rejects(sendAlert({ url: 'https://chat.example/', proxy: wrong }), {
+    message: `no answer through the proxy ${address} (the proxy answered 407 Who are you)`,
+  });
+});
+
+test('ntfy gets a title in any script, and a service for heartbeats may know only GET', async () => {
+  const seen: unknown[] = [];
+  const server = createServer((request, response) => {
+    const { method, url, headers } = request;
+    void text(request).then((body) => {
+      seen.push(url === '/ops' ? [headers['title'], headers['priority'], headers.authorization, body] : method);
+      response.writeHead(url === '/push' && method === 'POST' ? 404 : 200).end();
+    });
+  });
+  const url = `http://127.0.0.1:${await listen(server)}`;
+  await sendAlert({ url: `${url}/ops`, kind: 'ntfy', secret: 'tk_1' }, '数据库\r\nEmail: a@b');
+  await sendAlert({ url: `${url}/push`, kind: 'heartbeat' });
+  const title = `=?UTF-8?B?${Buffer.from('busy on 数据库 Email: a@b').toString('base64')}?=`;
+  deepEqual(seen, [[title, '5', 'Bearer tk_1', '🔴 数据库 Email: a@b is busy · critical'], 'POST', 'GET']);
 });
 
 test('messages and rows are not lost at an address that has moved', async ({ url }) => {

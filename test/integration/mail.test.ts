@@ -1,86 +1,118 @@
-// Alerts by e-mail, to a real SMTP server on a socket.
-import { rejects } from 'node:assert/strict';
-import { type AddressInfo, createServer } from 'node:net';
+// Alerts by e-mail, to an SMTP server on a socket.
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { PartlyRefused } from '../../src/actors/alerts/send-message.ts';
-import { sendMessage } from '../../src/actors/transports/send-message.ts';
-import { payloadOf } from '../../src/core/alerts/payloads.ts';
+import { createSender } from '../../src/actors/alerts/sender.ts';
+import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
+import { createAuthority, createSelfSigned, type Signed } from '../../src/actors/transports/sign-certificates.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
-
-const ALERT = {
-  id: 'a/b/1',
-  rule: 'a',
-  subject: 'b',
-  value: 1,
-  text: 'CPU of web-3 is above 90 %',
-  why: 'It waits.',
-  labels: {},
-};
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { notifiedAlert } from '../support/notified-alert.ts';
 
 const test = suite('alerts by e-mail');
 
-/** Answers commands; those that are not in `refusals` succeed. A refusal is used once. */
-async function startMailServer(refusals: Map<string, string>) {
-  const mails: string[] = [];
-  const server = createServer((socket) => {
-    let mail: string | null = null;
-    const answer = (text: string) => socket.write(`${text}\r\n`);
-    answer('220 mail.example.com');
-    socket.setEncoding('utf8').on('data', (chunk: string) => {
-      if (mail !== null) {
-        mail += chunk;
-        if (!mail.endsWith('\r\n.\r\n')) return;
-        mails.push(mail);
-        mail = null;
-        return answer('250 taken');
-      }
-      for (const line of chunk.split('\r\n').filter(Boolean)) {
-        const [verb = ''] = line.split(' ');
-        const refusal = refusals.get(verb);
-        refusals.delete(verb);
-        if (refusal !== undefined) answer(refusal);
-        else if (verb === 'EHLO') answer('250-mail.example.com\r\n250 AUTH PLAIN');
-        else if (verb === 'AUTH') answer('235 welcome');
-        else if (verb === 'DATA') answer('354 go on');
-        else answer('250 fine');
-        if (verb === 'DATA') mail = '';
-      }
+/** Answers commands; those that are not in `refusals` succeed. A refusal is used once. With a certificate, it offers STARTTLS. */
+async function startMailServer(refusals: Map<string, string>, signed?: Signed) {
+  const mails: { to: string[]; text: string; isSecure: boolean }[] = [];
+  function serve(socket: Socket): void {
+    const isSecure = socket instanceof TLSSocket;
+    let to: string[] = [];
+    let text: string | null = null;
+    const answer = (line: string) => void socket.write(`${line}\r\n`);
+    function command(line: string): void {
+      const [verb = ''] = line.split(' ');
+      const refusal = refusals.get(verb);
+      refusals.delete(verb);
+      if (refusal !== undefined) return answer(refusal);
+      if (verb === 'RCPT') to.push(line.slice('RCPT TO:<'.length, -1));
+      if (verb === 'DATA') text = '';
+      const extensions = `250-mail.example.com\r\n${signed && !isSecure ? '250-STARTTLS\r\n' : ''}250 AUTH PLAIN`;
+      answer({ EHLO: extensions, AUTH: '235 welcome', DATA: '354 go on', STARTTLS: '220 go on' }[verb] ?? '250 fine');
+      if (verb !== 'STARTTLS') return;
+      socket.removeAllListeners('data');
+      serve(new TLSSocket(socket, { isServer: true, cert: signed?.certificate, key: signed?.key }));
+    }
+    socket.on('error', () => {});
+    socket.on('data', (chunk) => {
+      if (text === null) return String(chunk).split('\r\n').filter(Boolean).forEach(command);
+      text += String(chunk);
+      if (!text.endsWith('\r\n.\r\n')) return;
+      mails.push({ to, text, isSecure });
+      [to, text] = [[], null];
+      answer('250 taken');
     });
-  });
+    if (!isSecure) answer('220 mail.example.com');
+  }
+  const server = createServer(serve).unref();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  return { port, mails, close: () => server.close() };
+  return { address: `127.0.0.1:${port}/?from=vedette@example.com`, mails, close: () => server.close() };
+}
+
+function senderTo(written: object, text = 'CPU of web-3 is above 90 %') {
+  const [send, receiver] = [createSender(sendMessage, createVirtualClock()), parseReceiver(written)];
+  return async (): Promise<string> => {
+    const outcome = await send(receiver, [notifiedAlert('web-3', { text, why: 'It waits.' })]);
+    return outcome.type === 'sent' ? 'sent' : `${outcome.type}: ${outcome.reason}`;
+  };
 }
 
 test('a temporary refusal and a wrong password are reported as such, and the next attempt succeeds', async () => {
   const refusals = new Map([['RCPT', '451 4.7.1 greylisted, try again later']]);
-  const { port, mails, close } = await startMailServer(refusals);
-  const url = `smtp://ops:hunter2@127.0.0.1:${port}/?from=vedette@example.com&to=ops@example.com`;
-  const receiver = parseReceiver({ url });
-  const send = () =>
-    sendMessage(receiver, payloadOf(receiver, [{ ...ALERT, firedMs: 0, endedMs: null }])).then(
-      () => 'taken',
-      (error: Error) => error.message,
-    );
-  assert.match(await send(), /451 4\.7\.1 greylisted, try again later/);
+  const { address, mails, close } = await startMailServer(refusals);
+  const send = senderTo({ url: `smtp://ops:hunter2@${address}&to=ops+db@example.com` });
+  assert.match(await send(), /^retry: .*451 4\.7\.1 greylisted, try again later/);
   refusals.set('AUTH', '535 5.7.8 authentication failed');
-  assert.is(await send(), 'the mail server refused the user name or the password: 535 5.7.8 authentication failed');
-  assert.is(await send(), 'taken');
-  assert.is(mails.length, 1);
-  assert.match(mails[0] ?? '', /Subject: \[vedette\] CPU of web-3 is above 90 %/);
-  assert.match(mails[0] ?? '', /It waits\./);
+  assert.is(
+    await send(),
+    'retry: the mail server refused the user name or the password: 535 5.7.8 authentication failed',
+  );
+  assert.is(await send(), 'sent');
+  assert.equal(
+    mails.map(({ to }) => to),
+    [['ops+db@example.com']],
+  );
+  assert.match(mails[0]?.text ?? '', /Subject: \[vedette\] CPU of web-3 is above 90 %/);
+  assert.match(mails[0]?.text ?? '', /It waits\./);
   close();
 });
 
-test('if the server refuses only some recipients, the others get the mail, and the error names the refused ones', async () => {
-  const { port, mails, close } = await startMailServer(new Map([['RCPT', '550 5.1.1 no such user']]));
-  const url = `smtp://127.0.0.1:${port}/?from=vedette@example.com&to=left@example.com,ops@example.com`;
-  const receiver = parseReceiver({ url });
-  const sent = sendMessage(receiver, payloadOf(receiver, [{ ...ALERT, firedMs: 0, endedMs: null }]));
-  await rejects(sent, new PartlyRefused('the mail server refused left@example.com (550 5.1.1 no such user)'));
+test('if the server refuses only some recipients, the others get the mail, and the outcome names the refused ones', async () => {
+  const { address, mails, close } = await startMailServer(new Map([['RCPT', '550 5.1.1 no such user']]));
+  const send = senderTo({ url: `smtp://${address}&to=left@example.com,ops@example.com` });
+  assert.is(await send(), 'refused: the mail server refused left@example.com (550 5.1.1 no such user)');
   assert.is(mails.length, 1);
   close();
+});
+
+test('a recipient whom the server puts off gets the mail later, and the other does not get it twice', async () => {
+  const { address, mails, close } = await startMailServer(new Map([['RCPT', '451 4.7.1 greylisted']]));
+  const send = senderTo({ url: `smtp://${address}&to=new@example.com,ops@example.com` }, 'web-3\r\nBcc: b@example.com');
+  assert.is(await send(), 'retry: the mail server refused new@example.com (451 4.7.1 greylisted)');
+  assert.is(await send(), 'sent');
+  assert.equal(
+    mails.map(({ to }) => to),
+    [['ops@example.com'], ['new@example.com']],
+  );
+  assert.not.match(mails[0]?.text ?? '', /^Bcc:/m);
+  close();
+});
+
+test('a server on this host may have any certificate, but with ca it must have that one', async () => {
+  const authority = await createAuthority();
+  const stock = await startMailServer(new Map(), await createSelfSigned(7));
+  const known = await startMailServer(new Map(), await authority.sign('broker', ['127.0.0.1']));
+  const send = ({ address }: typeof stock, ca = '') => senderTo({ url: `smtp://${address}&to=ops@example.com`, ca })();
+  assert.is(await send(stock), 'sent');
+  assert.match(await send(stock, authority.certificate), /^retry: self.signed certificate.*the field ca/);
+  assert.is(await send(known, authority.certificate), 'sent');
+  assert.equal(
+    [...stock.mails, ...known.mails].map(({ isSecure }) => isSecure),
+    [true, true],
+  );
+  stock.close();
+  known.close();
 });
 
 test.run();

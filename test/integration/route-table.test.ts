@@ -111,7 +111,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
   const receiver: Required<Json<'NewReceiver'>> = {
-    ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0 },
+    ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
     ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' } }, after: '5m', repeat: '1h' },
   };
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'version'>> = {

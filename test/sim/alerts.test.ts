@@ -225,7 +225,31 @@ test('Alertmanager gets a firing alert again every minute, because it forgets al
   await answerOf(cluster, 'it is stored', alerts.putReceiver('am', { url: 'http://am/api/v2/alerts' }));
   await answerOf(cluster, 'the rule is stored', alerts.putRule('always', { promql: 'vector(1)' }, undefined));
   await cluster.advance(90_000);
-  assert.equal(sent, [sent[0], sent[0]]);
+  const [first, second] = sent.map((body) => (JSON.parse(body) as { startsAt: string; endsAt: string }[])[0]);
+  assert.is(sent.length, 2);
+  assert.is(second?.startsAt, first?.startsAt);
+  assert.ok(Date.parse(second?.endsAt ?? '') - Date.parse(first?.endsAt ?? '') >= 60_000);
+});
+
+test('a receiver of heartbeats is called every minute and gets no alerts, until the cluster cannot work', async () => {
+  const calls: number[] = [];
+  const sendMessage: SendMessage = async ({ kind }, { body }) => {
+    if (kind === 'heartbeat') calls.push(body.includes('alerts') ? Number.NaN : cluster.clock.monotonic());
+  };
+  const { cluster, leader } = await withReceiver(12, { shards: 1, sendMessage });
+  const { alerts } = cluster.broker(leader());
+  await answerOf(cluster, 'the rule is stored', alerts.putRule('always', { promql: 'vector(1)' }, undefined));
+  await answerOf(cluster, 'it is stored', alerts.putReceiver('alive', { url: 'http://x/ping', kind: 'heartbeat' }));
+  await cluster.advance(70_000);
+  cluster.crash(leader());
+  await cluster.advance(10_000);
+  cluster.crash(cluster.ids.find((id) => cluster.isRunning(id) && id !== leader()) as never);
+  await cluster.advance(70_000);
+  const [first = 0] = calls;
+  assert.equal(
+    calls.map((at) => Math.round((at - first) / 10_000) * 10),
+    [0, 60, 70],
+  );
 });
 
 test('silences have versions, and are deleted when they are over', async () => {

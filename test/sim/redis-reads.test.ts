@@ -4,10 +4,10 @@ import { test } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
-import type { vedette } from '../../src/core/proto.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit } from '../support/scenes.ts';
+import { allReady, answerOf, commit, startSubscriber } from '../support/scenes.ts';
 
 const MINUTE = 60_000;
 const NOW = Date.UTC(2026, 11, 17, 12, 30);
@@ -183,6 +183,46 @@ test('a second that arrives in many records is one row without NaN and markers, 
   const m = Object.fromEntries(Object.entries(expected).sort(([a], [b]) => (a < b ? -1 : 1)));
   assert.equal(row, JSON.stringify({ t: [time, time + 1], m }));
   assert.equal(Object.keys(JSON.parse(described ?? '')).length, 3_000);
+});
+
+test('subscribers hear once when the storage of each broker is degraded, and when it is ready again', async () => {
+  const { world, redis } = await open({ brokers: 3 });
+  const { events } = startSubscriber(world, vedette.v1.Delivery.LATEST);
+  const failFor = async (ms: number) => {
+    redis.failure = new Error('no answer');
+    await world.advance(ms);
+    redis.failure = null;
+    await world.advance(12_000);
+    return events.filter((message) => message.startsWith('the storage')).sort();
+  };
+  assert.deepEqual(await failFor(500), []);
+  assert.deepEqual(
+    await failFor(6_000),
+    world.ids.flatMap((id) => [
+      `the storage of ${id} is degraded: Redis: no answer`,
+      `the storage of ${id} is ready again`,
+    ]),
+  );
+});
+
+test('if Redis keeps answering reads too late, the alert timeouts fires', async () => {
+  const { world, redis } = await open({ ownRows: true });
+  redis.delayMs = 1_000;
+  const firing = () =>
+    world
+      .broker(world.ids[0] as BrokerId)
+      .alerts.list()
+      .alerts.filter(({ state }) => state === 'firing');
+  for (let round = 0; round < 6; round++) {
+    await answerOf(world, 'the hosts', clientOf(world).listHosts({ consistency: vedette.v1.Consistency.EVENTUAL }));
+    await world.advance(20_000);
+  }
+  assert.deepEqual(
+    firing()
+      .map(({ rule }) => rule)
+      .filter((rule) => rule !== 'redis-away'),
+    ['timeouts'],
+  );
 });
 
 test.run();

@@ -307,7 +307,7 @@ test('events follow from which brokers the leader can reach, and are part of the
   assert.deepEqual(eventsOf(state), expected, 'a broker that was removed is not back');
   const restored = createControlState(state.encode());
   assert.deepEqual(eventsOf(restored), expected);
-  assert.deepEqual(restored.events.observed, { leader: 'b', away: [], led: [] });
+  assert.deepEqual(restored.events.observed, { leader: 'b', away: [], led: [], degraded: [] });
 });
 
 test.run();

@@ -221,6 +221,7 @@ test('hellos, refusals, requests, responses and host heartbeats are the same aft
         lostForwarder: true,
         isAnnouncing: false,
         doubtsClock: true,
+        storageProblem: 'Redis is catching up',
       },
     },
     { kind: 'duplicates', hosts: [{ host: 'h' as HostId, agents: [{ agent: 'a', address: '10.0.0.1:5' }] }] },

@@ -2,9 +2,9 @@
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
 import { builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
-import { type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
 import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { DEFAULT_SEVERITY, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
 import { storedRule } from '../../core/alerts/stored-rule.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
@@ -22,6 +22,7 @@ import type { Alerts, RuleAnswer } from './alerts.ts';
 import { createAlertDocuments } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
+import { createHeartbeats } from './heartbeats.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
@@ -62,7 +63,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
 
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
-  const send = createSender(ports.send);
+  const send = createSender(ports.send, clock);
   const { state } = control;
   const stored = createStoredDocuments({ state, change, caughtUp, warn });
   const { put, remove } = stored;
@@ -78,8 +79,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     clocks: () => ports.trouble(),
     others: ports.others,
     slackMs: ports.slackMs,
-    receivers: documents.receivers,
-    outcomes: () => notifier.outcomes,
+    receivers: documents.allReceivers,
+    outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
   });
   const names = createKnownNames(readings.names, clock);
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
@@ -120,6 +121,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     send,
     random: ports.random,
   });
+  const heartbeats = createHeartbeats({ ...common, receivers: documents.allReceivers, send });
 
   const hasLeader = () => control.raft.status.leader !== null;
   const alarmPorts = { hasLowestId: ports.hasLowestId, silences, receivers: documents.receivers, send, clock, warn };
@@ -213,18 +215,19 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     },
     async testReceiver(name) {
       await caughtUp();
-      const receiver = documents.receivers().get(name);
+      const receiver = documents.allReceivers().get(name);
       if (receiver === undefined) throw missingDocument('receiver', name);
       const now = clock.now();
       const text = `This is a test of the receiver ${name}. Nothing is wrong.`;
       const alert: NotifiedAlert = {
         id: `test/${name}/${now}`,
         rule: TEST_RULE,
-        subject: 'cluster',
+        ...ABOUT_CLUSTER,
+        severity: DEFAULT_SEVERITY,
+        severityLabel: DEFAULT_SEVERITY,
         value: 0,
         text,
         why: '',
-        labels: {},
         firedMs: now,
         endedMs: null,
       };
@@ -244,6 +247,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     stop() {
       evaluator.stop();
       notifier.stop();
+      heartbeats.stop();
       silenceStore.stop();
       for (const alarm of alarms) alarm.stop();
     },

@@ -9,7 +9,10 @@ export interface AlertDocuments {
   /** Includes built-in rules that are not replaced. */
   rules(): ReadonlyMap<string, Rule>;
   silences(): ReadonlyMap<string, Silence>;
+  /** The receivers of alerts. */
   receivers(): ReadonlyMap<string, Receiver>;
+  /** Includes those of heartbeats, which get no alerts. */
+  allReceivers(): ReadonlyMap<string, Receiver>;
 }
 
 /** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
@@ -25,6 +28,7 @@ export function createAlertDocuments(
   const storedRules = parsed('rule', parseStoredRule);
   let before: readonly unknown[] = [];
   let all = builtInRules;
+  const allReceivers = parsed('receiver', (_, written) => parseReceiver(written));
   return {
     rules() {
       const [builtIn, stored] = [hasNewFormats() ? builtInRules : builtInByHost, storedRules()];
@@ -33,6 +37,7 @@ export function createAlertDocuments(
       return all;
     },
     silences: parsed('silence', (_, written) => parseSilence(written, null)),
-    receivers: parsed('receiver', (_, written) => parseReceiver(written)),
+    receivers: () => new Map([...allReceivers()].filter(([, { kind }]) => kind !== 'heartbeat')),
+    allReceivers,
   };
 }

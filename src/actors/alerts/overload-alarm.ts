@@ -5,7 +5,7 @@
 import { type AgreedAlert, alertKey, type AlertLog } from '../../core/alerts/alert-log.ts';
 import { builtInRules, OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import { isSentTo, type Rule } from '../../core/alerts/rule.ts';
+import { DEFAULT_SEVERITY, isSentTo, type Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { ClusterTrouble } from './excuses.ts';
@@ -60,6 +60,7 @@ export function createOverloadAlarm(ports: OverloadAlarmPorts): OverloadAlarm {
       rule: OVERLOAD_RULE,
       text: message,
       why,
+      severity: () => ports.rules().get(OVERLOAD_RULE)?.severity ?? DEFAULT_SEVERITY,
       isSeen: isBreached,
       isConfirmed: async (hasFired) => hasFired || isUntold(),
       recordedBeganMs: () => recorded()?.beganMs,

@@ -1,6 +1,11 @@
 // Lists, stores and deletes receivers. Answers hide the secrets of a receiver, so a change need not repeat them.
-import { maskedUrl, parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
-import { ROUTING_FIELDS } from '../../core/alerts/routing.ts';
+import {
+  maskedUrl,
+  newFieldOf,
+  parseReceiver,
+  type Receiver,
+  warningsAboutReceiver,
+} from '../../core/alerts/receiver.ts';
 import { checkName, type RuleJson } from '../../core/alerts/rule.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
@@ -29,21 +34,24 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
   }
 
   function answerOf(name: string, receiver: Receiver, version: number): ReceiverAnswer {
-    const { kind, url, dashboard, match, after, repeat } = receiver;
+    const { kind, url, dashboard, proxy, match, after, repeat } = receiver;
     return {
       ...{ name, version, kind, url: maskedUrl(url), dashboard },
+      ...(proxy !== undefined && { proxy: maskedUrl(proxy) }),
       ...(match !== undefined && { match }),
       ...(after !== undefined && { after }),
       ...(repeat !== undefined && { repeat }),
-      warnings: warningsAbout(receiver),
+      warnings: [...warningsAboutReceiver(receiver), ...warningsAbout(receiver)],
     };
   }
 
   /** @param isEdit true if the caller has read the receiver. Then a new URL on the same server keeps the other secrets. */
   function withHidden(name: string, written: RuleJson, isEdit: boolean): RuleJson {
-    const before = documents.receivers().get(name);
+    const before = documents.allReceivers().get(name);
     if (before === undefined) return written;
-    const { url = maskedUrl(before.url), warnings: _, ...rest } = written;
+    const { url = maskedUrl(before.url), warnings: _, ...given } = written;
+    const keepsProxy = before.proxy !== undefined && given['proxy'] === maskedUrl(before.proxy);
+    const rest = keepsProxy ? { ...given, proxy: before.proxy } : given;
     const { kind, dashboard: _dashboard, match: _match, after: _after, repeat: _repeat, ...hidden } = before;
     if (url === maskedUrl(before.url)) return { ...hidden, kind, ...rest };
     const isSameServer = typeof url === 'string' && URL.canParse(url) && maskedUrl(url) === maskedUrl(before.url);
@@ -51,12 +59,13 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
   }
 
   return {
-    receivers: () => [...documents.receivers()].map(([name, receiver]) => answerOf(name, receiver, versionOf(name))),
+    receivers: () => [...documents.allReceivers()].map(([name, receiver]) => answerOf(name, receiver, versionOf(name))),
     async putReceiver(name, written, version) {
       await ports.caughtUp();
       const receiver = parseReceiver(withHidden(name, written, version !== undefined));
-      const newField = ROUTING_FIELDS.find((field) => field in receiver);
-      if (newField !== undefined && !ports.hasNewFormats()) throw needsNewFormats(newField);
+      const newField = newFieldOf(receiver);
+      if (newField !== undefined && !ports.hasNewFormats())
+        throw needsNewFormats(newField, newField === 'kind' ? `the kind ${receiver.kind}` : newField);
       return answerOf(
         name,
         receiver,

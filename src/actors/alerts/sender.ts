@@ -1,9 +1,18 @@
-// Sends alerts to a receiver, and says what came of it.
-import { type NotifiedAlert, payloadOf } from '../../core/alerts/payloads.ts';
+// Sends alerts to a receiver, in as many requests as it takes, and says what came of it.
+//
+// Invariants
+//   1. An alert that a service refuses costs only itself. A refused message is split in halves, until the others have arrived.
+//   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
+//   3. No request is made while the service has asked to wait.
+import type { Failure } from '../../core/alerts/messages/answers.ts';
+import { payloadOf, takesSingleAlerts } from '../../core/alerts/messages/payloads.ts';
+import { type NotifiedAlert, oldestFirst } from '../../core/alerts/payloads.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
-import { PartlyRefused, type SendMessage } from './send-message.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { NotSent, type SendMessage } from './send-message.ts';
 
 /** A reason never contains a secret of the receiver. */
 export type Outcome =
@@ -16,14 +25,152 @@ export type Outcome =
 /** Takes any number of alerts, and never rejects. It makes as many requests as the service needs. */
 export type SendAlerts = (receiver: Receiver, alerts: readonly NotifiedAlert[]) => Promise<Outcome>;
 
-export function createSender(send: SendMessage): SendAlerts {
-  return async (receiver, alerts) => {
+/** What became of an alert in an attempt whose outcome was `retry`. */
+interface Progress {
+  /** The recipients of an e-mail that do not have it yet. Empty if nothing is left to do. */
+  readonly owed: readonly string[];
+  /** The reason, if it was refused for good. */
+  readonly refusal: string | null;
+  usedAt: Millis;
+}
+
+/** What is known about one version of a receiver. */
+interface Memory {
+  readonly progress: Map<string, Progress>;
+  pause: { readonly until: Millis; readonly reason: string } | null;
+  /** The time since which the mail server has put off some recipient. */
+  deferredSince: Millis | null;
+  /** The alert that was last sent alone, to tell a fault of the receiver from one of a message. */
+  probed: string;
+}
+
+interface Part {
+  readonly alerts: readonly NotifiedAlert[];
+  /** Empty for all. */
+  readonly recipients: readonly string[];
+}
+
+const { retryBaseMs, retryAfterMaxMs, refusalsMax, deferredMaxMs, deferredRetryMaxMs } = limits.alerts;
+
+const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series }: NotifiedAlert): string =>
+  `${id} ${endedMs} ${lastSentMs} ${acknowledged?.atMs} ${series?.join()}`;
+
+export function createSender(send: SendMessage, clock: Clock): SendAlerts {
+  const memories = new WeakMap<Receiver, Memory>();
+
+  function memoryOf(receiver: Receiver): Memory {
+    const memory = memories.get(receiver) ?? { progress: new Map(), pause: null, deferredSince: null, probed: '' };
+    memories.set(receiver, memory);
+    for (const [key, { usedAt }] of memory.progress)
+      if (clock.monotonic() - usedAt > 2 * retryAfterMaxMs) memory.progress.delete(key);
+    return memory;
+  }
+
+  /** Resolves to null if the message has arrived. */
+  async function request(receiver: Receiver, { alerts, recipients }: Part): Promise<NotSent | null> {
     try {
-      await send(receiver, payloadOf(receiver, alerts));
-      return { type: 'sent' };
+      await send(receiver, {
+        ...payloadOf(receiver, alerts, clock.now()),
+        ...(recipients.length > 0 && { recipients }),
+      });
+      return null;
     } catch (error) {
-      const reason = describeError(error);
-      return error instanceof PartlyRefused ? { type: 'refused', reason } : { type: 'retry', reason, afterMs: null };
+      if (error instanceof NotSent) return error;
+      return new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
     }
+  }
+
+  function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory): Part[] {
+    // A heartbeat has no alerts.
+    if (alerts.length === 0) return [{ alerts, recipients: [] }];
+    const parts = new Map<string, { alerts: NotifiedAlert[]; recipients: readonly string[] }>();
+    for (const alert of oldestFirst(alerts)) {
+      const known = progress.get(keyOf(alert));
+      if (known !== undefined) known.usedAt = clock.monotonic();
+      if (known?.owed.length === 0) continue;
+      const recipients = known?.owed ?? [];
+      const key = takesSingleAlerts(receiver) ? keyOf(alert) : recipients.join();
+      const part = parts.get(key) ?? { alerts: [], recipients };
+      parts.set(key, part);
+      part.alerts.push(alert);
+    }
+    return [...parts.values()];
+  }
+
+  function retry(memory: Memory, { reason, afterMs }: Failure): Outcome {
+    if (afterMs === null) return { type: 'retry', reason, afterMs };
+    const waitMs = Math.min(Math.max(afterMs, retryBaseMs), retryAfterMaxMs);
+    memory.pause = { until: clock.monotonic() + waitMs, reason };
+    return { type: 'retry', reason, afterMs: waitMs };
+  }
+
+  return async (receiver, alerts) => {
+    const memory = memoryOf(receiver);
+    const { progress, pause } = memory;
+    if (pause !== null && clock.monotonic() < pause.until)
+      return { type: 'retry', reason: pause.reason, afterMs: pause.until - clock.monotonic() };
+
+    function note(part: Part, refusal: string | null, owed: readonly string[] = []): void {
+      for (const alert of part.alerts) progress.set(keyOf(alert), { owed, refusal, usedAt: clock.monotonic() });
+    }
+
+    const queue = partsOf(receiver, alerts, memory);
+    const newest = queue.at(-1)?.alerts.at(-1);
+    /** True once a probe has shown that the receiver is in order. */
+    let works = false;
+    let refusals = 0;
+    let later: Outcome | null = null;
+    let lastRefusal: string | null = null;
+
+    /** A firewall or a filter for words may refuse one text in the same way as a wrong key. Then another alert still passes. */
+    async function takesOthers(failed: Part): Promise<boolean> {
+      const isAlone = failed.alerts.length === 1 && queue.length === 0;
+      if (newest === undefined || isAlone || memory.probed === keyOf(newest)) return false;
+      memory.probed = keyOf(newest);
+      const probe = { alerts: [newest], recipients: (queue.at(-1) ?? failed).recipients };
+      const error = await request(receiver, probe);
+      if (error !== null) return false;
+      note(probe, null);
+      return true;
+    }
+
+    for (let part = queue.shift(); part !== undefined; part = queue.shift()) {
+      const error = await request(receiver, part);
+      if (error === null) {
+        note(part, null);
+        continue;
+      }
+      const { failure, deferred } = error;
+      if (deferred !== null) {
+        const forMs = clock.monotonic() - (memory.deferredSince ?? clock.monotonic());
+        if (deferred.length > 0) memory.deferredSince ??= clock.monotonic();
+        const isOver = deferred.length === 0 || forMs >= deferredMaxMs;
+        note(part, isOver ? failure.reason : null, isOver ? [] : deferred);
+        // The wait stays short, because new alerts for the other recipients wait, too.
+        const afterMs = Math.min(Math.max(forMs, retryBaseMs), deferredRetryMaxMs);
+        if (!isOver) later = { type: 'retry', reason: failure.reason, afterMs };
+        continue;
+      }
+      if (failure.fault === 'passing' || (failure.fault === 'receiver' && failure.afterMs !== null))
+        return retry(memory, failure);
+      if (failure.fault === 'receiver' && !works) {
+        works = await takesOthers(part);
+        if (!works) return retry(memory, failure);
+        queue.splice(0, queue.length, ...partsOf(receiver, alerts, memory));
+        continue;
+      }
+      lastRefusal = failure.reason;
+      const half = Math.floor(part.alerts.length / 2);
+      if (half === 0 || ++refusals > refusalsMax) note(part, failure.reason);
+      else queue.unshift({ ...part, alerts: part.alerts.slice(0, half) }, { ...part, alerts: part.alerts.slice(half) });
+    }
+    if (later !== null) return later;
+
+    const reasons = alerts.length === 0 ? [lastRefusal] : alerts.map((alert) => progress.get(keyOf(alert))?.refusal);
+    for (const alert of alerts) progress.delete(keyOf(alert));
+    const reason = reasons.find((one) => typeof one === 'string');
+    if (reason !== undefined) return { type: 'refused', reason };
+    memory.deferredSince = null;
+    return { type: 'sent' };
   };
 }

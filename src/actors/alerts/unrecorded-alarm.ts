@@ -1,8 +1,9 @@
 // Notifies people of a problem that keeps the cluster from recording alerts, such as the loss of the quorum. So this alert works
 // differently: of the brokers that still reach each other, the one with the lowest id sends it, and keeps its state in memory. If they are
 // split, each part sends one.
-import { lateText, type NotifiedAlert } from '../../core/alerts/payloads.ts';
+import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/payloads.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { routeOf } from '../../core/alerts/routing.ts';
 import { ofCluster } from '../../core/alerts/selection.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -16,6 +17,7 @@ export interface UnrecordedProblem {
   readonly rule: string;
   readonly text: string;
   readonly why: string;
+  readonly severity?: () => string;
   /** True while this broker sees the problem. */
   readonly isSeen: () => boolean;
   /** Called before people are notified. Resolves to false if the cluster can still record alerts. */
@@ -34,11 +36,11 @@ export interface UnrecordedAlarmPorts {
   readonly warn: (message: string) => void;
 }
 
-const { unrecordedMs } = limits.alerts;
+const { unrecordedMs, resendMs } = limits.alerts;
 const CHECK_EVERY_MS = 5_000;
 
 export function createUnrecordedAlarm(
-  { rule, text, why, isSeen, isConfirmed, recordedBeganMs }: UnrecordedProblem,
+  { rule, text, why, severity = () => 'critical', isSeen, isConfirmed, recordedBeganMs }: UnrecordedProblem,
   ports: UnrecordedAlarmPorts,
 ): { hasFired(): boolean; stop(): void } {
   const { clock, warn } = ports;
@@ -51,13 +53,18 @@ export function createUnrecordedAlarm(
   /** The next message for each receiver. It stays here until it has arrived. */
   const unsent = new Map<string, { readonly alert: NotifiedAlert; hasFailed: boolean }>();
   const sending = new Set<string>();
+  /** The receivers that have heard that it fires. */
+  const reached = new Set<string>();
+  /** Alertmanager ends an alert that is not sent again. */
+  let resendAt: Millis = 0;
   let isChecking = false;
   let stopped = false;
 
   function enqueue(name: string, endedMs: Millis | null): void {
-    const isLate = endedMs !== null && unsent.has(name);
+    const isLate = endedMs !== null && !reached.has(name);
     const alert: NotifiedAlert = {
-      ...{ id: `${rule}/cluster/${firedMs}`, rule, subject: 'cluster', value: 1, why, labels: {} },
+      ...{ id: `${rule}/cluster/${firedMs}`, rule, severity: severity(), value: 1, why, ...ABOUT_CLUSTER },
+      severityLabel: severity(),
       ...{ text: isLate ? lateText(text, endedMs - firedMs) : text, firedMs, endedMs },
     };
     unsent.set(name, { alert, hasFailed: false });
@@ -74,12 +81,21 @@ export function createUnrecordedAlarm(
       message.hasFailed = true;
       if (outcome.type === 'retry') return;
     }
+    if (notified.has(name) && message.alert.endedMs === null) reached.add(name);
     if (unsent.get(name) === message) unsent.delete(name);
+  }
+
+  /** If `match` leaves nobody to tell, everybody is told. Nobody can acknowledge the alert, so `after` only delays it. */
+  function chosen(lastedMs: Millis): [string, Receiver][] {
+    const all = [...ports.receivers()];
+    const matching = all.filter(([, receiver]) => routeOf(receiver).matches(ofCluster(rule, severity())));
+    return (matching.length > 0 ? matching : all).filter(([, receiver]) => routeOf(receiver).afterMs <= lastedMs);
   }
 
   function end(): void {
     for (const name of notified) enqueue(name, clock.now());
     notified.clear();
+    reached.clear();
   }
 
   async function check(): Promise<void> {
@@ -89,12 +105,15 @@ export function createUnrecordedAlarm(
       return;
     }
     seenSince ??= clock.monotonic();
-    if (clock.monotonic() - seenSince < unrecordedMs || !ports.hasLowestId()) return;
+    const lastedMs = clock.monotonic() - seenSince - unrecordedMs;
+    if (lastedMs < 0 || !ports.hasLowestId()) return;
     if (!(await isConfirmed(notified.size > 0))) return end();
-    if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, 'critical'))) return;
+    if (!isSeen() || silencer(ports.silences(), clock.now())(ofCluster(rule, severity()))) return;
     if (notified.size === 0) firedMs = recordedBeganMs?.() ?? clock.now();
-    for (const name of ports.receivers().keys()) {
-      if (!notified.has(name)) enqueue(name, null);
+    const isResent = clock.monotonic() >= resendAt;
+    if (isResent) resendAt = clock.monotonic() + resendMs;
+    for (const [name, { kind }] of chosen(lastedMs)) {
+      if (!notified.has(name) || (isResent && kind === 'alertmanager')) enqueue(name, null);
       notified.add(name);
     }
   }

@@ -135,6 +135,15 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
     ['vedette_acked_rows_total', 'counter', 'Rows acknowledged to agents.', figures.ackedRows],
     ['vedette_queries_total', 'counter', 'Queries of clients.', broker.durations.queries.count],
     ['vedette_queries_failed_total', 'counter', 'Queries of clients that failed.', figures.queriesFailed],
+    [
+      'vedette_failed_operations_total',
+      'counter',
+      'Queries of clients and commands to Redis that timed out or failed.',
+      [
+        [{ operation: 'query' }, figures.queriesFailed],
+        [{ operation: 'redis' }, broker.storage()?.failedCommands ?? 0],
+      ],
+    ],
     ...remoteWriteMetrics(broker),
     ...storageMetrics(broker),
   ];

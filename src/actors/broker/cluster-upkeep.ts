@@ -3,7 +3,7 @@ import type { BehaviorSubject } from 'rxjs';
 import type { ClusterId } from '../../core/ids.ts';
 import type { Stops } from '../../streams/stops.ts';
 import { followClusterId } from '../control/cluster-id.ts';
-import { createClusterWatch } from '../control/cluster-watch.ts';
+import { type ClusterWatchPorts, createClusterWatch } from '../control/cluster-watch.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import { watchFounding } from '../control/founding.ts';
 import { checkFounding } from '../control/founding-settings.ts';
@@ -19,7 +19,7 @@ import { createShardMover } from '../shard/placement/shard-mover.ts';
 import type { BrokerPorts } from './broker.ts';
 import type { Directory } from '../shard/directory.ts';
 
-export interface ClusterUpkeepPorts {
+export interface ClusterUpkeepPorts extends Pick<ClusterWatchPorts, 'storageProblems'> {
   readonly broker: BrokerPorts;
   readonly stops: Stops;
   readonly control: ControlGroup;
@@ -52,7 +52,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     holdsReplicas: (member) => leads.mayHold(member, founding.shards),
   });
   stops.add(keeper);
-  stops.add(createClusterWatch({ ...common, directory }));
+  stops.add(createClusterWatch({ ...common, directory, storageProblems: ports.storageProblems }));
   const foundingWatch = watchFounding({
     self: id,
     founders: checkFounding(founding),

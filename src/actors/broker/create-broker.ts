@@ -251,6 +251,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     sessions: () => ingest.trouble,
     isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
     doubtsClock: () => clock.hasWarned(),
+    storageProblem: () => storage.status().reason,
     heartbeatMs: () => control.config['agents.heartbeatMs'],
     clock,
     inspector,
@@ -331,6 +332,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     cluster,
     fail,
     left: () => hasLeft.next(),
+    storageProblems: () => overload.storageProblems(),
   });
   stops.add(consume(merge(control.changes, leads.changes), () => shards.update()));
   const spread = stops.add(createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock }));

@@ -21,11 +21,14 @@ export function measureQueries(
   const durations = createHistogram();
   let failed = 0;
 
-  async function measured<T>(query: Promise<T>, context?: CallContext): Promise<T> {
+  /** @param isFailure for calls that return their errors as answers. */
+  async function measured<T>(query: Promise<T>, context?: CallContext, isFailure?: (answer: T) => boolean): Promise<T> {
     if (context?.forwarded === true) return query;
     const startedAt = clock.monotonic();
     try {
-      return await query;
+      const answer = await query;
+      if (isFailure?.(answer) === true) failed++;
+      return answer;
     } catch (error) {
       if (!(error instanceof VedetteError && CLIENT_ERRORS.has(error.code))) failed++;
       throw error;
@@ -41,7 +44,8 @@ export function measureQueries(
       batchGetMetrics: (request, context) => measured(service.batchGetMetrics(request, context), context),
       aggregate: (request, signal) => measured(service.aggregate(request, signal)),
       topK: (request, signal) => measured(service.topK(request, signal)),
-      prometheus: (request, context) => measured(service.prometheus(request, context), context),
+      prometheus: (request, context) =>
+        measured(service.prometheus(request, context), context, ({ status }) => (status ?? 0) >= 500),
       listHosts: (request, context) => measured(service.listHosts(request, context), context),
     },
     queries: {

@@ -26,6 +26,8 @@ import type { Peers } from '../peers/peers.ts';
 export interface OverloadWatch {
   lostTime(): LostTime;
   trouble(): ClusterTrouble;
+  /** For each broker that was heard lately, why its storage is degraded; '' if it is ready. */
+  storageProblems(): ReadonlyMap<BrokerId, string>;
   /** The longest time that a request which is handled now may have waited for this broker. */
   recentWaitMs(): Millis;
   stop(): void;
@@ -40,6 +42,7 @@ export interface OverloadWatchPorts {
   readonly isAnnouncing: () => boolean;
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
   readonly doubtsClock: () => boolean;
+  readonly storageProblem: () => string;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly clock: Clock;
@@ -123,6 +126,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       lostForwarder: at - lostAt < reconnectMs,
       isAnnouncing: ports.isAnnouncing(),
       doubtsClock: ports.doubtsClock(),
+      storageProblem: ports.storageProblem(),
     };
   }
 
@@ -234,6 +238,8 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
         deafAt: deaf.end,
       };
     },
+    storageProblems: () =>
+      new Map([...reports(clock.monotonic())].map(([id, report]) => [id, report?.storageProblem ?? ''])),
     recentWaitMs,
     stop() {
       probeTimer.cancel();

@@ -37,6 +37,8 @@ export function createStatusLog({ self, events, clock, say, warn }: StatusLogPor
       lastIndex = Math.max(lastIndex, index);
       // After a start, the events of the past are applied again.
       if (atMs < startedMs) continue;
+      // Each broker logs the state of its own storage.
+      if (kind === 'storage') continue;
       const isBad = state === 'down' || state === 'firing';
       (isBad ? warn : say)(kind === 'alert' ? `alert: ${message}` : message);
     }

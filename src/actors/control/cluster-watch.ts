@@ -1,8 +1,13 @@
-// Reports which brokers can be reached, and who leads the cluster and its shards (core/control/cluster-events.ts). Only the leader of the
-// control group reports. It reports a lost broker, or new leaders of shards, only when that has lasted for a moment. If a broker cannot be
-// reached for a longer time, the leader has its replicas rebuilt on others.
+// Reports which brokers can be reached, whose storage is degraded, and who leads the cluster and its shards (core/control/cluster-events.ts).
+// Only the leader of the control group reports. It reports a change only when that has lasted for a moment. If a broker cannot be reached for
+// a longer time, the leader has its replicas rebuilt on others.
 import { merge } from 'rxjs';
-import { leadersOf, observationToProto, type ShardsLed } from '../../core/control/cluster-events.ts';
+import {
+  type DegradedStorage,
+  leadersOf,
+  observationToProto,
+  type ShardsLed,
+} from '../../core/control/cluster-events.ts';
 import type { AgreedBroker } from '../../core/control/agreed-members.ts';
 import { type ControlChange, encodeControlEntry } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
@@ -17,23 +22,30 @@ import type { ControlGroup } from './control-group.ts';
 
 export interface ClusterWatchPorts {
   readonly self: BrokerId;
-  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'config' | 'propose'>;
+  readonly control: Pick<ControlGroup, 'raft' | 'state' | 'config' | 'propose' | 'features'>;
   readonly peers: Pick<Peers, 'views' | 'changes'>;
   readonly directory: Pick<Directory, 'shardCount' | 'leaderOf' | 'slackMs'>;
+  /** For each broker that was heard lately, why its storage is degraded; '' if it is ready. */
+  readonly storageProblems: () => ReadonlyMap<BrokerId, string>;
   readonly clock: Clock;
 }
 
 /** Many shards may get new leaders at about the same time. They are reported together. */
 const LED_SETTLED_MS: Millis = 1_000;
+/** A broker that starts, or opens a new connection to Redis, is degraded for a moment. */
+const STORAGE_SETTLED_MS: Millis = 2_000;
 const { watchEveryMs, awayAfterMs, keeperStepMs } = limits.control;
 
-export function createClusterWatch({ self, control, peers, directory, clock }: ClusterWatchPorts): { stop(): void } {
+export function createClusterWatch(ports: ClusterWatchPorts): { stop(): void } {
+  const { self, control, peers, directory, clock } = ports;
   const { raft, state } = control;
   /** The time at which each missing broker was lost. */
   const unlinkedSince = new Map<BrokerId, Millis>();
   let isBusy = false;
   /** The leaders of the shards as last seen, in JSON, and since when they are unchanged. */
   let led = { text: '', since: 0 };
+  /** For each broker, the time since which its storage is not in the recorded state. */
+  let storageDiffers = new Map<BrokerId, Millis>();
 
   function noteLinks(): void {
     const unlinked = peers.views.filter(({ id }, _, views) => !isLinked(views, id)).map(({ id }) => id);
@@ -74,13 +86,30 @@ export function createClusterWatch({ self, control, peers, directory, clock }: C
     return text === JSON.stringify(before) || clock.monotonic() - led.since < LED_SETTLED_MS ? before : current;
   }
 
+  /** Returns `before` until the storage of a broker has been in another state for a moment. A broker that is not heard keeps its state. */
+  function degradedStorage(before: readonly DegradedStorage[]): readonly DegradedStorage[] {
+    if (!control.features.has('alerts')) return before;
+    const now = clock.monotonic();
+    const differing = [...ports.storageProblems()].filter(
+      ([id, reason]) => state.brokers.has(id) && (reason !== '') !== before.some(({ broker }) => broker === id),
+    );
+    storageDiffers = new Map(differing.map(([id]) => [id, storageDiffers.get(id) ?? now]));
+    const settled = new Map(differing.filter(([id]) => now - (storageDiffers.get(id) ?? now) >= STORAGE_SETTLED_MS));
+    const kept = before.filter(({ broker }) => state.brokers.has(broker) && !settled.has(broker));
+    if (settled.size === 0 && kept.length === before.length) return before;
+    const added = [...settled].flatMap(([broker, reason]) => (reason === '' ? [] : [{ broker, reason }]));
+    return [...kept, ...added].sort((a, b) => (a.broker < b.broker ? -1 : 1));
+  }
+
   function nextChange(): ControlChange | null {
     const away = [...state.brokers.keys()].filter(isAway).sort();
     const { observed } = state.events;
     const before = observed?.led ?? [];
     const ledNow = shardsLed(before);
-    if (observed?.leader !== self || observed.away.join() !== away.join() || ledNow !== before)
-      return { observed: observationToProto({ leader: self, away, led: ledNow }) };
+    const degraded = degradedStorage(observed?.degraded ?? []);
+    const isSame = observed?.away.join() === away.join() && ledNow === before && degraded === observed.degraded;
+    if (observed?.leader !== self || !isSame)
+      return { observed: observationToProto({ leader: self, away, led: ledNow, degraded }) };
     const changed = [...state.brokers.values()].find((broker) => shouldReplace(broker) !== broker.replaced);
     if (changed === undefined) return null;
     return { brokerReplaced: { brokerId: changed.id, replaced: !changed.replaced } };
@@ -88,6 +117,7 @@ export function createClusterWatch({ self, control, peers, directory, clock }: C
 
   function reportChanges(): void {
     noteLinks();
+    if (!raft.status.serving) storageDiffers.clear();
     if (isBusy || !raft.status.serving || state.cluster === null) return;
     const change = nextChange();
     if (change === null) return;

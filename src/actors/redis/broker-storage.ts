@@ -28,6 +28,8 @@ export interface StorageFigures {
   /** The connections to the primary, and to the replicas if there are any. */
   readonly pools: Readonly<Record<'primary' | 'replica', PoolFigures | null>>;
   readonly rowsWritten: number;
+  /** Commands that failed, and reads that were answered too late to be used. */
+  readonly failedCommands: number;
   /** The age of the oldest log entry that is not written yet; 0 if all are. */
   readonly lagMs: number;
   /** The memory usage of Redis as a fraction of its limit; NaN if it is not known. */
@@ -85,15 +87,18 @@ export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
     reportedProblem = current;
   });
 
+  const reads = read === 'local' ? null : createRedisReads({ self: directory.self, redis, writers, clock });
+
   return {
     status: () => ({ ...statusOf('redis', problem()), url }),
     figures: () => ({
       pools: { primary: primary.figures, replica: replicas?.figures ?? null },
       rowsWritten: writers.rows(),
+      failedCommands: primary.figures.errors + (replicas?.figures.errors ?? 0) + (reads?.lateReads() ?? 0),
       lagMs: writers.lagMs(),
       memoryShare: redis.memory.share,
     }),
-    reads: read === 'local' ? null : createRedisReads({ self: directory.self, redis, writers, clock }),
+    reads,
     stop() {
       reportTimer.cancel();
       writers.stop();

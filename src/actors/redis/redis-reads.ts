@@ -22,6 +22,8 @@ export interface CopiedRows extends WindowRead {
 export interface RedisReads {
   /** Earlier rows have expired, or are about to. */
   keptFromMs(): Millis;
+  /** The number of reads that Redis answered only after their timeout. */
+  lateReads(): number;
   /**
    * Like `HotWindow.read`, with fewer rows at once. On the leader of the shard, it includes everything applied before the call. Null also if
    * Redis has no row up to the end of the range.
@@ -60,13 +62,16 @@ const RECORD_FIELDS = ['state', 'state_since', 'labels', 'first_seen', 'last_see
 export function createRedisReads({ self, redis, writers, clock }: RedisReadsPorts): RedisReads {
   const { results, store, storage, primary } = redis;
   let resultCount = 0;
+  let lateReads = 0;
 
   /** Null after an error or a timeout. */
   function withTimeout<T>(call: (done: Done<T>) => void): Promise<T | null> {
     return new Promise((resolve) => {
+      const began = clock.monotonic();
       const timer = clock.after(readMs, () => resolve(null));
       call((error, result) => {
         timer.cancel();
+        if (error === null && clock.monotonic() - began > readMs) lateReads++;
         resolve(error === null ? result : null);
       });
     });
@@ -98,6 +103,7 @@ export function createRedisReads({ self, redis, writers, clock }: RedisReadsPort
     withTimeout<readonly number[]>((done) => store.seconds(host, from, to, limit, done));
 
   return {
+    lateReads: () => lateReads,
     keptFromMs: () => Math.ceil((clock.now() - storage.ttlMs + expiresSoonMs) / 1000) * 1000,
     results: {
       put(bytes) {

@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { isMap, isPair, isSeq, LineCounter, parseDocument } from 'yaml';
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
-import { parseReceiver } from '../../core/alerts/receiver.ts';
+import { parseReceiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import { parseRule } from '../../core/alerts/rule.ts';
 import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -81,7 +81,9 @@ export function parseRuleFile(text: string, path: string): RuleFile {
 
   function check(section: string, name: string, written: unknown): void {
     try {
-      if (section === 'receivers') parseReceiver(written);
+      if (section === 'receivers')
+        for (const warning of warningsAboutReceiver(parseReceiver(written)))
+          warnings.push(`${path}:${lineOf([section, name])}: ${name}: ${warning}`);
       else {
         const rule = parseRule(name, withBuiltIn(name, written));
         const receivers = Object.keys(sectionOf('receivers'));

@@ -69,13 +69,18 @@ export interface AgreedAlert extends Alert {
   readonly notifiedOfEnd: readonly string[];
   readonly deliveries: readonly Delivery[];
   readonly acknowledged: Acknowledgement | null;
+  /**
+   * The severity with which it fired. Alertmanager knows an alert by its labels, so this one must not change. It is missing if release 0.1.0
+   * may have sent the alert: that sent no severity, and an end a year ahead, which only a message with the same labels can undo.
+   */
+  readonly firedSeverity?: string;
 }
 
 export interface AlertLog {
   readonly active: ReadonlyMap<string, AgreedAlert>;
   /** Ended alerts that have fired, oldest first: the newest ones, and those whose end a receiver does not know yet. */
   readonly past: readonly AgreedAlert[];
-  change(index: LogIndex, alerts: readonly Alert[]): void;
+  change(index: LogIndex, alerts: readonly Alert[], hasNewFormats?: boolean): void;
   /** Records that a receiver was notified. @param fired the ids of alerts that fired. @param ended the ids of alerts that ended. */
   recordNotified(receiver: string, fired: readonly string[], ended: readonly string[], delivery?: Delivery): void;
   /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
@@ -138,7 +143,7 @@ export function createAlertLog(
     past = past.filter((alert, at) => at >= firstKept || isDue(alert)).slice(-activeMax);
   }
 
-  function changeOne(index: LogIndex, alert: Alert): void {
+  function changeOne(index: LogIndex, alert: Alert, hasNewFormats: boolean): void {
     const key = alertKey(alert);
     const before = active.get(key);
     const isSame = before?.beganMs === alert.beganMs;
@@ -149,7 +154,17 @@ export function createAlertLog(
     const firedIndex = kept?.firedIndex || (alert.firedMs > 0 ? index : 0);
     const { deliveries = [], acknowledged = null } = kept ?? {};
     const notified = kept === undefined || hasFurtherSeries(kept, alert) ? [] : kept.notified;
-    active.set(key, { ...alert, firedIndex, endedIndex: 0, notified, notifiedOfEnd: [], deliveries, acknowledged });
+    const firedSeverity = firedIndex === index && hasNewFormats ? alert.severity : kept?.firedSeverity;
+    active.set(key, {
+      ...alert,
+      ...(firedSeverity !== undefined && { firedSeverity }),
+      firedIndex,
+      endedIndex: 0,
+      notified,
+      notifiedOfEnd: [],
+      deliveries,
+      acknowledged,
+    });
   }
 
   return {
@@ -157,8 +172,8 @@ export function createAlertLog(
     get past() {
       return past;
     },
-    change(index, alerts) {
-      for (const alert of alerts) changeOne(index, alert);
+    change(index, alerts, hasNewFormats = false) {
+      for (const alert of alerts) changeOne(index, alert, hasNewFormats);
       trimPast();
     },
     acknowledge(id, acknowledged) {
@@ -216,6 +231,7 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     subject: saved.subject ?? '',
     host: saved.severity ? (saved.host ?? '') : formerHost(saved),
     severity: saved.severity || DEFAULT_SEVERITY,
+    ...(saved.firedSeverity ? { firedSeverity: saved.firedSeverity } : {}),
     annotations: saved.annotations ?? {},
     state: (saved.state ?? 'ended') as AlertState,
     beganMs: saved.beganMs ?? 0,

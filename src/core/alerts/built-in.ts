@@ -33,6 +33,7 @@ export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
   ['shards-without-leader', MINUTE / 4],
   ['broker-cut-off', MINUTE],
   ['redis-away', MINUTE],
+  ['timeouts', MINUTE],
   ['slow-writes', 5 * MINUTE],
   ['slow-queries', 5 * MINUTE],
   ['frequent-elections', 10 * MINUTE],
@@ -173,6 +174,18 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     recover: 0.5,
     message: 'Queries to broker {host} take {value}',
     why: 'Pages load slowly. Look for a slow connection between brokers, or for a program that asks for too much.',
+  },
+  timeouts: {
+    metric: 'vedette_failed_operations_total',
+    hosts: OWN,
+    fn: 'increase',
+    window: '1m',
+    // A failover fails some queries at once. These leave the window before the alert fires.
+    for: '90s',
+    threshold: 0,
+    recover: 0,
+    message: 'Queries or Redis commands of broker {host} keep timing out or failing',
+    why: 'Pages and programs get errors instead of data. Look for a slow or lost broker, a slow Redis, or queries that ask for too much.',
   },
   'fewer-rows': {
     metric: 'vedette.cluster.rows_change',

@@ -87,7 +87,7 @@ export function createDispatch(state: DispatchState): Dispatch {
   /** @param share the part of `repeat` that must have passed for a reminder. */
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
     const { afterMs, repeatMs } = routeOf(receiver);
-    const kind: string = receiver.kind;
+    const { kind } = receiver;
     const { atMs, refusedVersion } = deliveryOf(alert, name);
     // Somebody may have repaired the receiver that refused the alert.
     const knows = alert.notified.includes(name) && [0, state.versionOf(name)].includes(refusedVersion);

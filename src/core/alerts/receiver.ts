@@ -4,6 +4,8 @@
 //   https://hooks.slack.com/services/…              Slack; likewise Discord, Teams, DingTalk, Feishu and WeCom
 //   https://api.telegram.org/botTOKEN/sendMessage?chat_id=…
 //   smtp://user:password@mail.example.com:587/?from=vedette@example.com&to=ops@example.com
+//   https://ntfy.sh/TOPIC
+//   https://events.pagerduty.com/v2/enqueue         with the integration key as `secret`
 //   http://alertmanager:9093/api/v2/alerts
 //   https://example.com/hook                        anything else gets JSON
 import { didYouMean } from '../did-you-mean.ts';
@@ -22,26 +24,37 @@ export const RECEIVER_KINDS = [
   'wecom',
   'alertmanager',
   'email',
+  'ntfy',
+  'pagerduty',
+  'heartbeat',
 ] as const;
 export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 
 export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
   readonly url: string;
-  /** The key for signing messages, if DingTalk or Feishu require it. '' for none. */
+  /** The key with which DingTalk and Feishu sign, the token of ntfy, or the integration key of PagerDuty. '' for none. */
   readonly secret: string;
   /** The address of the dashboard for browsers. Without it, messages have no links. */
   readonly dashboard: string;
+  /** The URL of an HTTP proxy, or `NO_PROXY`. Without it, the environment decides. Release 0.1.0 cannot read a receiver that has this field. */
+  readonly proxy?: string;
+  /** The certificates to trust instead of the usual ones, as PEM. Release 0.1.0 cannot read this field either. */
+  readonly ca?: string;
 }
+
+export const NO_PROXY = 'none';
 
 const HOSTS: readonly (readonly [host: RegExp, kind: ReceiverKind])[] = [
   [/^hooks\.slack(-gov)?\.com$/, 'slack'],
   [/^api\.telegram\.org$/, 'telegram'],
   [/(^|\.)discord(app)?\.com$/, 'discord'],
-  [/(\.webhook\.office\.com|\.logic\.azure\.com|\.powerplatform\.com)$/, 'teams'],
+  [/(\.webhook\.office\.com|^outlook\.office(365)?\.com|\.logic\.azure\.com|\.powerplatform\.com)$/, 'teams'],
   [/^(oapi|api)\.dingtalk\.com$/, 'dingtalk'],
   [/^open\.(feishu\.cn|larksuite\.com)$/, 'feishu'],
   [/^qyapi\.weixin\.qq\.com$/, 'wecom'],
+  [/^ntfy\.sh$/, 'ntfy'],
+  [/^events\.(eu\.)?pagerduty\.com$/, 'pagerduty'],
 ];
 
 function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
@@ -52,7 +65,11 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. The message never contains the URL, which has a secret. */
 export function parseReceiver(written: unknown): Receiver {
-  const json = checkFields(written, ['name', 'kind', 'url', 'secret', 'dashboard', ...ROUTING_FIELDS], 'receiver');
+  const json = checkFields(
+    written,
+    ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', ...ROUTING_FIELDS],
+    'receiver',
+  );
   const text = textOf(json, 'url');
   const dashboard = textOf(json, 'dashboard').replace(/\/+$/, '');
   if (dashboard !== '' && !isHttp(dashboard))
@@ -85,13 +102,90 @@ export function parseReceiver(written: unknown): Receiver {
   const needed = kind === 'email' ? ['from', 'to'] : kind === 'telegram' ? ['chat_id'] : [];
   const missing = needed.find((name) => !url.searchParams.has(name));
   if (missing !== undefined) throw invalidArgument('url', `the url of ${kind} needs ?${missing}=…`);
-  return { kind, url: text, secret: textOf(json, 'secret'), dashboard, ...parseRouting(json) };
+  const secret = textOf(json, 'secret');
+  const routing = parseRouting(json);
+  const [unused] = kind === 'heartbeat' ? Object.keys(routing) : [];
+  if (unused !== undefined)
+    throw invalidArgument(
+      unused,
+      `a heartbeat receiver gets no alerts, and is called every minute: leave out ${unused}`,
+    );
+  if (kind === 'ntfy' && url.pathname === '/')
+    throw invalidArgument('url', 'the url of ntfy needs a topic: write https://ntfy.sh/TOPIC');
+  if (kind === 'ntfy' && /[^!-~]/.test(secret))
+    throw invalidArgument('secret', 'the secret of ntfy is an access token, such as tk_…, without spaces');
+  if (kind === 'pagerduty' && routingKeyOf({ url: text, secret }) === '')
+    throw invalidArgument(
+      'secret',
+      'pagerduty needs its integration key: give it as secret, or add ?routing_key=… to the url',
+    );
+  return {
+    kind,
+    url: text,
+    secret,
+    dashboard,
+    ...routing,
+    ...parseConnection(textOf(json, 'proxy').trim(), textOf(json, 'ca').trim()),
+  };
+}
+
+function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'ca'> {
+  if (proxy !== '' && proxy !== NO_PROXY && !isProxyUrl(proxy))
+    throw invalidArgument(
+      'proxy',
+      `proxy is not the URL of an HTTP proxy: write http://USER:PASSWORD@HOST:PORT, with %25 for a %, or "${NO_PROXY}"`,
+    );
+  if (ca !== '' && !/^-----BEGIN CERTIFICATE-----\r?\n/m.test(ca))
+    throw invalidArgument(
+      'ca',
+      'ca is no certificate: give the text of the PEM file, with its line -----BEGIN CERTIFICATE-----',
+    );
+  if (ca.includes('PRIVATE KEY')) throw invalidArgument('ca', 'ca contains a private key: give only the certificate');
+  return { ...(proxy !== '' && { proxy }), ...(ca !== '' && { ca }) };
+}
+
+export function isProxyUrl(text: string): boolean {
+  if (!isHttp(text)) return false;
+  const { username, password } = new URL(text);
+  return decoded(`${username}:${password}`) !== null;
+}
+
+const NEW_KINDS: readonly ReceiverKind[] = ['ntfy', 'pagerduty', 'heartbeat'];
+
+/** The field for which the cluster needs the feature `alerts` (core/control/features.ts); undefined if release 0.1.0 can read them all. */
+export const newFieldOf = (receiver: Receiver): string | undefined =>
+  NEW_KINDS.includes(receiver.kind) ? 'kind' : ['proxy', 'ca', ...ROUTING_FIELDS].find((field) => field in receiver);
+
+/** Problems that do not keep a receiver from being stored. */
+export function warningsAboutReceiver({ kind, url }: Receiver): string[] {
+  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(new URL(url).hostname);
+  return kind === 'teams' && isConnector
+    ? [
+        'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL',
+      ]
+    : [];
+}
+
+export const routingKeyOf = ({ url, secret }: Pick<Receiver, 'url' | 'secret'>): string =>
+  secret.trim() || (new URL(url).searchParams.get('routing_key') ?? '');
+
+/** The addresses in `from` or `to`, separated by commas. In an address, a + is a +. Elsewhere it is a space, as in any URL. */
+export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
+  const values = new URLSearchParams(search.replaceAll('+', '%2B')).getAll(name);
+  const spaced = (text: string): string => text.replaceAll('+', ' ');
+  return values
+    .join()
+    .split(',')
+    .map((one) => (one.includes('<') ? one.replace(/^[^<]*/, spaced) : one.replace(/(@[^+]*)\++/g, '$1,')))
+    .join()
+    .replace(/,\+(?=[^@,]*[a-z])/gi, ',');
 }
 
 const isHttp = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
 
 /** Returns the URL without the part that gives access: `https://hooks.slack.com/…`. */
 export function maskedUrl(url: string): string {
+  if (url === NO_PROXY) return url;
   const { protocol, host } = new URL(url);
   return `${protocol}//${host}/…`;
 }
@@ -100,11 +194,12 @@ export function maskedUrl(url: string): string {
 const TOKEN_LENGTH_MIN = 8;
 
 /** Replaces the secret parts of a receiver in a text, such as the answer of a server. E-mail addresses are kept. */
-export function withoutSecrets(text: string, { kind, url, secret }: Receiver): string {
+export function withoutSecrets(text: string, { kind, url, secret, proxy = '' }: Receiver): string {
   const { username, password, pathname, search } = new URL(url);
   const path = kind === 'email' ? '' : `${pathname}${search}`.slice(1);
   const tokens = [path, ...path.split(/[/?&=]/), username].filter((part) => part.length >= TOKEN_LENGTH_MIN);
-  return [...tokens, password, secret]
+  const login = isProxyUrl(proxy) ? [new URL(proxy).password, new URL(proxy).username] : [];
+  return [...tokens, password, secret, ...login]
     .flatMap((part) => [part, decoded(part) ?? ''])
     .reduce((hidden, part) => (part === '' ? hidden : hidden.replaceAll(part, '…')), text);
 }

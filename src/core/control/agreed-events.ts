@@ -9,7 +9,7 @@ export interface AgreedEvent {
   /** The index of the entry that caused it. */
   readonly index: LogIndex;
   readonly atMs: Millis;
-  readonly kind: 'cluster' | 'alert';
+  readonly kind: 'cluster' | 'storage' | 'alert';
   readonly subject: string;
   readonly state: string;
   readonly message: string;
@@ -19,6 +19,8 @@ const WORDS: Readonly<Record<Exclude<ClusterEvent['state'], 'shards'>, string>> 
   leader: 'leads the cluster',
   down: 'does not answer',
   up: 'is back',
+  degraded: 'is degraded',
+  ready: 'is ready again',
 };
 const SHARDS_NAMED = 8;
 
@@ -47,8 +49,10 @@ function ofAlert(alert: AgreedAlert): AgreedEvent[] {
 /** Oldest first. */
 export function agreedEvents({ events, alerts }: Pick<ControlState, 'events' | 'alerts'>): AgreedEvent[] {
   const ofBrokers = events.all.map((event): AgreedEvent => {
-    const { index, atMs, broker, state } = event;
-    return { index, atMs, kind: 'cluster', subject: broker, state, message: `${broker} ${wordsOf(event)}` };
+    const { index, atMs, broker, state, reason } = event;
+    const isStorage = state === 'degraded' || state === 'ready';
+    const message = `${isStorage ? 'the storage of ' : ''}${broker} ${wordsOf(event)}${reason === '' ? '' : `: ${reason}`}`;
+    return { index, atMs, kind: isStorage ? 'storage' : 'cluster', subject: broker, state, message };
   });
   const ofAlerts = [...alerts.past, ...alerts.active.values()].flatMap(ofAlert);
   return [...ofBrokers, ...ofAlerts].sort((a, b) => a.index - b.index);

@@ -159,7 +159,7 @@ export function createControlState(
     }
     if (entry.documentChanged) return documents.change(index, entry.documentChanged);
     if (entry.alertsChanged) {
-      alerts.change(index, (entry.alertsChanged.alerts ?? []).map(alertFromProto));
+      alerts.change(index, (entry.alertsChanged.alerts ?? []).map(alertFromProto), features.has('alerts'));
       return doneResult();
     }
     if (entry.alertsNotified) {

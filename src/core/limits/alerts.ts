@@ -47,14 +47,30 @@ export const alerts = {
   textMax: 400,
   /** The number of alerts that a message names. The others are only counted. */
   namedMax: 20,
+  /** The alerts of at least this many hosts are one entry of a message, if only their hosts differ. */
+  foldedFrom: 5,
+  /** The characters of one text in a message. Most services take fewer. */
+  lineMax: 10_000,
   /** Backoff between attempts to send a message, and the timeout of one attempt. */
   retryBaseMs: 1_000,
   retryMaxMs: 5 * 60 * 1000,
   sendMs: 10_000,
+  /** The longest wait that a service can ask for. */
+  retryAfterMaxMs: 60 * 60 * 1000,
+  /** How often a refused message is split, to find the alerts that the service does not accept. */
+  refusalsMax: 16,
+  /** For how long, and at least how often, a recipient is tried again whom the mail server puts off while it accepts others. */
+  deferredMaxMs: 30 * 60 * 1000,
+  deferredRetryMaxMs: 30_000,
+  /** How often a receiver of heartbeats is called, and how soon after a failure. */
+  heartbeatMs: 60_000,
+  heartbeatRetryMs: 10_000,
   /** No notification is sent for the end of an alert that is older than this. */
   giveUpAfterMs: 24 * 60 * 60 * 1000,
   /** Alertmanager forgets its alerts when it restarts, so it gets the firing ones again at this interval. */
   resendMs: 60_000,
   /** It also gets the alerts that have ended within this time. */
   resendEndsMs: 5 * 60 * 1000,
+  /** Alertmanager ends an alert that it has not got again for this time. Prometheus uses the same. */
+  validMs: 4 * 60_000,
 } as const;

@@ -114,6 +114,7 @@ const Receiver = z.object({
   url: text.describe('The URL, with its secret part masked.'),
   dashboard: text,
   ...routing,
+  proxy: text.exactOptional().describe('The proxy, without its user and password.'),
   warnings: texts,
 });
 
@@ -122,7 +123,13 @@ const NewReceiver = z.strictObject({
   version: replaced,
   ...routing,
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
-  secret: text.exactOptional().describe('The key for signing messages, if DingTalk or Feishu require it.'),
+  secret: text
+    .exactOptional()
+    .describe('The key with which DingTalk and Feishu sign, the token of ntfy, or the integration key of PagerDuty.'),
+  proxy: text
+    .exactOptional()
+    .describe('The URL of an HTTP proxy, or `none`. By default, HTTPS_PROXY, HTTP_PROXY and NO_PROXY decide.'),
+  ca: text.exactOptional().describe('The certificates to trust instead of the usual ones, as PEM.'),
   dashboard: text.exactOptional().describe('The address of the dashboard, for links in messages.'),
   name: text.exactOptional().describe('Ignored: the path names the receiver.'),
 });

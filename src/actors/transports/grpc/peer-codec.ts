@@ -143,6 +143,7 @@ export function decodePeerMessage(
           lostForwarder: load.lostForwarder === true,
           isAnnouncing: load.isAnnouncing === true,
           doubtsClock: load.doubtsClock === true,
+          storageProblem: load.storageProblem ?? '',
         },
       }),
     };

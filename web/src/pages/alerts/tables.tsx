@@ -228,6 +228,7 @@ export function Receivers(props: { data: AlertsData }) {
               >
                 <span class="warning"> failing</span>
               </Show>
+              <For each={entry.warnings}>{(warning) => <span class="warning small words"> {warning}</span>}</For>
             </span>
             <button type="button" class="plain" {...onlyAdmin()} onClick={() => void test(entry.name)}>
               {sent() === entry.name ? 'sent' : 'Test'}
@@ -263,7 +264,7 @@ export function Receivers(props: { data: AlertsData }) {
           autocomplete="off"
           placeholder="Webhook URL, or smtp://…"
           aria-label="URL of the receiver"
-          title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
+          title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; https://events.pagerduty.com/v2/enqueue?routing_key=KEY; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
         />
         <button type="submit" {...onlyAdmin()}>
           Add

@@ -1,0 +1,42 @@
+// Chooses the proxy for a receiver: its field `proxy`, or the usual variables of the environment.
+import { BlockList, isIP } from 'node:net';
+import { NO_PROXY, type Receiver } from '../../../core/alerts/receiver.ts';
+import { isLoopback } from '../loopback.ts';
+
+/** The host of a URL as sockets want it: an IPv6 address has no brackets. */
+export const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
+export const portOf = ({ port, protocol }: URL): number => Number(port) || (protocol === 'https:' ? 443 : 80);
+export const isThisHost = (host: string): boolean => host === 'localhost' || (isIP(host) !== 0 && isLoopback(host));
+
+/** @param entry of NO_PROXY: `*`, a domain with its subdomains, an address or a network. A domain or an address may have a port. */
+function isExempt(entry: string, url: URL): boolean {
+  const host = hostOf(url);
+  const [, name = entry, port] = /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? [];
+  if (port !== undefined && Number(port) !== portOf(url)) return false;
+  const [address = '', bits] = name.split('/');
+  const version = isIP(address);
+  if (version === 0) return name === '*' || `.${host}`.endsWith(name.replace(/^\*?\.?/, '.'));
+  const [family, bitsMax] = version === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const);
+  if (isIP(host) !== version || !/^\d+$/.test(bits ?? '0') || Number(bits) > bitsMax) return false;
+  const network = new BlockList();
+  network.addSubnet(address, Number(bits ?? bitsMax), family);
+  return network.check(host, family);
+}
+
+/** Returns '' for a direct connection. As in Go, the environment never applies to this host. Nor does it to e-mail. */
+export function proxyFor(
+  { kind, url: text, proxy }: Receiver,
+  env: Readonly<Record<string, string | undefined>>,
+): string {
+  if (proxy !== undefined) return proxy === NO_PROXY ? '' : proxy;
+  const url = new URL(text);
+  if (kind === 'email' || isThisHost(hostOf(url))) return '';
+  const variable = (name: string): string => (env[name] || env[name.toUpperCase()] || '').trim();
+  const exempt =
+    variable('no_proxy')
+      .toLowerCase()
+      .match(/[^\s,]+/g) ?? [];
+  const found = variable(url.protocol === 'https:' ? 'https_proxy' : 'http_proxy');
+  if (found === '' || exempt.some((entry) => isExempt(entry, url))) return '';
+  return found.includes('://') ? found : `http://${found}`;
+}

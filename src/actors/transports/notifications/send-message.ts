@@ -1,0 +1,60 @@
+// Sends messages about alerts over HTTP and SMTP.
+import { createHmac } from 'node:crypto';
+import { failureOf } from '../../../core/alerts/messages/answers.ts';
+import type { Payload } from '../../../core/alerts/messages/payloads.ts';
+import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
+import { describeError } from '../../../core/errors.ts';
+import { NotSent, type SendMessage } from '../../alerts/send-message.ts';
+import { encodedWord } from './encoded-word.ts';
+import { httpRequest } from './http-request.ts';
+import { proxyFor } from './proxy.ts';
+import { sendMail } from './send-mail.ts';
+
+/** The maximum number of characters to show of an error message. */
+const REASON_MAX = 250;
+const UNTRUSTED = /self.signed certificate|unable to (?:verify the first|get local issuer) certificate/;
+
+export const sendMessage: SendMessage = async (receiver, payload) => {
+  const proxy = proxyFor(receiver, process.env);
+  try {
+    if (receiver.kind === 'email') await sendMail(receiver, payload, proxy);
+    else await post(receiver, signed(receiver, payload, Date.now()), proxy);
+  } catch (error) {
+    const { failure, deferred } =
+      error instanceof NotSent ? error : new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
+    // Remove secrets: servers quote the request in their answers, and users with the role viewer can read the reason.
+    const reason = withoutSecrets(failure.reason, { ...receiver, proxy }).slice(0, REASON_MAX);
+    const hint = UNTRUSTED.test(reason) ? '. To trust the server, put its certificate into the field ca' : '';
+    throw new NotSent({ ...failure, reason: `${reason}${hint}` }, deferred);
+  }
+};
+
+async function post({ kind, secret, ca }: Receiver, { url, body, ...payload }: Payload, proxy: string): Promise<void> {
+  const headers = {
+    'Content-Type': 'application/json',
+    ...Object.fromEntries(Object.entries(payload.headers ?? {}).map(([name, text]) => [name, encodedWord(text)])),
+    ...(kind === 'ntfy' && secret !== '' && { Authorization: `Bearer ${secret}` }),
+  };
+  let answer = await httpRequest({ method: 'POST', url, headers, body, proxy, ca });
+  // Some services for heartbeats know only GET.
+  if (kind === 'heartbeat' && [404, 405, 501].includes(answer.status))
+    answer = await httpRequest({ method: 'GET', url, headers: {}, body: '', proxy, ca });
+  const failure = failureOf(kind, answer, Date.now());
+  if (failure !== null) throw new NotSent(failure);
+}
+
+function signed({ kind, secret }: Receiver, payload: Payload, now: number): Payload {
+  const { url, body } = payload;
+  if (secret === '') return payload;
+  if (kind === 'dingtalk') {
+    const sign = createHmac('sha256', secret).update(`${now}\n${secret}`).digest('base64');
+    return {
+      ...payload,
+      url: `${url}${url.includes('?') ? '&' : '?'}timestamp=${now}&sign=${encodeURIComponent(sign)}`,
+    };
+  }
+  if (kind !== 'feishu') return payload;
+  const timestamp = String(Math.floor(now / 1000));
+  const sign = createHmac('sha256', `${timestamp}\n${secret}`).digest('base64');
+  return { ...payload, body: JSON.stringify({ timestamp, sign, ...(JSON.parse(body) as object) }) };
+}

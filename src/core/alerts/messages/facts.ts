@@ -1,0 +1,51 @@
+// What messages of all kinds say about an alert, besides its text.
+import type { Millis } from '../../ids.ts';
+import { ageText } from '../../units.ts';
+import type { NotifiedAlert } from '../payloads.ts';
+import type { Receiver } from '../receiver.ts';
+
+/** A longer link would leave no room for the text. */
+const LINK_LENGTH_MAX = 600;
+
+/** Returns an address that cannot end a link in any markup; '' if the text is no address of a page. */
+export function safeLink(text: string): string {
+  if (!/^https?:\/\/\S+$/i.test(text) || !URL.canParse(text)) return '';
+  const link = new URL(text).href.replace(/[()<>|"\\]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
+  return link.length <= LINK_LENGTH_MAX ? link : '';
+}
+
+/** The address of a chart around the time at which the alert fired; '' if the address of the dashboard is not known. */
+export function linkOf({ dashboard }: Receiver, { host, subject, rule, firedMs }: NotifiedAlert): string {
+  if (dashboard === '') return '';
+  const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
+  if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}`;
+  const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
+  return `${dashboard}/${isAboutBrokers ? 'cluster' : 'alerts'}`;
+}
+
+export const descriptionOf = ({ annotations }: NotifiedAlert): string =>
+  annotations['description'] ?? annotations['message'] ?? '';
+
+export const runbookOf = ({ annotations }: NotifiedAlert): string =>
+  (annotations['runbook_url'] ?? annotations['runbook'] ?? '').trim();
+
+/** Least urgent first. These are the severities of PagerDuty. */
+export const URGENCIES = ['info', 'warning', 'error', 'critical'] as const;
+export type Urgency = (typeof URGENCIES)[number];
+
+const WORDS: readonly (readonly [severity: RegExp, urgency: Urgency])[] = [
+  [/^(?:crit(?:ical)?|page|fatal|emerg(?:ency)?|disaster|urgent|(?:p|sev)[01])$/i, 'critical'],
+  [/^(?:err(?:or)?|high|major|(?:p|sev)2)$/i, 'error'],
+  [/^(?:info(?:rmational)?|notice|low|none|debug|(?:p|sev)[45])$/i, 'info'],
+];
+
+/** A severity is any word. Unknown ones count as `warning`. */
+export const urgencyOf = ({ severity }: NotifiedAlert): Urgency =>
+  WORDS.find(([words]) => words.test(severity))?.[1] ?? 'warning';
+
+/** The words before the text of an alert that has not just fired, such as `Resolved: `. */
+export function occasionOf({ endedMs, occasion, firedMs }: NotifiedAlert, now: Millis): string {
+  if (endedMs !== null) return 'Resolved: ';
+  if (occasion === 'reminder') return `Reminder, firing for ${ageText(now - firedMs)}: `;
+  return occasion === 'escalation' ? `Escalated, not acknowledged for ${ageText(now - firedMs)}: ` : '';
+}

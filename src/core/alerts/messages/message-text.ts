@@ -1,0 +1,171 @@
+// The text of a message for people. It says as much as the service accepts, and what it leaves out.
+//
+//   🔴 web-3: An array has lost a disk · critical        an entry: one alert …
+//   md0 has 1 of 2 disks.
+//   🔴 200 hosts are offline                             … or many that differ only in their host
+//   db-1, db-2, web-1 and 197 more
+import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
+import { shownName } from '../../own-hosts.ts';
+import { nameAt, type NotifiedAlert, oldestFirst } from '../payloads.ts';
+import type { Receiver } from '../receiver.ts';
+import { DEFAULT_SEVERITY } from '../rule.ts';
+import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, URGENCIES, urgencyOf } from './facts.ts';
+import { clip, cut, type Markup, oneLine } from './markup.ts';
+
+export interface Entry {
+  /** The oldest of its alerts. */
+  readonly alert: NotifiedAlert;
+  readonly firedMs: Millis;
+  readonly count: number;
+  readonly headline: string;
+  /** Empty for a single alert. */
+  readonly hosts: readonly string[];
+}
+
+const { namedMax, foldedFrom, lineMax } = limits.alerts;
+/** Texts are not cut below this length to make room for details or for other alerts. */
+const READABLE_LENGTH = 200;
+const SEVERITY_LENGTH_MAX = 40;
+
+const byName = new Intl.Collator('en', { numeric: true }).compare;
+const single = (alert: NotifiedAlert): Entry => ({
+  alert,
+  firedMs: alert.firedMs,
+  count: 1,
+  headline: oneLine(alert.text),
+  hosts: [],
+});
+
+/** The text before and after the name of the host; null if it names none. */
+function aroundHost({ text, host }: NotifiedAlert): readonly [before: string, after: string] | null {
+  const name = shownName(host);
+  const at = nameAt(text, name);
+  return at < 0 ? null : [text.slice(0, at), text.slice(at + name.length)];
+}
+
+function fold(alerts: readonly NotifiedAlert[]): Entry[] {
+  const [alert] = alerts;
+  const around = alert === undefined ? null : aroundHost(alert);
+  const hosts = [...new Set(alerts.map(({ host }) => oneLine(shownName(host))))].sort(byName);
+  if (alert === undefined || around === null || hosts.length < foldedFrom) return alerts.map(single);
+  // Each alert has a description of its own, which is worth more as long as all can be named.
+  if (descriptionOf(alert) !== '' && alerts.length <= namedMax) return alerts.map(single);
+  const [before, after] = around;
+  const plural = before === '' ? after.replace(/^ is /, ' are ').replace(/^ has /, ' have ') : after;
+  const headline = oneLine(`${before}${hosts.length} hosts${plural}`);
+  return [{ ...single(alert), count: alerts.length, headline, hosts }];
+}
+
+/** The most important first: those that fire, and of these the most urgent. */
+export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
+  const alike = new Map<string, NotifiedAlert[]>();
+  for (const alert of oldestFirst(alerts)) {
+    const { id, rule, severity, endedMs, occasion, acknowledged } = alert;
+    const key = JSON.stringify([rule, severity, endedMs === null, occasion, acknowledged?.by, aroundHost(alert) ?? id]);
+    const others = alike.get(key);
+    if (others === undefined) alike.set(key, [alert]);
+    else others.push(alert);
+  }
+  const rank = ({ alert }: Entry): number => (alert.endedMs === null ? URGENCIES.indexOf(urgencyOf(alert)) : -1);
+  return [...alike.values()].flatMap(fold).sort((a, b) => rank(b) - rank(a));
+}
+
+const countOf = (entries: readonly Entry[]): number => entries.reduce((sum, { count }) => sum + count, 0);
+
+/** `CPU of web-3 is above 90 %`, `Resolved: web-1 is offline (and 11 more)`. */
+export function titleOf([first, ...others]: readonly Entry[], now: Millis, lengthMax: number): string {
+  if (first === undefined) return '';
+  const more = others.length === 0 ? '' : ` (and ${countOf(others)} more)`;
+  return `${clip(`${occasionOf(first.alert, now)}${first.headline}`, lengthMax - more.length)}${more}`;
+}
+
+function hostList(hosts: readonly string[], length: number): string {
+  let used = 0;
+  const named = hosts.filter((host) => (used += host.length + 2) <= length);
+  const more = hosts.length - named.length;
+  return `${named.join(', ')}${more === 0 ? '' : ` … and ${more} more`}`.trim();
+}
+
+/** How much a message says: the number of its entries, whether they have details and links, and the length of each text. */
+interface Extent {
+  readonly named: number;
+  readonly hasDetails: boolean;
+  readonly length: number;
+}
+
+export interface TextFormat {
+  readonly markup: Markup;
+  /** True if the service accepts a text of this size. */
+  readonly fits: (text: string) => boolean;
+}
+
+export function messageText(
+  { markup, fits }: TextFormat,
+  receiver: Receiver,
+  entries: readonly Entry[],
+  now: Millis,
+): string {
+  const { escape, bold, link, newline } = markup;
+
+  /** @param told the texts that the message has already. Alerts of one rule have the same reason. */
+  function details({ alert, headline, hosts }: Entry, length: number, told: Set<string>): string[] {
+    const isFiring = alert.endedMs === null;
+    const runbook = isFiring ? runbookOf(alert) : '';
+    const own = hosts.length === 0 ? [alert.annotations['summary'] ?? '', descriptionOf(alert)] : [];
+    const by = alert.acknowledged ? `Acknowledged by ${alert.acknowledged.by}` : '';
+    const why = told.has(alert.why) ? '' : alert.why;
+    if (isFiring) told.add(alert.why);
+    const texts = [...own, why, by, runbook !== '' && safeLink(runbook) === '' ? `Runbook: ${runbook}` : ''];
+    const shown = isFiring ? [...new Set(texts.map(oneLine))].filter((text) => !headline.includes(text)) : [];
+    const chart = hosts.length === 0 ? linkOf(receiver, alert) : `${receiver.dashboard}/alerts`;
+    const links = [
+      [hosts.length === 0 ? 'Chart' : 'Alerts', safeLink(chart)],
+      ['Runbook', safeLink(runbook)],
+    ] as const;
+    return [
+      ...shown.map((text) => escape(cut(text, length))),
+      ...links.flatMap(([name, url]) => (url === '' ? [] : [link(name, url)])),
+    ];
+  }
+
+  function render({ named, hasDetails, length }: Extent): string {
+    const told = new Set<string>();
+    let lacksDetails = false;
+    const lines = oldestFirst(entries.slice(0, named)).flatMap((entry) => {
+      const { alert, headline, hosts } = entry;
+      const severity = clip(oneLine(alert.severity), SEVERITY_LENGTH_MAX);
+      const suffix = severity === DEFAULT_SEVERITY || alert.endedMs !== null ? '' : ` · ${escape(severity)}`;
+      const more = details(entry, length, told);
+      lacksDetails ||= !hasDetails && more.length > 0;
+      return [
+        `${alert.endedMs === null ? '🔴' : '🟢'} ${occasionOf(alert, now)}${bold(escape(cut(headline, length)))}${suffix}`,
+        ...(hosts.length === 0 ? [] : [escape(hostList(hosts, length))]),
+        ...(hasDetails ? more : []),
+      ];
+    });
+    const unnamed = countOf(entries.slice(named));
+    const notes = [lacksDetails ? '(Details and links are left out.)' : '', unnamed > 0 ? `… and ${unnamed} more` : ''];
+    return [...lines, ...notes.filter((note) => note !== '')].join(newline);
+  }
+
+  /** The text with the greatest length that fits, if that is at least `least`. */
+  function longest(named: number, hasDetails: boolean, least: number): string | null {
+    const at = (length: number): string => render({ named, hasDetails, length });
+    const whole = at(lineMax);
+    if (fits(whole)) return whole;
+    if (!fits(at(least))) return null;
+    let [low, high] = [least, lineMax as number];
+    while (high - low > 1) {
+      const middle = Math.floor((low + high) / 2);
+      if (fits(at(middle))) low = middle;
+      else high = middle;
+    }
+    return at(low);
+  }
+
+  let named = Math.min(namedMax, entries.length);
+  let text = longest(named, true, READABLE_LENGTH);
+  for (; text === null && named > 1; named--) text = longest(named, false, READABLE_LENGTH);
+  return text ?? longest(1, false, 0) ?? '';
+}

@@ -1,0 +1,192 @@
+// What happens to alerts when a service refuses them, is busy, or asks to wait.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { NotSent } from '../../src/actors/alerts/send-message.ts';
+import { createSender } from '../../src/actors/alerts/sender.ts';
+import { proxyFor } from '../../src/actors/transports/notifications/proxy.ts';
+import { type Answer, failureOf } from '../../src/core/alerts/messages/answers.ts';
+import {
+  mailAddresses,
+  parseReceiver,
+  type ReceiverKind,
+  warningsAboutReceiver,
+} from '../../src/core/alerts/receiver.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { notifiedAlert } from '../support/notified-alert.ts';
+
+const test = suite('delivery of alerts');
+const NOW = Date.UTC(2026, 0, 31);
+
+test('the answer of each service says whether another attempt is worth it, and when', () => {
+  const teams = (status: number) =>
+    `Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error ${status}`;
+  const table: readonly [ReceiverKind, status: number, text: string, meaning: string, headers?: Answer['headers']][] = [
+    ['webhook', 204, '{"code":7,"ok":false}', 'sent'],
+    ['webhook', 400, '', 'message'],
+    ['webhook', 413, '', 'message'],
+    ['webhook', 401, '', 'receiver'],
+    ['webhook', 302, '', 'receiver'],
+    ['webhook', 500, '', 'passing'],
+    ['webhook', 429, '', 'passing 60000', { 'retry-after': '60' }],
+    ['webhook', 429, '', 'passing', { 'retry-after': 'soon 1' }],
+    ['webhook', 503, '', 'passing 90000', { 'retry-after': 'Sat, 31 Jan 2026 00:01:30 GMT' }],
+    ['webhook', 503, '', 'passing 90000', { 'retry-after': 'Sat Jan 31 00:01:30 2026' }],
+    [
+      'webhook',
+      503,
+      '',
+      'passing 5000',
+      { 'retry-after': 'Fri, 30 Jan 2026 12:00:05 GMT', date: 'Fri, 30 Jan 2026 12:00:00 GMT' },
+    ],
+    ['slack', 404, 'no_service', 'receiver'],
+    ['slack', 200, '{"ok":false}', 'receiver'],
+    ['discord', 429, '{"retry_after":1.5}', 'passing 1500'],
+    ['telegram', 429, '{"ok":false,"parameters":{"retry_after":35}}', 'passing 35000'],
+    ['telegram', 400, '{"description":"Bad Request: message is too long"}', 'message'],
+    ['telegram', 400, '{"description":"Bad Request: chat not found"}', 'receiver'],
+    ['teams', 200, '1', 'sent'],
+    ['teams', 200, teams(413), 'message'],
+    ['teams', 200, teams(429), 'passing'],
+    ['dingtalk', 200, '{"errcode":0}', 'sent'],
+    ['dingtalk', 200, '{"errcode":130101}', 'passing 60000'],
+    ['dingtalk', 200, '{"errcode":310000}', 'receiver'],
+    ['feishu', 400, '{"code":11232}', 'passing 60000'],
+    ['wecom', 200, '{"errcode":40058}', 'message'],
+    ['wecom', 200, '{"errcode":-1}', 'passing'],
+    ['pagerduty', 400, 'Invalid routing key', 'receiver'],
+  ];
+  for (const [kind, status, text, meaning, headers = {}] of table) {
+    const failure = failureOf(kind, { status, text, headers }, NOW);
+    assert.is(
+      failure === null ? 'sent' : `${failure.fault} ${failure.afterMs ?? ''}`.trim(),
+      meaning,
+      `${kind} ${status} ${text}`,
+    );
+  }
+});
+
+function service(written: object, answerTo: (body: string) => Partial<Answer>) {
+  const clock = createVirtualClock({ startMs: NOW });
+  const receiver = parseReceiver(written);
+  const seen = { requests: 0, hosts: [] as string[] };
+  const sender = createSender(async ({ kind }, { body }) => {
+    seen.requests++;
+    const failure = failureOf(kind, { status: 200, headers: {}, text: '', ...answerTo(body) }, clock.now());
+    if (failure !== null) throw new NotSent(failure);
+    seen.hosts.push(...new Set(body.match(/web-\d+/g)));
+  }, clock);
+  return {
+    clock,
+    seen,
+    send: (hosts: readonly string[]) =>
+      sender(
+        receiver,
+        hosts.map((host) => notifiedAlert(host)),
+      ),
+  };
+}
+
+const HOOK = { url: 'http://x/hook' };
+const HOSTS = Array.from({ length: 200 }, (_, n) => `web-${n}`);
+
+for (const status of [400, 403])
+  test(`an alert that is refused with ${status} is given up, and the others of its message arrive once`, async () => {
+    const { send, seen } = service(HOOK, (body) => (body.includes('"web-7"') ? { status, text: 'no' } : {}));
+    assert.equal(await send(HOSTS), { type: 'refused', reason: `it answered ${status}: no` });
+    assert.equal(seen.hosts.toSorted(), HOSTS.filter((host) => host !== 'web-7').sort());
+    assert.ok(seen.requests < 20, `${seen.requests} requests`);
+  });
+
+test('a service that refuses everything is not flooded', async () => {
+  const { send, seen } = service(HOOK, () => ({ status: 400 }));
+  assert.is((await send(HOSTS)).type, 'refused');
+  assert.ok(seen.requests <= 33, `${seen.requests} requests`);
+});
+
+test('alerts are kept while the key of a receiver is wrong', async () => {
+  let status = 401;
+  const { send, seen } = service(HOOK, () => ({ status }));
+  for (let attempt = 0; attempt < 3; attempt++) assert.is((await send(HOSTS)).type, 'retry');
+  status = 200;
+  assert.is((await send(HOSTS)).type, 'sent');
+  assert.equal([seen.requests, seen.hosts], [5, HOSTS]);
+});
+
+test('PagerDuty gets an event for each alert, is left alone as long as it asks, and gets none twice', async () => {
+  let allowed = 120;
+  const { send, seen, clock } = service({ url: 'http://x/v2/enqueue?routing_key=k', kind: 'pagerduty' }, () =>
+    allowed-- > 0 ? { status: 202 } : { status: 429, headers: { 'retry-after': '60' } },
+  );
+  assert.equal(await send(HOSTS), { type: 'retry', reason: 'it answered 429', afterMs: 60_000 });
+  allowed = 120;
+  clock.advance(59_000);
+  assert.equal(await send(HOSTS), { type: 'retry', reason: 'it answered 429', afterMs: 1_000 });
+  clock.advance(1_000);
+  assert.equal(await send(HOSTS), { type: 'sent' });
+  assert.equal([seen.requests, seen.hosts], [201, HOSTS]);
+});
+
+test('a recipient whom the mail server keeps putting off is given up after half an hour', async () => {
+  const clock = createVirtualClock({ startMs: NOW });
+  const receiver = parseReceiver({ url: 'smtp://x/?from=a@b&to=full@b,ops@b' });
+  const sentTo = new Set<string>();
+  const send = createSender((_, { recipients = [`all ${clock.now()}`] }) => {
+    sentTo.add(recipients.join());
+    return Promise.reject(new NotSent({ fault: 'receiver', reason: '452', afterMs: null }, ['full@b']));
+  }, clock);
+  for (;;) {
+    const outcome = await send(receiver, [notifiedAlert('web-1')]);
+    if (outcome.type !== 'retry') break;
+    clock.advance(outcome.afterMs ?? 0);
+  }
+  assert.equal([Math.floor((clock.now() - NOW) / 60_000), [...sentTo]], [30, [`all ${NOW}`, 'full@b']]);
+});
+
+test('a + belongs to an address, and is a space elsewhere', () => {
+  const to = (query: string) => mailAddresses(new URL(`smtp://x/?${query}`), 'to');
+  assert.is(
+    to('to=ops+db@a.example&to=ops%2Bweb@a.example,+15550100@a.example'),
+    'ops+db@a.example,ops+web@a.example,+15550100@a.example',
+  );
+  assert.is(
+    to('to=On+Call+<ops+db@a.example>,+b@a.example+c@a.example'),
+    'On Call <ops+db@a.example>,b@a.example,c@a.example',
+  );
+});
+
+test('the field proxy decides, and otherwise the environment', () => {
+  const env = {
+    HTTPS_PROXY: 'secure:3128',
+    http_proxy: 'http://plain:3128',
+    NO_PROXY: '.corp.example, lan:9093,10.0.0.0/8,[fd00::1]',
+  };
+  const table: readonly [url: string, chosen: string, proxy?: string][] = [
+    ['https://hooks.example/x', 'http://secure:3128'],
+    ['http://hooks.example/x', 'http://plain:3128'],
+    ['https://chat.corp.example/x', ''],
+    ['https://corp.example/x', ''],
+    ['https://notcorp.example/x', 'http://secure:3128'],
+    ['http://am.lan:9093/x', ''],
+    ['http://am.lan/x', 'http://plain:3128'],
+    ['http://10.1.2.3/x', ''],
+    ['http://[fd00::1]/x', ''],
+    ['http://localhost:9093/x', ''],
+    ['smtp://mail.example/?from=a@b&to=c@d', ''],
+    ['https://hooks.example/x', '', 'none'],
+    ['https://chat.corp.example/x', 'http://own:1', 'http://own:1'],
+  ];
+  for (const [url, chosen, proxy] of table) assert.is(proxyFor(parseReceiver({ url, proxy }), env), chosen, url);
+  assert.throws(
+    () => parseReceiver({ ...HOOK, proxy: 'socks5://ops:hunter2@x' }),
+    ({ message }: Error) => message.includes('HTTP proxy') && !message.includes('hunter2'),
+  );
+});
+
+test('a retired connector of Teams gets a warning, and a workflow does not', () => {
+  const warnings = (url: string) => warningsAboutReceiver(parseReceiver({ url })).join();
+  assert.match(warnings('https://x.webhook.office.com/webhookb2/1'), /retired/);
+  assert.match(warnings('https://outlook.office.com/webhook/1'), /retired/);
+  assert.is(warnings('https://x.environment.api.powerplatform.com/powerautomate/1'), '');
+});
+
+test.run();
