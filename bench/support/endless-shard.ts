@@ -23,13 +23,18 @@ export interface SampleSource {
 /** The number of precomputed rows. It is prime, so that hosts do not repeat each other's values. */
 const ROW_COUNT = 1_999;
 
+/** The rows keep their size when agents learn to measure more. */
+const METRICS =
+  /^system\.(?:cpu\.|process\.|uptime|memory\.(?:u|li)|paging\.u|disk\.(?:io|operations)|network\.(?:io|packet|errors))/;
+
 export function createSampleSource(): SampleSource {
-  const { series, values: first } = createProcCollector({
+  const sample = createProcCollector({
     clock: createRealClock(),
     listContainers: async () => [],
-    countFailedUnits: async () => null,
     warn() {},
   }).collect(Date.now());
+  const series = sample.series.filter(({ metric }) => METRICS.test(metric));
+  const first = sample.values.filter((_, at) => METRICS.test(sample.series[at]?.metric ?? ''));
   const random = createRandom('samples');
   // The first row has no rates yet.
   const walk = Float64Array.from(first, (value) => (Number.isNaN(value) ? 0.25 : value));

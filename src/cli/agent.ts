@@ -1,17 +1,20 @@
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import { counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { createAgent } from '../actors/agent/agent.ts';
 import { crc32c } from '../actors/stores/native-functions.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
 import { hasRecords, openQueue } from '../actors/stores/queue.ts';
-import { countFailedUnits } from '../actors/transports/systemd.ts';
+import { isClockSynchronized, listFailedUnits } from '../actors/transports/systemd.ts';
 import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
-import { parseReportedHostId } from '../core/ids.ts';
+import { type HostId, parseReportedHostId } from '../core/ids.ts';
+import { hostIdFrom, isEscapedId } from '../core/instances.ts';
 import { limits } from '../core/limits.ts';
-import { labelsFrom, splitSelectors } from '../core/names.ts';
+import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
@@ -29,7 +32,7 @@ export const agentCommand: Command = {
   summary: 'collect metrics of this host and send them to the cluster',
   flags: {
     ...reporterFlags,
-    'host-id': { value: 'ID', default: hostname(), help: "this host's name" },
+    'host-id': { value: 'ID', default: hostname() || 'localhost', help: "this host's name" },
     label: {
       value: 'NAME=VALUE',
       repeats: true,
@@ -37,12 +40,18 @@ export const agentCommand: Command = {
     },
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     scrape: scrapeFlag,
-    'scrape-interval': { value: 'DURATION', default: '15s', help: 'interval between requests to these services' },
+    textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
+    'scrape-interval': {
+      value: 'DURATION',
+      default: '15s',
+      help: 'interval at which these services and files are read',
+    },
     data: { value: 'DIR', default: './.vedette/agent', help: 'data directory; keeps rows until they are acknowledged' },
   },
   run: runAgent,
 };
 
+const TEXTFILE_JOB = 'textfile';
 const COLLECT_EVERY_MS = 2 * 60_000;
 
 /** An agent makes so little garbage that V8 would collect it only every half hour. `gc` exists if bin/vedette started this process. */
@@ -51,20 +60,27 @@ function collectGarbage(): void {
 }
 
 async function runAgent(values: Values): Promise<number> {
-  const hostId = parseReportedHostId(values.text('host-id'), 'host-id');
+  const hostId = hostIdOf(values.text('host-id'));
   const intervalMs = parseDuration(values.text('interval'), 'interval');
   if (intervalMs < 100 || intervalMs > 60_000)
     throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
-  const labels = labelsFrom(splitSelectors(values.optional('label') ?? ''), '--label');
+  const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
   const targets = scrapeTargets(values);
+  const textfile = values.optional('textfile');
+  if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
+    throw invalidArgument(
+      'scrape',
+      `--textfile uses the name ${TEXTFILE_JOB}; give the service of --scrape another one`,
+    );
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
-  const scraping = targets.length > 0 || hasRecords(disk, scrapes) ? await loadScraping() : null;
+  const isScraping = targets.length > 0 || textfile !== undefined || hasRecords(disk, scrapes);
+  const scraping = isScraping ? await loadScraping() : null;
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
     const { clock, warn } = ports;
@@ -76,7 +92,14 @@ async function runAgent(values: Values): Promise<number> {
       hostId,
       labels: { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels },
       intervalMs,
-      collector: createProcCollector({ clock, listContainers, countFailedUnits, warn }),
+      collector: createProcCollector({
+        clock,
+        warn,
+        listContainers,
+        listFailedUnits,
+        isClockSynchronized,
+        counterFile: counterFileAt(`${directory}/counters`),
+      }),
       ...(scraping && {
         startScraper: (broker) =>
           scraping.startScraper({
@@ -84,6 +107,7 @@ async function runAgent(values: Values): Promise<number> {
             hostId,
             broker,
             targets,
+            ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
             intervalMs: scrapeMs,
             fetchPage: scraping.fetchPage,
             queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
@@ -93,6 +117,25 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(disk, directory, warn),
     });
   });
+}
+
+/** Any name works: one that cannot be an id as it is gets escapes (core/instances.ts). The id itself may be given, too. */
+const hostIdOf = (name: string): HostId => parseReportedHostId(isEscapedId(name) ? name : hostIdFrom(name), 'host-id');
+
+/** A label ends at a comma that another `name=` follows, unless that comma is in quotes or braces. */
+const LABEL = /[\s,]*([^=,]+)=\s*(?:"([^"]*,[^"]*)"|((?:\{[^{}]*\}|[^])*?))\s*(?:,(?=[\s,]*[^=,]+=)|,*$)/y;
+
+/** @throws VedetteError INVALID_ARGUMENT */
+function hostLabels(text: string): Record<string, string> {
+  const labels = new Map<string, string>();
+  for (let at = 0; /[^\s,]/.test(text.slice(at)); at = LABEL.lastIndex) {
+    LABEL.lastIndex = at;
+    const [, name, quoted, plain = ''] = LABEL.exec(text) ?? [];
+    if (name === undefined)
+      throw invalidArgument('--label', `--label: ${JSON.stringify(text.slice(at).split(',')[0])} should be name=value`);
+    labels.set(name.trim(), quoted ?? plain);
+  }
+  return Object.fromEntries(labels);
 }
 
 async function loadScraping() {

@@ -5,6 +5,7 @@
 //   /kubepods…/pod…/ID                       …/cri-containerd-ID.scope        Kubernetes
 //   /lxc.payload.NAME                        /lxc/NAME                        LXC, Incus
 //   /machine.slice/machine-NAME.scope                                         systemd-nspawn, virtual machines
+//   /qemu.slice/NUMBER.scope                                                  virtual machines of Proxmox
 
 /** The cgroup of a container. */
 export interface ContainerCgroup {
@@ -28,6 +29,8 @@ export function parseContainerCgroup(path: string): ContainerCgroup | null {
   const id = BY_ID.exec(last)?.[1];
   // conmon, which watches over a container, has its own cgroup.
   if (id !== undefined) return last.includes('conmon') ? null : { id, name: '', inPod: path.includes('kubepods') };
+  const guest = /\/qemu\.slice\/(\d+)\.scope$/.exec(path)?.[1];
+  if (guest !== undefined) return { id: '', name: `qemu-${guest}`, inPod: false };
   const [, lxc, machine, nspawn] = BY_NAME.exec(last) ?? [];
   const name = lxc ?? machine ?? nspawn ?? (names.at(-2) === 'lxc' ? last : '');
   return name === '' ? null : { id: '', name: unescapeUnit(name), inPod: false };

@@ -115,22 +115,31 @@ export interface DiskCounters {
   readonly busySeconds: number;
 }
 
-/** /proc/diskstats: all whole devices that were ever used. @param isWhole returns false for partitions. */
-export function parseDiskstats(text: string, isWhole: (device: string) => boolean): DiskCounters[] {
-  const disks: DiskCounters[] = [];
+export interface TimedDisk extends DiskCounters {
+  /** The seconds that requests took, each counted by itself: reads, writes, and all of them. */
+  readonly readSeconds: number;
+  readonly writeSeconds: number;
+  readonly queuedSeconds: number;
+}
+
+/** /proc/diskstats, with partitions. */
+export function parseDiskstats(text: string): TimedDisk[] {
+  const disks: TimedDisk[] = [];
   for (const line of lines(text)) {
     const fields = columns(line);
     const device = fields[2];
-    if (device === undefined || fields.length < 14 || !isWhole(device)) continue;
-    const disk: DiskCounters = {
+    if (device === undefined || fields.length < 14) continue;
+    disks.push({
       device,
       readOperations: numberAt(fields, 3),
       readBytes: numberAt(fields, 5) * SECTOR_BYTES,
+      readSeconds: numberAt(fields, 6) / 1000,
       writeOperations: numberAt(fields, 7),
       writtenBytes: numberAt(fields, 9) * SECTOR_BYTES,
+      writeSeconds: numberAt(fields, 10) / 1000,
       busySeconds: numberAt(fields, 12) / 1000,
-    };
-    if (disk.readOperations + disk.writeOperations > 0) disks.push(disk);
+      queuedSeconds: numberAt(fields, 13) / 1000,
+    });
   }
   return disks;
 }
@@ -147,10 +156,7 @@ export interface DirectionCounters {
   readonly dropped: number;
 }
 
-/**
- * /proc/net/dev: all interfaces that have ever transferred data, except those of containers (`veth…`). Their names change with each start,
- * and the bridge counts the same traffic.
- */
+/** /proc/net/dev. */
 export function parseNetDev(text: string): InterfaceCounters[] {
   const interfaces: InterfaceCounters[] = [];
   for (const line of lines(text)) {
@@ -164,52 +170,27 @@ export function parseNetDev(text: string): InterfaceCounters[] {
       errors: numberAt(fields, first + 2),
       dropped: numberAt(fields, first + 3),
     });
-    const name = line.slice(0, colon).trim();
-    if (name.startsWith('veth')) continue;
-    const counters = { name, receive: direction(0), transmit: direction(8) };
-    if (counters.receive.packets + counters.transmit.packets > 0) interfaces.push(counters);
+    interfaces.push({ name: line.slice(0, colon).trim(), receive: direction(0), transmit: direction(8) });
   }
   return interfaces;
 }
 
-export interface Mount {
-  readonly device: string;
-  readonly mountpoint: string;
-  readonly type: string;
+/** A file of /proc/pressure: the seconds since boot in which some tasks waited, and in which all did. */
+export function parsePressure(text: string): Readonly<Record<'some' | 'full', number>> {
+  const seconds = (pattern: RegExp) => Number(pattern.exec(text)?.[1]) / 1e6;
+  return { some: seconds(/^some .*total=(\d+)/m), full: seconds(/^full .*total=(\d+)/m) };
 }
 
-// Only local file systems, because reading the size of a network file system can hang for minutes if its server is down.
-const LOCAL_TYPES = new Set([
-  'ext2',
-  'ext3',
-  'ext4',
-  'xfs',
-  'btrfs',
-  'zfs',
-  'f2fs',
-  'bcachefs',
-  'vfat',
-  'exfat',
-  'ntfs3',
-  'overlay',
-]);
-
-/** /proc/self/mounts: local file systems with data. Each device is listed once, with its first mount. */
-export function parseMounts(text: string): Mount[] {
-  const mounts: Mount[] = [];
-  const seen = new Set<string>();
-  for (const line of lines(text)) {
-    const [device, mountpoint, type] = columns(line);
-    if (device === undefined || mountpoint === undefined || type === undefined || !LOCAL_TYPES.has(type)) continue;
-    // Each container has an overlay, on the disk of the host. Only an agent in a container needs its own.
-    if (seen.has(device) || (type === 'overlay' && mountpoint !== '/')) continue;
-    seen.add(device);
-    mounts.push({ device, mountpoint: unescapeOctal(mountpoint), type });
-  }
-  return mounts;
-}
-
-/** Decodes special characters in mount points, such as \040 for a space. */
-function unescapeOctal(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
+/** /proc/net/snmp: the open connections of TCP, and its segments since boot, over IPv4 and IPv6. */
+export function parseTcp(
+  text: string,
+): Readonly<Record<'established' | 'received' | 'sent' | 'retransmitted', number>> {
+  const [names = [], values = []] = text.match(/^Tcp:.*/gm)?.map(columns) ?? [];
+  const value = (name: string) => numberAt(values, names.indexOf(name));
+  return {
+    established: value('CurrEstab'),
+    received: value('InSegs'),
+    sent: value('OutSegs'),
+    retransmitted: value('RetransSegs'),
+  };
 }

@@ -84,11 +84,11 @@ test('a day of synthetic values is plausible: ratios are from 0 to 1, counters n
       const { stat, memory, disks, interfaces, filesystems, uptimeSeconds } = model.readings(second);
       if (stat === null) throw new Error('no CPU');
       for (const { usedBytes, freeBytes } of filesystems) assert.ok(usedBytes > 0 && freeBytes > 0);
-      for (const [name, bytes] of memory) assert.ok(bytes >= 0, `${host.id}: ${name} is ${bytes}`);
+      for (const [name, bytes] of Object.entries(memory)) assert.ok(bytes >= 0, `${host.id}: ${name} is ${bytes}`);
       const counters = [
         ...Object.values(stat.cpu),
-        ...disks.flatMap(({ readBytes, writtenBytes }) => [readBytes, writtenBytes]),
-        ...interfaces.flatMap(({ receive, transmit }) => [receive.bytes, transmit.bytes]),
+        ...disks.each.flatMap(({ readBytes, writtenBytes }) => [readBytes, writtenBytes]),
+        ...interfaces.each.flatMap(({ receive, transmit }) => [receive.bytes, transmit.bytes]),
       ];
       const booted = second - uptimeSeconds;
       if (booted === bootedBefore) counters.forEach((value, at) => assert.ok(value >= (before[at] ?? 0), host.id));

@@ -1,4 +1,6 @@
 // An agent that scrapes a service, and whole brokers, on virtual time.
+import { execFileSync } from 'node:child_process';
+import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
@@ -11,6 +13,8 @@ import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
 
 const test = suite('scraper');
 
@@ -96,6 +100,40 @@ test('a broker without the method Write gets rows, with all that release 0.1.0 c
   agent.stop();
   await cluster.advance(30_000);
   assert.equal(await states(cluster), ['web-1 offline']);
+});
+
+test('the *.prom files of a directory become series of the host, and a broken one costs only itself', async () => {
+  const cluster = await started(1, 1, 1);
+  const directory = tempDirectory('textfile');
+  const broken = {
+    'half.prom': 'lost 1\nlost{disk="sd',
+    'timed.prom': 'lost 2 1700000000000\n',
+    'latin.prom': Buffer.from('lost{name="\xe4"} 3\n', 'latin1'),
+  };
+  const files = {
+    ...broken,
+    'smart.prom': '# TYPE disk_healthy gauge\ndisk_healthy{disk="sda"} 1\n',
+    'my "backup".prom': '\ufeffbackup_age 7\r\nbackup_size 8',
+    'smart.prom.123': 'lost 4\n',
+  };
+  for (const [name, text] of Object.entries(files)) {
+    writeFileSync(`${directory}/${name}`, text);
+    utimesSync(`${directory}/${name}`, 1_000, 1_000);
+  }
+  execFileSync('mkfifo', [`${directory}/pipe.prom`]);
+  const host = hostOf(cluster, '');
+  const agent = host.start({ targets: [], textfiles: { job: 'textfile', directory } });
+  const becomes = (query: string, expected: string) =>
+    until(`${query} is ${expected}`, async () => {
+      await cluster.advance(1_000);
+      return (await valuesOf(cluster, query)).sort().join() === expected;
+    });
+  await becomes('{__name__=~"disk_.*|backup_.*|lost",instance="web-1",job="textfile"}', '1,7,8');
+  await becomes('{__name__=~"node_textfile_.*"}', '1,1000,1000');
+  assert.match(host.warnings[0] ?? '', '"half.prom" is left out: line 2 is ');
+  for (const name of [...Object.keys(broken), 'pipe.prom', 'smart.prom']) rmSync(`${directory}/${name}`);
+  await becomes('node_textfile_scrape_error or disk_healthy', '0');
+  agent.stop();
 });
 
 test.run();

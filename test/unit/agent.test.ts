@@ -208,13 +208,30 @@ test('the schema of queued rows is kept while it is in use, however many others 
 });
 
 test('a host with too many series reports only the first ones, with one warning', () => {
-  const droppedCounts: number[] = [];
-  const builder = createSampleBuilder(2, (more) => droppedCounts.push(more));
+  const problems: string[] = [];
+  const builder = createSampleBuilder(2, (problem) => problems.push(problem));
   for (let sample = 0; sample < 3; sample++) {
     for (const value of [1, 2, 3, 4]) builder.add('system.cpu.time', { 'cpu.mode': `m${value}` }, value);
     assert.equal(Array.from(builder.finish(sample).values), [1, 2]);
   }
-  assert.equal(droppedCounts, [2]);
+  assert.is(problems.length, 1);
+  assert.match(problems[0] ?? '', '2 series left out, such as "system.cpu.time{cpu.mode=m3}": a row holds 2 series');
+});
+
+test('a series that brokers would refuse is left out, logged and counted', () => {
+  const problems: string[] = [];
+  const builder = createSampleBuilder(limits.frames.seriesPerHostMax, (problem) => problems.push(problem));
+  const sampleOf = (names: readonly string[]) => {
+    names.forEach((name, at) => builder.add('container.cpu.usage', { 'container.name': name }, 10 + at));
+    builder.addOmitted();
+    return Array.from(builder.finish(0).values);
+  };
+  assert.equal(sampleOf(['web', 'web', 'x'.repeat(5_000), 'half \ud83d', 'db']), [10, 14, 3]);
+  assert.equal(sampleOf(['web', 'db']), [10, 11, 0]);
+  assert.equal(problems, [
+    '3 series left out, such as "container.cpu.usage{container.name=web}": an earlier one has the same labels',
+    '',
+  ]);
 });
 
 test('hundreds of file systems with long names cost only the last of their own series', () => {

@@ -1,7 +1,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { roundTo } from '../../src/core/decimals.ts';
-import { cpuUtilization, parseMounts, parseStat } from '../../src/core/linux-proc.ts';
+import { cpuUtilization, parseStat } from '../../src/core/linux-proc.ts';
 
 const test = suite('linux /proc');
 
@@ -48,25 +48,6 @@ test('utilization excludes idle time and time waiting for I/O', () => {
     1,
     'the idle counter may go back by one tick',
   );
-});
-
-test('only local file systems are listed, each device once, with decoded names', () => {
-  const text = `proc /proc proc rw 0 0
-/dev/vda / ext4 rw 0 0
-/dev/vda /bind ext4 rw 0 0
-server:/export /net nfs4 rw 0 0
-/dev/vdb /mnt/my\\040disk xfs rw 0 0
-tmpfs /tmp tmpfs rw 0 0
-overlay /var/lib/docker/overlay2/5f1c/merged overlay rw 0 0
-`;
-  assert.equal(
-    parseMounts(text).map(({ device, mountpoint }) => [device, mountpoint]),
-    [
-      ['/dev/vda', '/'],
-      ['/dev/vdb', '/mnt/my disk'],
-    ],
-  );
-  assert.is(parseMounts('overlay / overlay rw 0 0').length, 1, 'in a container');
 });
 
 test('numbers are rounded to a few decimals', () => {

@@ -1,81 +1,19 @@
 // The real collector with a fake /proc and /sys, whose files may appear and disappear.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
-import { createProcCollector } from '../../src/actors/agent/proc-collector.ts';
-import { listContainers } from '../../src/actors/transports/container-runtimes.ts';
 import { hostMetrics } from '../../src/core/host-metrics.ts';
+import { collectorOf, DISK, ETH0, fakeHost, namesOf, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('proc collector');
-const NOW = 1_700_000_000_000;
-
-const STAT = (user: number, idle: number) => `cpu  ${user} 0 100 ${idle} 0 0 0 0 0 0
-cpu0 ${user} 0 100 ${idle} 0 0 0 0 0 0
-cpu1 0 0 0 0 0 0 0 0 0 0
-processes 7030
-procs_running 2
-procs_blocked 1
-`;
-const DISK = (name: string, reads: number) => ` 254 0 ${name} ${reads} 0 8 0 20 0 16 0 0 1500 0 0 0 0 0 0\n`;
-const ETH0 = '  eth0: 1000 10 1 2 0 0 0 0 3000 30 3 4 0 0 0 0\n';
-
-/** Creates all files that the collector reads, under `root`. /proc/self/mounts lists `root` itself, because that directory exists. */
-function fakeHost() {
-  const root = tempDirectory('proc');
-  const write = (path: string, text: string) => {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    writeFileSync(join(root, path), text);
-  };
-  write('proc/stat', STAT(500, 4_000));
-  write(
-    'proc/meminfo',
-    'MemTotal: 1000 kB\nMemFree: 300 kB\nMemAvailable: 600 kB\nBuffers: 50 kB\nCached: 200 kB\nSReclaimable: 50 kB\n' +
-      'SwapTotal: 400 kB\nSwapFree: 300 kB\n',
-  );
-  write('proc/loadavg', '0.50 1.25 2.00 2/5 99\n');
-  write('proc/uptime', '4711.25 9000.00\n');
-  write('proc/diskstats', DISK('vda', 10) + DISK('vda1', 10) + DISK('loop0', 10));
-  write('proc/net/dev', `Inter-| Receive | Transmit\n face |bytes packets\n${ETH0}`);
-  write('proc/self/mounts', `/dev/vda1 ${root} ext4 rw 0 0\nproc /proc proc rw 0 0\n`);
-  for (const pid of [1, 2, 30, 31, 32]) write(`proc/${pid}/comm`, 'x\n');
-  for (const device of ['vda', 'loop0']) write(`sys/block/${device}/size`, '8\n');
-  write('sys/class/hwmon/hwmon0/name', 'coretemp\n');
-  write('sys/class/hwmon/hwmon0/temp1_input', '41500\n');
-  write('sys/class/hwmon/hwmon0/temp1_label', 'Package id 0\n');
-  write('sys/fs/cgroup/cgroup.controllers', 'cpu memory\n');
-  write('sys/fs/cgroup/lxc.payload.mail/cpu.stat', 'usage_usec 1000000\nuser_usec 1\n');
-  write('sys/fs/cgroup/lxc.payload.mail/memory.current', '5000000\n');
-  write('sys/fs/cgroup/lxc.payload.mail/memory.stat', 'anon 1\nfile 3000000\ninactive_file 2000000\n');
-  return { root, write, remove: (path: string) => rmSync(join(root, path), { recursive: true }) };
-}
-
-/** Maps each series, written as `metric{label=value,…}`, to its value. */
-function valuesBySeries(sample: Sample): Map<string, number> {
-  assert.is(sample.series.length, sample.values.length);
-  return new Map(
-    sample.series.map(({ metric, labels }, at) => [
-      `${metric}{${Object.entries(labels)
-        .map((pair) => pair.join('='))
-        .join(',')}}`,
-      sample.values[at] ?? 0,
-    ]),
-  );
-}
-const collectorOf = (root: string, monotonic = () => performance.now()) =>
-  createProcCollector({ clock: { monotonic }, listContainers, countFailedUnits, warn: unexpected, root });
-const countFailedUnits = async () => 1;
-const namesOf = (sample: Sample) => new Set(sample.series.map(({ metric }) => metric));
-const unexpected = (message: string) => {
-  throw new Error(`warned: ${message}`);
-};
 
 test('all documented metrics are reported, with their units, kinds and labels, each series once', async () => {
-  const { root } = fakeHost();
+  const { root, addServerParts } = fakeHost();
+  addServerParts();
   const collector = collectorOf(root);
   // The usage of file systems is read in the background.
   let sample = collector.collect(NOW);
@@ -117,13 +55,7 @@ test('values that are read in the background are known in every sample, even at 
 
 test('if systemctl cannot be started, the agent continues without its value', async () => {
   const { root } = fakeHost();
-  const collector = createProcCollector({
-    clock: { monotonic: () => 0 },
-    listContainers,
-    countFailedUnits: () => Promise.reject(new Error('spawn ENOMEM')),
-    warn: unexpected,
-    root,
-  });
+  const collector = collectorOf(root, () => 0, { listFailedUnits: () => Promise.reject(new Error('spawn ENOMEM')) });
   await until('the sensors have answered', () => namesOf(collector.collect(NOW)).has('hw.temperature'));
   assert.not.ok(namesOf(collector.collect(NOW)).has('systemd.unit.failed'));
 });
@@ -211,7 +143,7 @@ test('a new disk changes the set of series; otherwise the set stays the same arr
   write('proc/diskstats', DISK('vda', 11) + DISK('vdb', 3));
   const after = collector.collect(NOW + 2_000);
   assert.is.not(after.series, before.series);
-  assert.is(after.series.length, before.series.length + 5);
+  assert.is(after.series.length, before.series.length + 8);
   assert.is(valuesBySeries(after).get('system.disk.operations{disk.io.direction=read,system.device=vdb}'), 3);
   assert.is(valuesBySeries(after).get('system.disk.operations{disk.io.direction=read,system.device=vda}'), 11);
   assert.is(collector.collect(NOW + 3_000).series, after.series);
@@ -269,6 +201,17 @@ test('containers have their names in Docker or Kubernetes, and their CPU usage i
   now += 1_000;
   assert.is(usageOfShop(), 0.5);
   docker.close();
+});
+
+test('a container whose name comes late is reported from then on, and so is a guest of Proxmox', async () => {
+  const host = fakeHost();
+  writeGroup(host, `kubepods.slice/kubepods-pod1.slice/cri-containerd-${idOf('c')}.scope`, 0);
+  writeGroup(host, 'qemu.slice/100.scope', 0);
+  let [now, lookUps] = [0, 0];
+  const listContainers = async () => (++lookUps < 3 ? [] : [{ id: idOf('c'), name: 'web/nginx' }]);
+  const collector = collectorOf(host.root, () => (now += 1_000), { listContainers });
+  assert.equal(containersOf(collector.collect(NOW)), ['mail', 'qemu-100']);
+  await until('it has its name', () => containersOf(collector.collect(NOW)).includes('web/nginx'));
 });
 
 test('only running containers are reported, and only if they run for more than a moment', () => {

@@ -1,18 +1,20 @@
-// The readings of a host at one moment, and the series computed from them.
+// The readings that every host has, real or synthetic, and the series computed from them.
 import {
   CPU_MODES,
   type CpuTimes,
   cpuUtilization,
   type DirectionCounters,
   type DiskCounters,
-  type InterfaceCounters,
   type KernelStat,
+  type TimedDisk,
 } from '../../core/linux-proc.ts';
 import { limits } from '../../core/limits.ts';
-import type { ContainerUsage } from './containers.ts';
-import type { FilesystemUsage } from './filesystem-usage.ts';
-import { labelSets, type SampleBuilder } from './sample-builder.ts';
-import type { Temperature } from './temperatures.ts';
+import type { Memory } from '../../core/linux/memory.ts';
+import type { ContainerUsage } from './host/containers.ts';
+import type { Disks, Interfaces } from './host/devices.ts';
+import type { Filesystem, FilesystemUsage } from './host/filesystem-usage.ts';
+import type { Temperature } from './host/temperatures.ts';
+import { labelSets, NO_LABELS as NONE, type SampleBuilder } from './sample-builder.ts';
 
 export type CpuReadings = Pick<KernelStat, 'cpu' | 'cores'>;
 
@@ -22,19 +24,16 @@ export interface HostReadings {
   /** The load averages over 1, 5 and 15 minutes. */
   readonly load: readonly [number, number, number];
   readonly processes: number;
-  /** The values of /proc/meminfo, in bytes. */
-  readonly memory: ReadonlyMap<string, number>;
+  readonly memory: Memory;
   readonly filesystems: readonly FilesystemUsage[];
-  readonly disks: readonly DiskCounters[];
+  readonly disks: Disks<DiskCounters>;
   readonly uptimeSeconds: number;
-  /** Null if there is no systemd. */
-  readonly failedUnits: number | null;
-  readonly interfaces: readonly InterfaceCounters[];
+  /** Only synthetic hosts have it here. An agent also names the units (host/health.ts). */
+  readonly failedUnits?: number;
+  readonly interfaces: Interfaces;
   readonly temperatures: readonly Temperature[];
   readonly containers: readonly ContainerUsage[];
 }
-
-const NONE = {};
 
 const mode = labelSets('cpu.mode');
 const core = labelSets('cpu.logical_number');
@@ -45,6 +44,8 @@ const pagingState = labelSets('system.paging.state');
 const processStatus = labelSets('process.state');
 const disk = labelSets('system.device');
 const diskDirection = labelSets('disk.io.direction', 'system.device');
+const hostDiskDirection = labelSets('disk.io.direction');
+const hostNetworkDirection = labelSets('network.io.direction');
 const networkDirection = labelSets('network.interface.name', 'network.io.direction');
 const filesystem = labelSets('system.device', 'system.filesystem.mountpoint', 'system.filesystem.type');
 const filesystemState = labelSets(
@@ -59,16 +60,20 @@ export function addReadings(builder: SampleBuilder, readings: HostReadings, befo
   if (readings.stat !== null) addCpu(builder, readings, readings.stat, before);
   addMemory(builder, readings.memory);
   for (const usage of readings.filesystems) addFilesystem(builder, usage);
-  for (const counters of readings.disks) addDisk(builder, counters);
+  for (const counters of readings.disks.each) addDisk(builder, counters);
+  for (const [direction, bytes] of Object.entries(readings.disks.total ?? {}))
+    builder.add('system.disk.host.io', hostDiskDirection(direction), bytes);
+  for (const [direction, bytes] of Object.entries(readings.interfaces.total ?? {}))
+    builder.add('system.network.host.io', hostNetworkDirection(direction), bytes);
   builder.add('system.uptime', NONE, readings.uptimeSeconds);
-  if (readings.failedUnits !== null) builder.add('systemd.unit.failed', NONE, readings.failedUnits);
+  if (readings.failedUnits !== undefined) builder.add('systemd.unit.failed', NONE, readings.failedUnits);
   for (const { sensor, celsius } of readings.temperatures) builder.add('hw.temperature', hardware(sensor), celsius);
   addCores(builder, readings.stat, before);
   for (const { name, cpus, memoryBytes } of readings.containers) {
     builder.add('container.cpu.usage', container(name), cpus);
     builder.add('container.memory.usage', container(name), memoryBytes);
   }
-  for (const { name, receive, transmit } of readings.interfaces) {
+  for (const { name, receive, transmit } of readings.interfaces.each) {
     addNetwork(builder, name, 'receive', receive);
     addNetwork(builder, name, 'transmit', transmit);
   }
@@ -106,26 +111,19 @@ function addCpu(
 }
 
 /**
- * The utilization counts MemTotal − MemAvailable: what the kernel could not give to a new process. The state `used` differs slightly: it is
+ * The utilization counts what the kernel could not give to a new process. The state `used` differs slightly: it is
  * what is neither free, nor in buffers or caches.
  */
-function addMemory(builder: SampleBuilder, meminfo: ReadonlyMap<string, number>): void {
-  const bytesOf = (name: string) => meminfo.get(name) ?? Number.NaN;
-  const total = bytesOf('MemTotal');
-  const available = bytesOf('MemAvailable');
-  const cached = bytesOf('Cached') + bytesOf('SReclaimable');
+function addMemory(builder: SampleBuilder, memory: Memory): void {
+  const { total, available, swapUsed, swapFree } = memory;
   builder.add('system.memory.utilization', NONE, (total - available) / total);
-  builder.add('system.memory.usage', memoryState('used'), total - bytesOf('MemFree') - bytesOf('Buffers') - cached);
-  builder.add('system.memory.usage', memoryState('buffers'), bytesOf('Buffers'));
-  builder.add('system.memory.usage', memoryState('cached'), cached);
-  builder.add('system.memory.usage', memoryState('free'), bytesOf('MemFree'));
+  for (const state of ['used', 'buffers', 'cached', 'free'] as const)
+    builder.add('system.memory.usage', memoryState(state), memory[state]);
   builder.add('system.memory.limit', NONE, total);
   builder.add('system.memory.linux.available', NONE, available);
-  const swap = bytesOf('SwapTotal');
-  const swapUsed = swap - bytesOf('SwapFree');
   builder.add('system.paging.usage', pagingState('used'), swapUsed);
-  builder.add('system.paging.usage', pagingState('free'), bytesOf('SwapFree'));
-  builder.add('system.paging.utilization', NONE, swap === 0 ? 0 : swapUsed / swap);
+  builder.add('system.paging.usage', pagingState('free'), swapFree);
+  builder.add('system.paging.utilization', NONE, swapUsed === 0 ? 0 : swapUsed / (swapUsed + swapFree));
 }
 
 function addFilesystem(builder: SampleBuilder, { mount, usedBytes, freeBytes, reservedBytes }: FilesystemUsage): void {
@@ -137,6 +135,29 @@ function addFilesystem(builder: SampleBuilder, { mount, usedBytes, freeBytes, re
   const usable = usedBytes + freeBytes;
   builder.add('system.filesystem.utilization', filesystem(device, mountpoint, type), usedBytes / usable);
   builder.add('system.filesystem.limit', filesystem(device, mountpoint, type), usable + reservedBytes);
+}
+
+export function addFilesystemState(
+  builder: SampleBuilder,
+  { mount, inodes, isReadOnly, isUnreadable }: Filesystem,
+): void {
+  const { device, mountpoint, type } = mount;
+  const labels = filesystem(device, mountpoint, type);
+  builder.add('system.filesystem.readonly', labels, Number(isReadOnly));
+  builder.add('system.filesystem.unreadable', labels, Number(isUnreadable));
+  if (inodes === null) return;
+  for (const state of ['used', 'free'] as const)
+    builder.add('system.filesystem.inodes.usage', filesystemState(device, mountpoint, state, type), inodes[state]);
+  builder.add('system.filesystem.inodes.utilization', labels, inodes.used / (inodes.used + inodes.free));
+}
+
+export function addDiskTimes(
+  builder: SampleBuilder,
+  { device, readSeconds, writeSeconds, queuedSeconds }: TimedDisk,
+): void {
+  builder.add('system.disk.operation_time', diskDirection('read', device), readSeconds);
+  builder.add('system.disk.operation_time', diskDirection('write', device), writeSeconds);
+  builder.add('system.disk.weighted_io_time', disk(device), queuedSeconds);
 }
 
 function addDisk(builder: SampleBuilder, counters: DiskCounters): void {

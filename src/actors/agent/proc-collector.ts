@@ -1,48 +1,44 @@
-// Collects the metrics of this host from /proc and /sys on Linux. A sample reads seven files, and two for each container.
-import { existsSync, readdirSync } from 'node:fs';
-import { cached } from '../../core/cached.ts';
-import {
-  parseDiskstats,
-  parseLoadavg,
-  parseMeminfo,
-  parseMounts,
-  parseNetDev,
-  parseStat,
-  parseUptime,
-} from '../../core/linux-proc.ts';
+// Collects the metrics of this host from /proc and /sys on Linux. The readers are in host/. Counters are read for every sample, and most
+// other things every five seconds.
+import { existsSync } from 'node:fs';
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { type KernelStat, parseLoadavg, parseStat, parseUptime } from '../../core/linux-proc.ts';
+import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
 import type { Collector } from './collector.ts';
-import type { ListContainers } from './container-names.ts';
-import { watchFilesystems } from './filesystem-usage.ts';
-import { watchContainers } from './containers.ts';
-import { addReadings, type CpuReadings } from './host-readings.ts';
-import { readInBackground } from './in-background.ts';
-import { readText } from './read-text.ts';
-import { createSampleBuilder } from './sample-builder.ts';
-import { watchTemperatures } from './temperatures.ts';
+import { addDiskTimes, addFilesystemState, addReadings, type CpuReadings } from './host-readings.ts';
+import type { ListContainers } from './host/container-names.ts';
+import { watchContainers } from './host/containers.ts';
+import type { CounterFile } from './host/counter-file.ts';
+import { watchDisks, watchInterfaces } from './host/devices.ts';
+import { namesIn, readText, readWord } from './host/files.ts';
+import { watchFilesystems } from './host/filesystem-usage.ts';
+import { type HealthPorts, watchHealth } from './host/health.ts';
+import { watchKernelActivity } from './host/kernel-activity.ts';
+import { readEvery } from './host/less-often.ts';
+import { watchMemory } from './host/memory.ts';
+import { watchTemperatures } from './host/temperatures.ts';
+import { createProblemLog } from './problem-log.ts';
+import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
 
-export interface ProcCollectorPorts {
+export interface ProcCollectorPorts extends HealthPorts {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly listContainers: ListContainers;
-  /** The number of failed units of systemd; null if there is no systemd. */
-  readonly countFailedUnits: () => Promise<number | null>;
   readonly warn: (message: string) => void;
+  /** Without it, counters start again at the kernel's values with each agent. */
+  readonly counterFile?: CounterFile;
+  readonly reads?: IsolatedReads;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
 }
 
-const FAILED_UNITS_EVERY_MS = 30_000;
+const SAVE_EVERY_MS = 60_000;
 
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
-export function createProcCollector({
-  clock,
-  listContainers,
-  countFailedUnits,
-  warn,
-  root = '',
-}: ProcCollectorPorts): Collector {
+export function createProcCollector(ports: ProcCollectorPorts): Collector {
+  const { clock, listContainers, warn, counterFile, reads = isolatedReads(), root = '' } = ports;
   const path = (name: string) => `${root}/proc/${name}`;
   if (!existsSync(path('stat'))) {
     throw new VedetteError(
@@ -50,47 +46,53 @@ export function createProcCollector({
       `there is no ${path('stat')}. The agent needs the /proc file system of Linux; in a container, mount the host's /proc`,
     );
   }
-  const read = (name: string) => readText(path(name));
-  const { seriesPerHostMax } = limits.frames;
-  const builder = createSampleBuilder(seriesPerHostMax, (more) =>
-    warn(
-      `this host has ${more} more series than fit into a row; some network interfaces or file systems are not reported`,
-    ),
-  );
-  const filesystems = watchFilesystems();
-  const wholeDisks = new Map<string, boolean>();
-  const temperatures = watchTemperatures(root);
+  const boot = readWord(path('sys/kernel/random/boot_id'));
+  const counters = new SteadyCounters(counterFile?.load(boot));
+  const saveCounters = readEvery(SAVE_EVERY_MS, () => counterFile?.save(boot, counters.text));
+  const builder = createSampleBuilder(limits.frames.seriesPerHostMax, createProblemLog('sampling', ports));
+  const readMemory = watchMemory(root);
+  const readFilesystems = watchFilesystems(root, reads.sizes, createProblemLog('measuring file systems', ports));
+  const readDisks = watchDisks(root, counters);
+  const readInterfaces = watchInterfaces(root, counters);
+  const readTemperatures = watchTemperatures(root, reads.numbers);
   const containers = watchContainers(root, listContainers, warn);
-  const failedUnits = readInBackground(countFailedUnits, null, FAILED_UNITS_EVERY_MS);
+  const addKernelActivity = watchKernelActivity(root, counters, builder);
+  const addHealth = watchHealth(root, ports, builder);
   let cpuBefore: CpuReadings | null = null;
 
-  function isWholeDisk(device: string): boolean {
-    return cached(
-      wholeDisks,
-      device,
-      () => !/^(loop|ram|zram|fd)\d/.test(device) && existsSync(`${root}/sys/block/${device}`),
-    );
+  function readStat(): KernelStat | null {
+    const stat = parseStat(readText(path('stat')));
+    if (stat === null) return null;
+    return { ...stat, cpu: counters.cpu(stat), ...counters.of('stat', stat, { processesCreated: WRAP }) };
   }
 
   return {
     collect(timestamp) {
-      const stat = parseStat(read('stat'));
+      const stat = readStat();
       const now = clock.monotonic();
+      const { memory, arc } = readMemory(now);
       const readings = {
         stat,
-        load: parseLoadavg(read('loadavg')),
+        load: parseLoadavg(readText(path('loadavg'))),
         processes: countProcesses(path('')),
-        memory: parseMeminfo(read('meminfo')),
-        filesystems: filesystems.usage(parseMounts(read('self/mounts')), now),
-        disks: parseDiskstats(read('diskstats'), isWholeDisk),
-        uptimeSeconds: parseUptime(read('uptime')),
-        failedUnits: failedUnits(now),
-        interfaces: parseNetDev(read('net/dev')),
-        temperatures: temperatures(now),
+        memory,
+        filesystems: readFilesystems(now),
+        disks: readDisks(now),
+        uptimeSeconds: parseUptime(readText(path('uptime'))),
+        interfaces: readInterfaces(now),
+        temperatures: readTemperatures(now),
         containers: containers.usage(now),
       };
       addReadings(builder, readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
+      if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
+      for (const filesystem of readings.filesystems) addFilesystemState(builder, filesystem);
+      for (const disk of readings.disks.each) addDiskTimes(builder, disk);
+      addKernelActivity(now);
+      addHealth(now, readings.interfaces.each);
+      builder.addOmitted();
+      counters.endSample();
+      saveCounters(now);
       return builder.finish(timestamp);
     },
   };
@@ -98,14 +100,11 @@ export function createProcCollector({
 
 /** The number of processes: directories in /proc whose names are numbers. */
 function countProcesses(procPath: string): number {
+  const names = namesIn(procPath);
   let count = 0;
-  try {
-    for (const name of readdirSync(procPath)) {
-      const first = name.charCodeAt(0);
-      if (first >= 0x30 && first <= 0x39) count++;
-    }
-  } catch {
-    return Number.NaN;
+  for (const name of names) {
+    const first = name.charCodeAt(0);
+    if (first >= 0x30 && first <= 0x39) count++;
   }
-  return count;
+  return names.length === 0 ? Number.NaN : count;
 }

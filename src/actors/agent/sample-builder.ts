@@ -1,80 +1,120 @@
 // Builds a sample series by series, and detects cheaply whether the set of series has changed. The metrics are added in the same order every
 // time, so each series is only compared with the one at the same position in the last sample.
+//
+// Invariant: brokers accept every sample. They would refuse a whole row for one series, so such a series is left out here.
 import { roundTo } from '../../core/decimals.ts';
+import { problemWithSeries } from '../../core/frame-check.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { type HostMetric, hostMetrics } from '../../core/host-metrics.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { sameLabels } from '../../core/names.ts';
-import { seriesBytes } from '../../core/series-codec.ts';
+import { sameLabels, seriesKey } from '../../core/names.ts';
+import { definitionBytes } from '../../core/series-codec.ts';
+import { sizeText } from '../../core/units.ts';
 import type { Sample } from './collector.ts';
 
 export interface SampleBuilder {
-  /** @param labels with sorted keys. */
+  /** @param labels with sorted keys. They must not change later. */
   add(metric: HostMetric, labels: Readonly<Record<string, string>>, value: number): void;
+  /** Adds the series that counts those which this sample leaves out. */
+  addOmitted(): void;
   /** A sample with the series added since the last call. If they are too many for a row, it has the first ones of each metric. */
   finish(timestamp: Millis): Sample;
 }
 
-/** @param tooMany called once with the number of series above the limit. */
-export function createSampleBuilder(seriesMax: number, tooMany: (surplus: number) => void): SampleBuilder {
+export const NO_LABELS: Readonly<Record<string, string>> = {};
+
+/** @param report called when the series change, with the reason why some are left out, or ''. */
+export function createSampleBuilder(seriesMax: number, report: (problem: string) => void): SampleBuilder {
   let previous: readonly SeriesDefinition[] = [];
   let current: SeriesDefinition[] = [];
   let values: number[] = [];
   let changed = false;
-  /** The series of `previous` that fit into a row, and their positions there; null if all fit. */
+  /** The series of `previous` that brokers accept, and their positions there; null if they accept all. */
   let fitting: { readonly series: readonly SeriesDefinition[]; readonly positions: readonly number[] } | null = null;
-  let hasWarned = false;
+  let omittedAt: number | null = null;
+
+  const add: SampleBuilder['add'] = (metric, labels, value) => {
+    const definition = hostMetrics[metric];
+    const before = previous[current.length];
+    if (before !== undefined && before.metric === metric && sameLabels(before.labels, labels)) {
+      current.push(before);
+    } else {
+      changed = true;
+      current.push({ metric, labels, unit: definition.unit, kind: definition.kind });
+    }
+    values.push(roundTo(value, definition.decimals));
+  };
 
   return {
-    add(metric, labels, value) {
-      const definition = hostMetrics[metric];
-      const before = previous[current.length];
-      if (before !== undefined && before.metric === metric && sameLabels(before.labels, labels)) {
-        current.push(before);
-      } else {
-        changed = true;
-        current.push({ metric, labels: { ...labels }, unit: definition.unit, kind: definition.kind });
-      }
-      values.push(roundTo(value, definition.decimals));
+    add,
+    addOmitted() {
+      omittedAt = values.length;
+      add('vedette.agent.series.omitted', NO_LABELS, 0);
     },
     finish(timestamp) {
       if (changed || current.length !== previous.length) {
         previous = current;
-        fitting = selectFitting(previous, seriesMax);
-        if (fitting !== null && !hasWarned) tooMany(previous.length - fitting.series.length);
-        hasWarned ||= fitting !== null;
+        const { kept, problems } = selectAccepted(previous, seriesMax);
+        const positions = kept.map(({ position }) => position);
+        fitting = problems.length === 0 ? null : { series: kept.map(({ series }) => series), positions };
+        report(problems.join('; '));
       }
+      if (omittedAt !== null && fitting !== null) values[omittedAt] = previous.length - fitting.series.length;
       const kept = fitting?.positions.map((position) => values[position] ?? Number.NaN) ?? values;
       const sample = { timestamp, series: fitting?.series ?? previous, values: Float64Array.from(kept) };
       current = [];
       values = [];
       changed = false;
+      omittedAt = null;
       return sample;
     },
   };
 }
 
-/**
- * Brokers refuse a whole row that has too many series, or too long ones. The metrics take turns, so that hundreds of file systems do not push
- * out the network. Returns null if all series fit.
- */
-function selectFitting(all: readonly SeriesDefinition[], seriesMax: number) {
+/** Alerts need these for every file system, so they get more turns than other metrics. */
+const URGENT: ReadonlySet<string> = new Set<HostMetric>([
+  'system.filesystem.utilization',
+  'system.filesystem.inodes.utilization',
+  'system.filesystem.unreadable',
+]);
+const URGENT_TURNS = 8;
+
+/** If there are too many series, the metrics take turns, so that hundreds of file systems do not push out the network. */
+function selectAccepted(all: readonly SeriesDefinition[], seriesMax: number) {
   const { seriesBytesMax } = limits.frames;
-  if (all.length <= seriesMax && seriesBytes(all) <= seriesBytesMax) return null;
-  const counts = new Map<string, number>();
-  const turns = all.map((series, position) => {
-    const turn = counts.get(series.metric) ?? 0;
-    counts.set(series.metric, turn + 1);
-    return { series, position, turn };
+  const shown = (series: SeriesDefinition) => JSON.stringify(seriesKey(series).slice(0, 200));
+  const keys = new Set<string>();
+  const turns = new Map<string, number>();
+  const odd: string[] = [];
+  const valid = all.flatMap((series, position) => {
+    const key = seriesKey(series);
+    const problem = keys.has(key) ? 'an earlier one has the same labels' : problemWithSeries(series);
+    keys.add(key);
+    if (problem !== '') {
+      odd.push(`${shown(series)}: ${problem}`);
+      return [];
+    }
+    const turn = turns.get(series.metric) ?? 0;
+    turns.set(series.metric, turn + (URGENT.has(series.metric) ? 1 : URGENT_TURNS));
+    return [{ series, position, turn }];
   });
+  const kept: typeof valid = [];
+  const surplus: SeriesDefinition[] = [];
   let bytes = 0;
-  const kept = turns
-    .sort((a, b) => a.turn - b.turn)
-    .slice(0, seriesMax)
-    .filter(({ series }) => (bytes += seriesBytes([series])) <= seriesBytesMax)
-    .sort((a, b) => a.position - b.position);
-  return { series: kept.map(({ series }) => series), positions: kept.map(({ position }) => position) };
+  for (const candidate of valid.sort((a, b) => a.turn - b.turn)) {
+    const size = definitionBytes(candidate.series);
+    if (kept.length < seriesMax && bytes + size <= seriesBytesMax) {
+      kept.push(candidate);
+      bytes += size;
+    } else surplus.push(candidate.series);
+  }
+  const limit = `a row holds ${seriesMax} series with ${sizeText(seriesBytesMax)} of names and labels`;
+  const problems = [
+    ...odd.slice(0, 1).map((first) => `${odd.length} series left out, such as ${first}`),
+    ...surplus.slice(0, 1).map((first) => `${surplus.length} series left out, such as ${shown(first)}: ${limit}`),
+  ];
+  return { kept: kept.sort((a, b) => a.position - b.position), problems };
 }
 
 /** Label sets of containers and network interfaces that are gone are never used again, so all are forgotten when there are this many. */

@@ -1,7 +1,8 @@
 // Simulates the kernel readings of a host. The readings depend only on the host and the time.
-import { CPU_MODES, type CpuTimes, type DiskCounters, type InterfaceCounters } from '../../core/linux-proc.ts';
-import type { FilesystemUsage } from '../agent/filesystem-usage.ts';
+import { CPU_MODES, type CpuTimes, type DiskCounters } from '../../core/linux-proc.ts';
+import { memoryOf } from '../../core/linux/memory.ts';
 import type { CpuReadings, HostReadings } from '../agent/host-readings.ts';
+import type { FilesystemUsage } from '../agent/host/filesystem-usage.ts';
 import { createFlow, type Flow, type FlowShape } from './flow.ts';
 import type { Behaviour, Role, SyntheticHost } from './roster.ts';
 
@@ -108,7 +109,7 @@ export function createHostModel({ role, behaviour, peakAt, random }: SyntheticHo
     return [root, filesystem('vdb', dataDisk.mountpoint, dataDisk.gib, dataFill, 60, seconds)];
   }
 
-  function disks(seconds: number, since: number): DiskCounters[] {
+  function disks(seconds: number, since: number): HostReadings['disks'] {
     const disk = (device: string, share: number): DiskCounters => {
       const readBytes = inPages(share * (diskRead(seconds) - diskRead(since)));
       const writtenBytes = inPages(share * (diskWrite(seconds) - diskWrite(since)));
@@ -121,15 +122,18 @@ export function createHostModel({ role, behaviour, peakAt, random }: SyntheticHo
         busySeconds: (readBytes + writtenBytes) / 150e6,
       };
     };
-    return role.dataDisk === undefined ? [disk('vda', 1)] : [disk('vda', 0.04), disk('vdb', 0.96)];
+    const each = role.dataDisk === undefined ? [disk('vda', 1)] : [disk('vda', 0.04), disk('vdb', 0.96)];
+    const sum = (name: 'readBytes' | 'writtenBytes') => each.reduce((bytes, counters) => bytes + counters[name], 0);
+    return { each, total: { read: sum('readBytes'), write: sum('writtenBytes') } };
   }
 
-  function network(seconds: number, since: number): InterfaceCounters {
+  function network(seconds: number, since: number): HostReadings['interfaces'] {
     const direction = (flow: Flow) => {
       const bytes = flow(seconds) - flow(since);
       return { bytes, packets: bytes / 900, errors: 0, dropped: Math.floor(bytes / 4e12) };
     };
-    return { name: 'eth0', receive: direction(networkIn), transmit: direction(networkOut) };
+    const [receive, transmit] = [direction(networkIn), direction(networkOut)];
+    return { each: [{ name: 'eth0', receive, transmit }], total: { receive: receive.bytes, transmit: transmit.bytes } };
   }
 
   return {
@@ -148,12 +152,12 @@ export function createHostModel({ role, behaviour, peakAt, random }: SyntheticHo
         },
         load: [load(seconds, 60), load(seconds, 300), load(seconds, 900)],
         processes: 110 + Math.round(12 * load(seconds, 300)),
-        memory: memory(seconds),
+        memory: memoryOf(memory(seconds)),
         filesystems: filesystems(seconds),
         disks: disks(seconds, since),
         uptimeSeconds: up,
         failedUnits: 0,
-        interfaces: [network(seconds, since)],
+        interfaces: network(seconds, since),
         temperatures: [{ sensor: 'coretemp/Package id 0', celsius: 38 + (34 * load(seconds, 20)) / role.cores }],
         containers: Object.entries(role.containers ?? {}).map(([name, share]) => ({
           name,

@@ -35,6 +35,7 @@ interface Addon {
   expandSnappy?: ExpandSnappy;
   /** Missing on systems other than Linux. */
   writeDurably?: NativeWriteDurably;
+  isClockSynchronized?: () => boolean | undefined;
 }
 
 function load(): Addon | null {
@@ -85,3 +86,6 @@ export const nativeReduce: Reduce | null = addon === null ? null : (job) => redu
 
 /** Null without the addon, and on systems other than Linux. Then node-disk.ts writes and syncs in two calls. */
 export const nativeWriteDurably: NativeWriteDurably | null = addon?.writeDurably ?? null;
+
+/** See native/clock.cc. Undefined without the addon; transports/systemd.ts then asks systemd. */
+export const nativeIsClockSynchronized = (): boolean | undefined => addon?.isClockSynchronized?.();

@@ -1,19 +1,44 @@
-// Asks systemd which units have failed.
+// Asks systemd about the host.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { nativeIsClockSynchronized } from '../stores/native-functions.ts';
 
 const TIMEOUT_MS = 5_000;
+/** Each question starts systemd-timedated, which writes to the journal. */
+const CLOCK_EVERY_MS = 10 * 60_000;
 
 /** The same test as in systemd's sd_booted(). */
 export const isSystemdRunning = (): boolean => existsSync('/run/systemd/system');
 
 /** Null if this host does not run systemd, or systemd does not answer. */
-export function countFailedUnits(): Promise<number | null> {
+function ask(program: string, args: readonly string[]): Promise<string | null> {
   if (!isSystemdRunning()) return Promise.resolve(null);
-  const args = ['list-units', '--state=failed', '--plain', '--no-legend', '--no-pager'];
   return new Promise((resolve) =>
-    execFile('systemctl', args, { timeout: TIMEOUT_MS }, (error, output) =>
-      resolve(error === null ? output.split('\n').filter((line) => line.trim() !== '').length : null),
-    ),
+    execFile(program, args, { timeout: TIMEOUT_MS }, (error, output) => resolve(error === null ? output : null)),
   );
+}
+
+export async function listFailedUnits(): Promise<string[] | null> {
+  const output = await ask('systemctl', [
+    'list-units',
+    '--state=failed',
+    '--plain',
+    '--full',
+    '--no-legend',
+    '--no-pager',
+  ]);
+  // Some versions put a mark before the name, even with --plain.
+  return output?.split('\n').flatMap((line) => /\S+\.\w+(?=\s|$)/.exec(line)?.[0] ?? []) ?? null;
+}
+
+let clockAnswer: { readonly at: number; readonly output: string | null } | null = null;
+
+/** Asks the kernel, or systemd if the addon is missing or may not. */
+export async function isClockSynchronized(): Promise<boolean | null> {
+  const ofKernel = nativeIsClockSynchronized();
+  if (ofKernel !== undefined) return ofKernel;
+  const at = performance.now();
+  if (clockAnswer === null || at - clockAnswer.at >= CLOCK_EVERY_MS)
+    clockAnswer = { at, output: await ask('timedatectl', ['show', '--property=NTPSynchronized', '--value']) };
+  return clockAnswer.output === null ? null : clockAnswer.output.trim() === 'yes';
 }

@@ -120,6 +120,9 @@ export function parseFlags(command: Command, args: readonly string[], environmen
     if (flag.value === undefined && token.value !== undefined)
       throw invalidArgument(token.name, `--${token.name} takes no value`);
     const before = flag.repeats === true ? given.get(token.name) : undefined;
+    // Once joined, it would look like the rest of the value before it.
+    if (before !== undefined && flag.value?.includes('=') === true && token.value?.includes('=') !== true)
+      throw invalidArgument(token.name, `--${token.name} ${JSON.stringify(token.value)} should be ${flag.value}`);
     given.set(token.name, [...(before === undefined ? [] : [before]), token.value ?? 'true'].join());
   }
   if (words.length > 0 && command.words === undefined)
@@ -220,7 +223,7 @@ function textOf(value: unknown, where: string): string {
   if (Array.isArray(value) && value.every(isPlain)) return value.join(',');
   if (isObject(value) && Object.values(value).every(isPlain))
     return Object.entries(value)
-      .map(([key, item]) => `${key}=${item}`)
+      .map(([key, item]) => (/,.*=/s.test(String(item)) ? `${key}="${item}"` : `${key}=${item}`))
       .join(',');
   throw invalidArgument('config', `${where} must be a value, a list or a map`);
 }

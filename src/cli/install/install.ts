@@ -48,7 +48,7 @@ export async function installCommand(role: string | undefined): Promise<Command>
 }
 
 /** Flags with paths. They are made absolute, because services run in another directory. */
-const PATHS = new Set(['data', 'certs', 'token-file']);
+const PATHS = new Set(['data', 'certs', 'token-file', 'textfile']);
 
 async function install(role: Role, { flags, run }: Command, values: Values): Promise<number> {
   const onlyPrint = values.switch('print');

@@ -17,8 +17,10 @@ export interface UnitOptions {
   readonly listens: readonly string[];
 }
 
-/** Settings that hide file systems. The agent runs without them, because it measures all file systems. */
-const HIDE_FILE_SYSTEMS = ['ProtectHome=yes', 'PrivateTmp=yes', 'PrivateDevices=yes'];
+/** The agent runs without these settings, because it measures all file systems, and asks the kernel about the clock. */
+const HIDE_HOST = ['ProtectHome=yes', 'PrivateTmp=yes', 'PrivateDevices=yes', 'ProtectClock=yes'];
+/** Without CAP_SYS_TIME, these calls can only read. */
+const CLOCK_CALLS = ' adjtimex clock_adjtime clock_adjtime64';
 
 /** Code that V8 compiles needs memory that is writable and executable, so MemoryDenyWriteExecute cannot be set. */
 export function unitText({ role, command, dataDirectory, listens }: UnitOptions): string {
@@ -43,8 +45,7 @@ LimitNOFILE=65536
 StateDirectory=vedette/${role}
 StateDirectoryMode=0750
 ${isElsewhere ? `ReadWritePaths=${quoted(dataDirectory)}\n` : ''}ProtectSystem=strict
-${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_FILE_SYSTEMS).join('\n')}
-ProtectClock=yes
+${(role === 'agent' ? ['ProtectHome=read-only'] : HIDE_HOST).join('\n')}
 ProtectControlGroups=yes
 ProtectHostname=yes
 ProtectKernelLogs=yes
@@ -59,7 +60,7 @@ RestrictNamespaces=yes
 RestrictRealtime=yes
 RestrictSUIDSGID=yes
 SystemCallArchitectures=native
-SystemCallFilter=@system-service
+SystemCallFilter=@system-service${role === 'agent' ? CLOCK_CALLS : ''}
 SystemCallErrorNumber=EPERM
 UMask=0027
 

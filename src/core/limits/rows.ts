@@ -136,6 +136,9 @@ export const agent = {
   coresMax: 256,
   temperaturesMax: 64,
   containersMax: 100,
+  /** File systems that are measured, and failed units of systemd that are named. */
+  filesystemsMax: 1_000,
+  failedUnitsMax: 100,
   /** Cgroups that are searched for containers. */
   cgroupsMax: 2_000,
   /** Schemas kept for rows in the queue. Beyond this, the least recently used is dropped; rows that need it are dropped and counted. */

@@ -72,7 +72,10 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['cpu.mode', 'cpu.logical_number', 'hw.id', 'container.name', 'process.state'],
     ...['system.device', 'system.memory.state', 'system.paging.state', 'disk.io.direction'],
     ...['system.filesystem.mountpoint', 'system.filesystem.state', 'system.filesystem.type'],
-    ...['network.interface.name', 'network.io.direction'],
+    ...['network.interface.name', 'network.io.direction', 'network.connection.state', 'network.transport'],
+    ...['system.paging.direction', 'system.paging.fault.type', 'system.pressure.kind', 'system.pressure.resource'],
+    ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
+    ...['systemd.unit.active_state', 'systemd.unit.name'],
   ].map((label) => [promqlLabel(label), label]),
 );
 

@@ -14,7 +14,7 @@ import { whenAborted } from '../../../streams/run-work.ts';
 import type { MonitorClient } from '../../api/monitor-client.ts';
 import type { SampleQueue } from '../../stores/queue.ts';
 import type { ReporterPorts } from '../broker-link.ts';
-import { createProblemLog } from './problem-log.ts';
+import { createProblemLog } from '../problem-log.ts';
 import { type Refusal, writeAsRows } from './write-as-rows.ts';
 
 export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'version' | 'clock' | 'random' | 'warn'> {

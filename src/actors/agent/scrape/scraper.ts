@@ -13,10 +13,11 @@ import { vedette } from '../../../core/proto.ts';
 import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
 import { Scrape } from '../../../core/protocols/scrape/scrape.ts';
 import { repeat } from '../../../streams/repeat.ts';
-import { createPace, runPaced } from '../../../streams/run-work.ts';
+import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
 import type { AgentScraper } from '../agent.ts';
-import { createProblemLog } from './problem-log.ts';
+import { createProblemLog } from '../problem-log.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from './scrape-sender.ts';
+import { textfilePage } from './textfiles.ts';
 
 export interface ScrapeTarget {
   /** The label `job` of its series. */
@@ -26,6 +27,8 @@ export interface ScrapeTarget {
 
 export interface ScraperPorts extends Omit<ScrapeSenderPorts, 'signal'> {
   readonly targets: readonly ScrapeTarget[];
+  /** A directory with *.prom files, and the label `job` of their series. */
+  readonly textfiles?: { readonly job: string; readonly directory: string };
   readonly intervalMs: Millis;
   /** Gives the pieces of a page. Throws if the service does not respond in time. */
   readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
@@ -36,11 +39,20 @@ export function startScraper(ports: ScraperPorts): AgentScraper {
   const { clock, queue } = ports;
   const stopping = new AbortController();
   const sender = startScrapeSender({ ...ports, signal: stopping.signal });
-  const services = ports.targets.map(({ job, url }) => ({
+  const sources = ports.targets.map(({ job, url }) => ({
     job,
-    url,
+    name: withoutLogin(url),
+    read: (_: Pace, signal: AbortSignal) => ports.fetchPage(url, signal),
+  }));
+  if (ports.textfiles !== undefined) {
+    const { job, directory } = ports.textfiles;
+    sources.push({ job, name: directory, read: textfilePage(directory, createProblemLog(directory, ports)) });
+  }
+  const services = sources.map(({ job, name, read }) => ({
+    job,
+    read,
     known: new KnownSeries({ instance: instanceName(ports.hostId), job }),
-    report: createProblemLog(withoutLogin(url), ports),
+    report: createProblemLog(name, ports),
     // Node warns of a leak if one signal has more than ten listeners.
     stopping: new AbortController(),
     scrapes: 0,
@@ -49,13 +61,13 @@ export function startScraper(ports: ScraperPorts): AgentScraper {
   let sampledRows = 0;
 
   async function scrapeService(service: (typeof services)[number], at: Millis): Promise<void> {
-    const { job, url, known } = service;
+    const { job, read, known } = service;
     const { signal } = service.stopping;
     const scrape = new Scrape({ known, at, number: ++service.scrapes, limits: { ...limits.scrape, ...ports.options } });
     const pace = createPace(clock, signal);
     const began = clock.monotonic();
     try {
-      for await (const piece of ports.fetchPage(url, signal)) {
+      for await (const piece of read(pace, signal)) {
         await runPaced(scrape.read(piece), pace);
         if (scrape.isCut) break;
       }

@@ -1,10 +1,10 @@
 // Reads the CPU and memory usage of each container from its cgroup.
-import { existsSync, readdirSync } from 'node:fs';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../core/linux-containers.ts';
+import { existsSync } from 'node:fs';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../core/linux-containers.ts';
 import { findContainerNames, type ListContainers } from './container-names.ts';
-import { readText } from './read-text.ts';
+import { directoriesIn, readText } from './files.ts';
 
 export interface ContainerUsage {
   /** Unique on this host. */
@@ -86,9 +86,9 @@ export function watchContainers(
   }
 
   /** Returns null for a container that is not reported: its name is not known yet, or it only holds the network of a pod. */
-  function nameOf({ cgroup: { id, name, inPod } }: Watched): string | null {
+  function nameOf({ cgroup: { id, name, inPod } }: Watched, now: Millis): string | null {
     if (id === '') return name;
-    const found = names.of(id);
+    const found = names.of(id, now);
     if (found === undefined || (found === '' && inPod)) return null;
     return found === '' ? id.slice(0, SHORT_ID) : found;
   }
@@ -112,7 +112,7 @@ export function watchContainers(
       const taken = new Set<string>();
       return [...watched.values()].flatMap((container) => {
         const usage = measure(container, now);
-        const name = nameOf(container);
+        const name = nameOf(container, now);
         if (name === null || now < container.reportedFrom) return [];
         const unique = taken.has(name) ? `${name} ${container.cgroup.id.slice(0, SHORT_ID)}` : name;
         taken.add(unique);
@@ -158,13 +158,4 @@ function findContainers(cpuRoot: string): { readonly path: string; readonly cgro
   };
   visit('', 0);
   return found;
-}
-
-function directoriesIn(path: string): string[] {
-  try {
-    const entries = readdirSync(path, { withFileTypes: true });
-    return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort();
-  } catch {
-    return [];
-  }
 }

@@ -1,0 +1,114 @@
+// Reads the usage of the file systems that hold data. A sample has the latest results.
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { filesystemsAmong, type Mount, parseMounts, readOnlyTest } from '../../../core/linux/mounts.ts';
+import { DENIED, type IsolatedRead, MISSING } from '../../stores/isolated-reads.ts';
+import { readText } from './files.ts';
+import { readEvery, SLOW_MS } from './less-often.ts';
+import { type PathReading, watchPaths } from './path-watch.ts';
+
+export interface FilesystemUsage {
+  readonly mount: Mount;
+  readonly usedBytes: number;
+  readonly freeBytes: number;
+  /** Reserved for the superuser. */
+  readonly reservedBytes: number;
+}
+
+export interface Filesystem extends FilesystemUsage {
+  /** Null if the file system has no fixed number. */
+  readonly inodes: { readonly used: number; readonly free: number } | null;
+  readonly isReadOnly: boolean;
+  /** True if it hangs or fails. Its numbers are NaN then. */
+  readonly isUnreadable: boolean;
+}
+
+interface Watched {
+  readonly key: string;
+  /** A character for each byte. */
+  readonly path: string;
+  readonly mount: Mount;
+  readonly isReadOnly: boolean;
+}
+
+const { filesystemsMax } = limits.agent;
+const asText = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
+
+/** @param report takes the reason why some are not measured, or ''. @returns a function that takes the monotonic time. */
+export function watchFilesystems(
+  root: string,
+  readSizes: IsolatedRead,
+  report: (problem: string) => void,
+): (now: Millis) => readonly Filesystem[] {
+  const mountsOf = (process: string) =>
+    readText(`${root}/proc/${process}/mountinfo`, 'latin1') || readText(`${root}/proc/${process}/mounts`, 'latin1');
+  const readPaths = watchPaths(readSizes);
+  let listed = { own: '', ofInit: '', watched: [] as readonly Watched[], surplus: 0 };
+  /** Parsed readings. Most stay the same for many samples. */
+  const parsed = new WeakMap<Watched, PathReading & { readonly filesystem: Filesystem | null }>();
+
+  const list = readEvery(SLOW_MS, () => {
+    const [own, ofInit] = [mountsOf('self'), mountsOf('1')];
+    if (own === listed.own && ofInit === listed.ofInit) return listed;
+    const found = filesystemsAmong(parseMounts(own));
+    const isReadOnly = readOnlyTest(parseMounts(ofInit));
+    const watched = found.slice(0, filesystemsMax).flatMap((mounts) =>
+      mounts.slice(0, 1).map(({ filesystem, device, mountpoint, type }) => ({
+        key: `${filesystem} ${mountpoint}`,
+        path: mountpoint,
+        mount: { device: asText(device), mountpoint: asText(mountpoint), type: asText(type) },
+        isReadOnly: isReadOnly(mounts),
+      })),
+    );
+    listed = { own, ofInit, watched, surplus: found.length - watched.length };
+    return listed;
+  });
+
+  return (now) => {
+    const { watched, surplus } = list(now);
+    const denied: string[] = [];
+    const filesystems = readPaths(watched, now).flatMap(({ word, hangs }, at) => {
+      const each = watched[at] as Watched;
+      if (word === DENIED) denied.push(JSON.stringify(each.mount.mountpoint));
+      let last = parsed.get(each);
+      if (last?.word !== word || last.hangs !== hangs) {
+        last = { word, hangs, filesystem: filesystemOf(each, word, hangs) };
+        parsed.set(each, last);
+      }
+      return last.filesystem ?? [];
+    });
+    const problems = [
+      ...(surplus > 0 ? [`${surplus} are left out, because the limit is ${filesystemsMax}`] : []),
+      ...(denied.length > 0
+        ? [`the agent's user may not enter the directories above ${denied.slice(0, 5).join(', ')}`]
+        : []),
+    ];
+    report(problems.join('; '));
+    return filesystems;
+  };
+}
+
+/** Null for one that has not answered yet, that the agent cannot reach, or that has no size. */
+function filesystemOf({ mount, isReadOnly }: Watched, word: string | null, hangs: boolean): Filesystem | null {
+  if (!hangs && (word === null || word === DENIED || word === MISSING)) return null;
+  const numbers = word === null || word === '' ? [] : word.split(',').map(Number);
+  const [size = Number.NaN, blocks = Number.NaN, free = Number.NaN, available = Number.NaN] = hangs ? [] : numbers;
+  const [inodes = 0, freeInodes = 0] = numbers.slice(4);
+  if (blocks === 0) return null;
+  // Network and FUSE file systems may claim more free space than they have in all.
+  const unused = Math.min(blocks, Math.max(0, free));
+  const usable = Math.min(unused, Math.max(0, available));
+  const unusedInodes = hangs ? Number.NaN : freeInodes;
+  return {
+    mount,
+    usedBytes: (blocks - unused) * size,
+    freeBytes: usable * size,
+    reservedBytes: (unused - usable) * size,
+    inodes:
+      inodes > 0 && freeInodes >= 0 && freeInodes <= inodes
+        ? { used: inodes - unusedInodes, free: unusedInodes }
+        : null,
+    isReadOnly,
+    isUnreadable: Number.isNaN(blocks),
+  };
+}

@@ -1,0 +1,103 @@
+// Reads whether the parts of a host work: links, bonds, software RAID, ZFS pools, systemd's units, and the synchronisation of its clock.
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { type Health, HEALTH_STATES, parseMdstat, poolHealth } from '../../../core/linux/arrays.ts';
+import { labelSets, NO_LABELS, type SampleBuilder } from '../sample-builder.ts';
+import { directoriesIn, namesIn, readText, readWord } from './files.ts';
+import { readEvery, readInBackground, SLOW_MS } from './less-often.ts';
+
+/** Each gives null if the host cannot tell. */
+export interface HealthPorts {
+  readonly listFailedUnits?: () => Promise<readonly string[] | null>;
+  readonly isClockSynchronized?: () => Promise<boolean | null>;
+}
+
+const link = labelSets('network.interface.name');
+const bondPorts = labelSets('network.interface.name', 'system.network.bond.port.state');
+const status = labelSets('hw.id', 'hw.state', 'hw.type');
+const array = labelSets('system.device');
+const arrayDisks = labelSets('system.device', 'system.raid.disk.state');
+const unit = labelSets('systemd.unit.active_state', 'systemd.unit.name');
+
+const ASK_EVERY_MS = 30_000;
+/** A unit that was repaired is reported as 0 for this time, so that its alert ends with a value. */
+const REPAIRED_MS = 10 * 60_000;
+const unknown = async () => null;
+
+/** Returns a function that adds the series to a sample. It takes the monotonic time, and the interfaces that the sample has. */
+export function watchHealth(
+  root: string,
+  { listFailedUnits = unknown, isClockSynchronized = unknown }: HealthPorts,
+  builder: SampleBuilder,
+): (now: Millis, interfaces: readonly { readonly name: string }[]) => void {
+  const failedUnits = readInBackground(ASK_EVERY_MS, listFailedUnits);
+  const synchronized = readInBackground(ASK_EVERY_MS, isClockSynchronized);
+  const failedAt = new Map<string, Millis>();
+  let used: readonly { readonly name: string }[] = [];
+  const parts = readEvery(SLOW_MS, () => ({
+    links: used.flatMap(({ name }) => readLink(`${root}/sys/class/net`, name)),
+    arrays: parseMdstat(readText(`${root}/proc/mdstat`)),
+    pools: readPools(`${root}/proc/spl/kstat/zfs`),
+  }));
+
+  function addStatus(id: string, health: Health): void {
+    for (const state of HEALTH_STATES)
+      builder.add('hw.status', status(id, state, 'logical_disk'), Number(state === health));
+  }
+
+  function addUnits(now: Millis): void {
+    const failed = failedUnits(now);
+    if (failed === null) return;
+    builder.add('systemd.unit.failed', NO_LABELS, failed.length);
+    const { failedUnitsMax } = limits.agent;
+    for (const name of failed.slice(0, failedUnitsMax)) failedAt.set(name, now);
+    for (const [name, at] of failedAt) {
+      if (now - at > (failedAt.size > failedUnitsMax ? 0 : REPAIRED_MS)) failedAt.delete(name);
+      else builder.add('systemd.unit.state', unit('failed', name), Number(failed.includes(name)));
+    }
+  }
+
+  return (now, interfaces) => {
+    used = interfaces;
+    const { links, arrays, pools } = parts(now);
+    for (const { name, isUp, ports } of links) {
+      builder.add('hw.network.up', link(name), Number(isUp));
+      if (ports === null) continue;
+      const up = ports.filter(Boolean).length;
+      builder.add('system.network.bond.ports', bondPorts(name, 'up'), up);
+      builder.add('system.network.bond.ports', bondPorts(name, 'down'), ports.length - up);
+    }
+    for (const { device, health, disks, progress } of arrays) {
+      addStatus(device, health);
+      for (const [state, count] of Object.entries(disks))
+        builder.add('system.raid.disks', arrayDisks(device, state), count);
+      builder.add('system.raid.sync.progress', array(device), progress);
+    }
+    for (const { name, health } of pools) addStatus(`zfs/${name}`, health);
+    addUnits(now);
+    const isSynchronized = synchronized(now);
+    if (isSynchronized !== null) builder.add('system.clock.synchronized', NO_LABELS, Number(isSynchronized));
+  };
+}
+
+/** These files can be read while the kernel's lock of all interfaces is held; `carrier` and `bonding/slaves` would wait for it. */
+function readLink(directory: string, name: string) {
+  const path = `${directory}/${name}`;
+  const state = readWord(`${path}/operstate`);
+  if (state === '' || name === 'lo') return [];
+  const entries = namesIn(path);
+  const isPortUp = (port: string) =>
+    (readWord(`${directory}/${port}/bonding_slave/mii_status`) || readWord(`${directory}/${port}/operstate`)) === 'up';
+  const ports = entries.includes('bonding')
+    ? entries.flatMap((entry) => (entry.startsWith('lower_') ? [isPortUp(entry.slice('lower_'.length))] : []))
+    : null;
+  // Tunnels, and drivers that do not know their link, say `unknown` while they are in use.
+  return [{ name, isUp: state === 'up' || state === 'unknown', ports }];
+}
+
+const readPools = (directory: string) =>
+  directoriesIn(directory).flatMap((name) => {
+    const state = readWord(`${directory}/${name}/state`);
+    // ZFS says this while it imports or exports a pool.
+    return state === '' || state === 'TRANSITIONING' ? [] : [{ name, health: poolHealth(state) }];
+  });

@@ -1,0 +1,32 @@
+// Readings that are too slow or too costly for every sample. Each function returns one that takes the monotonic time, and gives the last value.
+import type { Millis } from '../../../core/ids.ts';
+
+/** The interval of most such readings. */
+export const SLOW_MS: Millis = 5_000;
+
+export function readEvery<T>(everyMs: Millis, read: () => T): (now: Millis) => T {
+  let last: { readonly value: T; readonly at: Millis } | null = null;
+  return (now) => {
+    if (last === null || now - last.at >= everyMs) last = { value: read(), at: now };
+    return last.value;
+  };
+}
+
+/** The result is null before the first value, and after a failure. */
+export function readInBackground<T>(everyMs: Millis, read: () => Promise<T | null>): (now: Millis) => T | null {
+  let newest: T | null = null;
+  let begunAt = Number.NEGATIVE_INFINITY;
+  let isReading = false;
+  const end = (value: T | null) => {
+    newest = value;
+    isReading = false;
+  };
+  return (now) => {
+    if (!isReading && now - begunAt >= everyMs) {
+      isReading = true;
+      begunAt = now;
+      read().then(end, () => end(null));
+    }
+    return newest;
+  };
+}

@@ -1,0 +1,89 @@
+// Makes a page of metrics from the *.prom files of a directory, as node_exporter's textfile collector does, and with the same two metrics about
+// the files. A file with a wrong line is left out whole, because its script may have failed halfway.
+import { constants } from 'node:fs';
+import { open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { readSample, readSeries } from '../../../core/protocols/scrape/exposition.ts';
+import { sizeText } from '../../../core/units.ts';
+import { each, type Work } from '../../../core/work.ts';
+import { type Pace, runPaced } from '../../../streams/run-work.ts';
+
+const { textfileBytesMax } = limits.scrape;
+/** Units of work (core/work.ts) to check a line. */
+const LINE_UNITS = 2_000;
+
+/** Returns a function that gives the pieces of the page. @param report takes the problems of each reading, or ''. */
+export function textfilePage(
+  directory: string,
+  report: (problem: string) => void,
+): (pace: Pace) => AsyncIterable<string> {
+  /** The texts that passed the check at the last reading. Most files change rarely. */
+  let checked = new Set<string>();
+  return async function* (pace) {
+    const problems: string[] = [];
+    const passed = new Set<string>();
+    let times = '# TYPE node_textfile_mtime_seconds gauge\n';
+    const names = await readdir(directory).catch((error: unknown) => {
+      problems.push(describeError(error));
+      return [];
+    });
+    for (const name of names.filter((file) => file.endsWith('.prom')).sort()) {
+      const path = join(directory, name);
+      try {
+        const { text, modifiedMs } = await readTextfile(path);
+        if (!checked.has(text)) await runPaced(check(text), pace);
+        passed.add(text);
+        times += `node_textfile_mtime_seconds{file="${escaped(path)}"} ${Math.floor(modifiedMs / 1000)}\n`;
+      } catch (error) {
+        problems.push(`${JSON.stringify(name)} is left out: ${describeError(error)}`);
+      }
+    }
+    checked = passed;
+    report(problems.slice(0, 5).join('; '));
+    // These come first, so that no limit cuts them off.
+    yield `# TYPE node_textfile_scrape_error gauge\nnode_textfile_scrape_error ${Number(problems.length > 0)}\n${times}`;
+    for (const text of passed) yield `${text}\n`;
+  };
+}
+
+const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
+
+async function readTextfile(path: string): Promise<{ readonly text: string; readonly modifiedMs: number }> {
+  // Opening a named pipe would wait for a writer.
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  try {
+    const stats = await file.stat();
+    if (!stats.isFile()) throw new Error('it is not a regular file');
+    if (stats.size > textfileBytesMax) throw new Error(`it is larger than ${sizeText(textfileBytesMax)}`);
+    return { text: decoded(await file.readFile()), modifiedMs: stats.mtimeMs };
+  } finally {
+    await file.close();
+  }
+}
+
+function decoded(bytes: Uint8Array): string {
+  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw new Error('save it as UTF-8');
+  }
+}
+
+function* check(text: string): Work<void> {
+  yield* each(text.split('\n').entries(), LINE_UNITS, ([at, line]) => {
+    const problem = problemOf(line.trim());
+    if (problem !== '') throw new Error(`line ${at + 1} is ${JSON.stringify(line.slice(0, 100))}: ${problem}`);
+  });
+}
+
+function problemOf(line: string): string {
+  if (line === '' || line[0] === '#') return '';
+  const sample = readSample(line);
+  if (typeof sample === 'string') return sample;
+  if (sample.time !== null) return 'it must not have a timestamp';
+  const labels = readSeries(sample.series);
+  return typeof labels === 'string' ? labels : '';
+}
