@@ -18,6 +18,8 @@ export interface RuleDraft {
   readonly hostId?: string;
   /** The rule to edit; missing for a new rule. */
   readonly rule?: Rule;
+  /** The version of that rule. If somebody has changed the rule meanwhile, it is not saved. */
+  readonly version?: number;
 }
 
 type Tested = Json<'RuleTest'>;
@@ -27,6 +29,7 @@ type Condition = 'above' | 'below' | 'there';
 
 const SPANS = ['0s', '30s', '1m', '2m', '5m', '10m', '30m'];
 const SPAN_WORDS: Readonly<Record<string, string>> = { '0s': 'a moment' };
+const SEVERITIES = ['critical', 'warning', 'info'];
 const TEST_AFTER_MS = 500;
 const NAMED_HOSTS = 5;
 
@@ -36,7 +39,8 @@ const isShare = ({ selectors }: Metric) => selectors.every((selector) => selecto
 
 export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   let dialog!: HTMLDialogElement;
-  const before = props.start.rule;
+  // A copy, because the page keeps reloading the rule.
+  const before = props.start.rule && { ...props.start.rule };
   const mainMetric =
     before === undefined ? undefined : mainMetrics.find((metric) => selectorOf(metric) === before.metric);
   /** Null if the rule watches a metric. */
@@ -51,7 +55,8 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const isPercent = () => promql() === null && isShare(metric());
   const scale = () => (isPercent() ? 100 : 1);
   const shown = (value: number | undefined) =>
-    value === undefined ? undefined : Number((value * scale()).toPrecision(6));
+    value === undefined ? undefined : Number((value * scale()).toPrecision(15));
+  const unscaled = (value: number) => Number((value / scale()).toPrecision(15));
   const [host, setHost] = createSignal(before?.hosts.join(', ') ?? props.start.hostId ?? '');
   const [condition, setCondition] = createSignal<Condition>(
     before !== undefined && before.threshold === undefined ? 'there' : (before?.when ?? 'above'),
@@ -71,6 +76,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     return Number((threshold() + back).toPrecision(6));
   };
   const [span, setSpan] = createSignal(before?.for ?? '2m');
+  const [severity, setSeverity] = createSignal(before?.severity ?? 'warning');
   const [tested, setTested] = createSignal<Tested | null>(null);
   const [problem, setProblem] = createSignal<string | null>(null);
   onMount(() => dialog.showModal());
@@ -92,7 +98,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const limits = () =>
     when() === 'there'
       ? { when: undefined, threshold: undefined, recover: undefined }
-      : { when: when(), threshold: threshold() / scale(), recover: recover() / scale() };
+      : { when: when(), threshold: unscaled(threshold()), recover: unscaled(recover()) };
   // JSON leaves out the fields that are undefined.
   const rule = createMemo(() => ({ ...before, ...watched(), ...limits(), for: span() }) as Json<'NewRule'>);
   const inputError = () => {
@@ -149,10 +155,11 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     if (inputError() !== null) return;
     try {
       // With version 0, a new rule never replaces another one that has the same name.
-      const body = before === undefined ? { ...rule(), version: 0 } : rule();
+      const version = before === undefined ? 0 : props.start.version;
+      const body = { ...rule(), severity: severity(), ...(version !== undefined && { version }) };
       await request('PUT /api/v1/alerts/rules/{name}', { params: { name: name() }, body });
     } catch (error) {
-      const isTaken = error instanceof ApiError && error.code === 'ABORTED';
+      const isTaken = before === undefined && error instanceof ApiError && error.code === 'ABORTED';
       setProblem(isTaken ? `There is already a rule ${name()}. You can edit it on the Alerts page.` : messageOf(error));
       return;
     }
@@ -266,6 +273,20 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
               />
             </p>
           </Show>
+          <p class="sentence">
+            Its severity is{' '}
+            <input
+              type="text"
+              required
+              list="severities"
+              aria-label="Severity"
+              value={severity()}
+              onInput={(event) => setSeverity(event.currentTarget.value)}
+            />
+            <datalist id="severities">
+              <For each={SEVERITIES}>{(word) => <option value={word} />}</For>
+            </datalist>
+          </p>
           <p class="muted small guess">{testSummary()}</p>
           <For each={tested()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
           <Show when={inputError() ?? problem()}>

@@ -1,4 +1,4 @@
-// The card of an active alert: the problem, its start, the notified receivers, and the values that led to it.
+// The card of an active alert: the problem, its start, who knows of it, and the values that led to it.
 import { createResource, createSignal, For, onCleanup, Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { hostPath } from '../../frame/address.ts';
@@ -7,8 +7,8 @@ import { spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
+import { Severity } from './severity.tsx';
 
-const CHAIN = ['pending', 'firing', 'recovering'] as const;
 const SECONDS = 900;
 const STEP_MS = 10_000;
 
@@ -17,64 +17,143 @@ const isSampled = ({ ruleNow }: Alert) =>
   ruleNow !== null && (ruleNow.promql !== undefined || !ruleNow.metric.startsWith('vedette.'));
 
 /** The address of the page that an alert links to. If that is a host's page, `range` is appended: a query with the time range. */
-export function linkOf({ hostId, ruleNow }: Alert, range = ''): string {
+export function linkOf({ hostId, host, ruleNow }: Alert, range = ''): string {
   const isAbout = (what: string) => ruleNow?.metric.startsWith(`vedette.${what}.`) === true;
-  // If the series of a PromQL rule has no label `instance`, `hostId` is a set of labels, such as zone=eu.
-  if (isAbout('receiver') || hostId.includes('=')) return '/alerts';
-  return hostId === 'cluster' || isAbout('broker') ? '/cluster' : `${hostPath(hostId)}${range}`;
+  if (host !== '') return `${hostPath(host)}${range}`;
+  return hostId === 'cluster' || isAbout('broker') ? '/cluster' : '/alerts';
 }
 
 /** Formats a list as `mail, ops and pager`. */
 const LIST = new Intl.ListFormat('en-GB');
 
-const notificationText = ({ state, notified, ruleNow }: Alert, silencedUntil: number) => {
+function notificationText(alert: Alert, silencedUntil: number): string {
+  const { state, notified, refusedBy, ruleNow, heldBy, host } = alert;
   if (silencedUntil > 0) return `no notifications until ${whenText(silencedUntil)}`;
   if (state === 'silenced') return 'see “Silences” below';
   if (state === 'pending') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
-  return notified.length === 0 ? 'nobody was notified' : `sent once to ${LIST.format(notified)}`;
-};
+  const sent = notified.filter((name) => !refusedBy.includes(name));
+  const parts = [
+    sent.length > 0 && `sent to ${LIST.format(sent)}`,
+    refusedBy.length > 0 && `refused by ${LIST.format(refusedBy)}`,
+    heldBy !== '' && `held back until ${hostName(host)} is online again`,
+    ...alert.escalations.map(({ receiver, atMs }) => `goes to ${receiver} at ${whenText(atMs)} unless acknowledged`),
+  ];
+  return parts.filter(Boolean).join(' · ') || 'nobody was notified';
+}
+
+export const canAcknowledge = ({ firedMs, acknowledged }: Alert): boolean => firedMs > 0 && acknowledged === null;
+
+/** The state of the statechart. For programs, an acknowledged alert is still `firing`. */
+export const shownState = ({ state, acknowledged }: Alert): string =>
+  state === 'firing' && acknowledged !== null ? 'acknowledged' : state;
+
+const chainOf = ({ state, acknowledged }: Alert): readonly string[] =>
+  state === 'silenced' ? [state] : ['pending', 'firing', ...(acknowledged ? ['acknowledged'] : []), 'recovering'];
+
+/** Anybody who writes a rule or a label can choose this text, so only addresses of web pages become links. */
+const isWebAddress = (text: string): boolean => /^https?:\/\/\S+$/i.test(text);
+
+function Annotations(props: { alert: Alert }) {
+  const entries = () =>
+    Object.entries(props.alert.annotations)
+      .map(([name, text]) => [name, text.trim()] as const)
+      .filter(([, text]) => text !== '' && !props.alert.text.includes(text));
+  const links = () => entries().filter(([, text]) => isWebAddress(text));
+  return (
+    <>
+      <For each={entries().filter(([, text]) => !isWebAddress(text))}>
+        {([name, text]) => (
+          <p class="small annotation">
+            {['description', 'summary', 'message'].includes(name) ? text : `${name}: ${text}`}
+          </p>
+        )}
+      </For>
+      <Show when={links().length > 0}>
+        <p class="small links">
+          <For each={links()}>
+            {([name, url]) => (
+              <a href={url} title={url} target="_blank" rel="noopener noreferrer">
+                {name.replace(/_?url$/i, '').replaceAll('_', ' ') || 'link'}
+              </a>
+            )}
+          </For>
+        </p>
+      </Show>
+    </>
+  );
+}
 
 export function AlertCard(props: {
   alert: Alert;
-  /** The end of the silences that cover only this alert or only its host; 0 if there are none. */
+  /** The end of the silences that cover the alert; 0 if there are none. */
   silencedUntil: number;
+  /** True if there are silences that cover only this alert or only its host. */
+  canEndSilence: boolean;
+  onAcknowledge: () => void;
   onSilence: () => void;
   onEndSilence: () => void;
   onEdit: () => void;
 }) {
+  // Each chart costs a query, and there may be hundreds of cards.
+  const [isVisible, setVisible] = createSignal(false);
+  const observer = new IntersectionObserver((entries) => setVisible(entries.at(-1)?.isIntersecting === true));
+  onCleanup(() => observer.disconnect());
   return (
-    <article class="card alert" data-state={props.alert.state} data-host={props.alert.hostId}>
-      <div>
+    <article
+      class="card alert"
+      ref={(card) => observer.observe(card)}
+      data-state={shownState(props.alert)}
+      data-host={props.alert.hostId}
+    >
+      <div class="about">
         <h2>
-          <a href={linkOf(props.alert)}>{props.alert.text}</a>
+          <a href={linkOf(props.alert)}>{props.alert.text}</a> <Severity of={props.alert.severity} />
         </h2>
+        <Annotations alert={props.alert} />
         <p class="muted small" title={props.alert.why}>
-          since {whenText(props.alert.firedMs || props.alert.beganMs)} ·{' '}
+          {props.alert.rule} since {whenText(props.alert.firedMs || props.alert.beganMs)} ·{' '}
           {notificationText(props.alert, props.silencedUntil)}
         </p>
+        <Show when={props.alert.acknowledged}>
+          {(acknowledged) => (
+            <p class="small">
+              acknowledged by <b>{acknowledged().by}</b> at {whenText(acknowledged().atMs)}
+            </p>
+          )}
+        </Show>
         <p class="chain">
-          <For each={props.alert.state === 'silenced' ? ['silenced'] : CHAIN}>
+          <For each={chainOf(props.alert)}>
             {(state, at) => (
               <>
                 <Show when={at() > 0}>
                   <span aria-hidden="true">→</span>
                 </Show>
-                <span data-now={state === props.alert.state}>{state}</span>
+                <span data-now={state === shownState(props.alert)}>{state}</span>
               </>
             )}
           </For>
         </p>
       </div>
       <Show when={isSampled(props.alert)} fallback={<p class="muted small">{props.alert.why}</p>}>
-        <RecentValues alert={props.alert} />
+        <RecentValues alert={props.alert} isVisible={isVisible()} />
       </Show>
       <div class="acts">
+        <Show when={canAcknowledge(props.alert)}>
+          <button
+            type="button"
+            title="Stops escalations and reminders until the alert ends"
+            {...onlyAdmin()}
+            onClick={() => props.onAcknowledge()}
+          >
+            Acknowledge
+          </button>
+        </Show>
         <Show when={props.alert.state !== 'silenced' && props.silencedUntil === 0}>
           <button type="button" {...onlyAdmin()} onClick={() => props.onSilence()}>
             Silence 1 h
           </button>
         </Show>
-        <Show when={props.silencedUntil > 0}>
+        <Show when={props.canEndSilence}>
           <button type="button" {...onlyAdmin()} onClick={() => props.onEndSilence()}>
             End silence
           </button>
@@ -89,33 +168,42 @@ export function AlertCard(props: {
   );
 }
 
-/** The points of the series whose `instance` is this host. If there is none, and the query returns just one series, uses that one. */
-async function queryPoints(query: string, hostId: string) {
+/** The points of the series of the alert, or else of its host. If there is none, and the query returns just one series, uses that one. */
+async function queryPoints(query: string, { hostId, labels }: Alert) {
   const end = Math.floor(Date.now() / STEP_MS) * (STEP_MS / 1000);
   const range = { query, start: String(end - SECONDS), end: String(end), step: '10' };
   const { data } = await request('GET /prometheus/api/v1/query_range', { query: range }).catch(() => ({
     data: { result: [] },
   }));
-  const ofHost = data.result.find(({ metric }) => metric['instance'] === hostName(hostId));
+  const isOwn = ([name, value]: [string, string]) => name === '__name__' || labels[name] === value;
+  const ofHost =
+    data.result.find(({ metric }) => Object.entries(metric).every(isOwn)) ??
+    data.result.find(({ metric }) => metric['instance'] === hostName(hostId));
   const { values } = ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { values: [] };
   return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
 }
 
 /** The last 15 minutes of the rule's value. */
-function RecentValues(props: { alert: Alert }) {
+function RecentValues(props: { alert: Alert; isVisible: boolean }) {
   const [turn, setTurn] = createSignal(0);
   const timer = setInterval(() => setTurn((before) => before + 1), STEP_MS);
   onCleanup(() => clearInterval(timer));
-  const [points] = createResource(turn, async () => {
-    const { hostId, ruleNow } = props.alert;
-    const { metric = '', fn = 'avg', promql } = ruleNow ?? {};
-    if (promql !== undefined) return queryPoints(promql, hostId);
-    const hosts = hostId === 'cluster' ? (ruleNow?.hosts.join() ?? '') : hostId;
-    const query = { metric, fn, hosts, step: '10s', start: '-15m' };
-    const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
-    const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
-    return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
-  });
+  const [points] = createResource(
+    () => props.isVisible && [turn()],
+    async () => {
+      const { hostId, ruleNow, labels } = props.alert;
+      const { metric = '', fn = 'avg', promql } = ruleNow ?? {};
+      if (promql !== undefined) return queryPoints(promql, props.alert);
+      const hosts = hostId === 'cluster' ? (ruleNow?.hosts.join() ?? '') : hostId;
+      // The labels of the alert name its series, such as one of several disks.
+      const pairs = Object.entries(labels).map(([name, value]) => `${name}="${value}"`);
+      const selector = pairs.length === 0 ? metric : `${metric.split('{')[0]}{${pairs.join()}}`;
+      const query = { metric: selector, fn, hosts, step: '10s', start: '-15m' };
+      const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
+      const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
+      return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
+    },
+  );
   const data = () => points.latest ?? { times: [], values: [], end: 0 };
   const isShare = () => props.alert.ruleNow?.metric.includes('.utilization') === true;
   const threshold = () => props.alert.ruleNow?.threshold;

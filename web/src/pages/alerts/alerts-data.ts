@@ -25,6 +25,8 @@ interface AlertSettings {
 }
 
 const EVERY_MS = 5_000;
+/** The wait grows by this for each rule, because a thousand rules are a megabyte. */
+const PER_RULE_MS = 20;
 
 export function createAlertsData() {
   // Keeps the objects that have not changed, so that their buttons keep the focus.
@@ -72,7 +74,7 @@ export function createAlertsData() {
     }
   }
 
-  poll(() => EVERY_MS, load);
+  poll(() => EVERY_MS + store.rules.length * PER_RULE_MS, load);
   return {
     rules: () => store.rules,
     silences: () => store.silences,

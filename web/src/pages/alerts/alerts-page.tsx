@@ -1,47 +1,91 @@
 // The page "Alerts": active and past alerts, rules, silences and receivers.
-import { createSignal, For, Show } from 'solid-js';
+import { createEffect, createMemo, createSignal, For, Show } from 'solid-js';
 import './alerts.css';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
+import { messageOf, request } from '../../parts/api.ts';
+import { labelsText } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
-import { activeAlerts, type Alert, isLoaded } from '../../store/alerts.ts';
+import { activeAlerts, type Alert, isLoaded, reloadAlerts } from '../../store/alerts.ts';
 import type { Page } from '../page.ts';
-import { AlertCard } from './alert-card.tsx';
-import { createAlertsData } from './alerts-data.ts';
-import { Earlier, Receivers, Rules, Silences } from './tables.tsx';
+import { AlertCard, canAcknowledge, shownState } from './alert-card.tsx';
+import { createAlertsData, type Silence } from './alerts-data.ts';
+import { Earlier } from './earlier.tsx';
+import { createLongList } from './long-list.tsx';
+import { Receivers } from './receivers.tsx';
+import { Rules } from './rules.tsx';
+import { rankOf } from './severity.tsx';
+import { Silences } from './silences.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 
-const ORDER = ['firing', 'recovering', 'pending', 'silenced'];
-const SHOWN = 50;
+const ORDER = ['firing', 'held', 'acknowledged', 'recovering', 'pending', 'silenced'];
+const SHOWN = 20;
+/** With more alerts, the page has a search. */
+const FEW = 5;
+
+const groupOf = (alert: Alert): string => (shownState(alert) === 'firing' && alert.heldBy ? 'held' : shownState(alert));
+
+const mostUrgentFirst = (a: Alert, b: Alert): number =>
+  ORDER.indexOf(groupOf(a)) - ORDER.indexOf(groupOf(b)) ||
+  rankOf(a.severity) - rankOf(b.severity) ||
+  b.sinceMs - a.sinceMs;
 
 const isAll = (names: readonly string[]) => names.length === 0 || names.includes('*');
+
+const endOf = (silences: readonly Silence[]) => Math.max(0, ...silences.map(({ window }) => window?.until ?? 0));
 
 function Alerts() {
   const data = createAlertsData();
   const [open, setOpen] = createSignal<RuleDraft | null>(null);
-  const alerts = () =>
-    [...activeAlerts()].sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || b.sinceMs - a.sinceMs);
+  const alerts = createMemo(() => activeAlerts().toSorted(mostUrgentFirst));
+  const list = createLongList(
+    alerts,
+    (alert) =>
+      [alert.text, alert.rule, alert.hostId, alert.severity, groupOf(alert), labelsText(alert.labels)].join(' '),
+    SHOWN,
+  );
+  // A silence that somebody else has just made is not in the list yet.
+  const unknownSilences = createMemo(() =>
+    alerts().some(({ silencedBy }) => silencedBy.some((id) => !data.silences().some((silence) => silence.id === id))),
+  );
+  createEffect(() => unknownSilences() && void data.load());
   const counted = () =>
     ORDER.flatMap((state) => {
-      const total = alerts().filter((alert) => alert.state === state).length;
+      const total = alerts().filter((alert) => groupOf(alert) === state).length;
       return total === 0 ? [] : [`${total} ${state}`];
     }).join(', ');
-  const silence = ({ hostId, rule }: Alert) =>
-    data.change('POST /api/v1/silences', { body: { hosts: [hostId], rules: [rule], for: '1h' } });
 
-  /** The silences that cover only this alert or only its host. Users end wider ones in the list of silences. */
-  const silencesOf = ({ hostId, rule }: Alert) =>
-    data.silences().filter(({ hosts, rules }) => hosts.join() === hostId && [rule, ''].includes(rules.join()));
+  const unacknowledged = () => list.found().filter(canAcknowledge);
+  const [left, setLeft] = createSignal(0);
+  const [problem, setProblem] = createSignal<string | null>(null);
+  async function acknowledge(chosen: readonly Alert[]): Promise<void> {
+    setProblem(null);
+    for (const [at, id] of chosen.map((alert) => alert.id).entries()) {
+      setLeft(chosen.length - at);
+      await request('POST /api/v1/alerts/acknowledge', { body: { id } }).catch((error) => setProblem(messageOf(error)));
+    }
+    await reloadAlerts();
+    setLeft(0);
+  }
+
+  function silence({ id, hostId, rule, labels }: Alert) {
+    // A rule may have several alerts about a host, such as one for each disk.
+    const hasOthers = alerts().some((other) => other.id !== id && other.hostId === hostId && other.rule === rule);
+    const body = { hosts: [hostId], rules: [rule], for: '1h', ...(hasOthers && { labels }) };
+    return data.change('POST /api/v1/silences', { body });
+  }
+
+  const silencesOf = ({ silencedBy }: Alert) => data.silences().filter(({ id }) => silencedBy.includes(id));
+  /** The silences that cover only this alert or only its host. Users end wider and weekly ones in the list of silences. */
+  const ownSilences = (alert: Alert) =>
+    silencesOf(alert).filter(({ hosts, weekly }) => hosts.join() === alert.hostId && weekly === undefined);
   async function endSilences(alert: Alert): Promise<void> {
-    for (const { id } of silencesOf(alert)) await data.change('DELETE /api/v1/silences/{id}', { params: { id } });
+    for (const id of ownSilences(alert).map((each) => each.id))
+      await data.change('DELETE /api/v1/silences/{id}', { params: { id } });
   }
 
   const silencedUntil = () =>
-    Math.max(
-      0,
-      ...data
-        .silences()
-        .filter(({ hosts, rules }) => isAll(hosts) && isAll(rules))
-        .map(({ until }) => until),
+    endOf(
+      data.silences().filter(({ hosts, rules, labels, active }) => active && isAll(hosts) && isAll(rules) && !labels),
     );
 
   return (
@@ -50,15 +94,31 @@ function Alerts() {
         <h1>Alerts</h1>
         <span class="muted">{counted()}</span>
         <div class="controls">
+          <Show when={alerts().length > FEW || list.search() !== ''}>
+            <list.Search label="Find an alert" />
+            <Show when={unacknowledged().length > 1}>
+              <button
+                type="button"
+                {...onlyAdmin()}
+                onClick={() =>
+                  left() === 0 &&
+                  confirm(`Acknowledge ${unacknowledged().length} alerts?`) &&
+                  void acknowledge(unacknowledged())
+                }
+              >
+                {left() > 1 ? `${left()} left …` : `Acknowledge all ${unacknowledged().length}`}
+              </button>
+            </Show>
+          </Show>
           <button type="button" class="primary" {...onlyAdmin()} onClick={() => setOpen({})}>
             New rule
           </button>
         </div>
       </div>
-      <Show when={data.problem()}>
-        {(problem) => (
+      <Show when={problem() ?? data.problem()}>
+        {(text) => (
           <p class="notice" role="alert">
-            {problem()}
+            {text()}
           </p>
         )}
       </Show>
@@ -67,33 +127,41 @@ function Alerts() {
           All alerts are silenced: nobody is notified until {whenText(silencedUntil())}.
         </p>
       </Show>
-      <Show when={data.receivers()?.length === 0}>
+      <Show when={data.receivers()?.every(({ kind }) => kind === 'heartbeat')}>
         <p class="notice" role="status">
           Nobody is notified of alerts yet. Add a webhook or an e-mail address under “Notifications”.
         </p>
       </Show>
       <div class="alerts">
         <For
-          each={alerts().slice(0, SHOWN)}
-          fallback={<p class="card calm">{isLoaded() ? 'All is well: no alert is firing.' : 'Asking the brokers …'}</p>}
+          each={list.shown()}
+          fallback={
+            <p class="card calm">
+              {alerts().length > 0
+                ? 'No alert matches.'
+                : isLoaded()
+                  ? 'All is well: no alert is firing.'
+                  : 'Asking the brokers …'}
+            </p>
+          }
         >
           {(alert) => (
             <AlertCard
               alert={alert}
-              silencedUntil={Math.max(0, ...silencesOf(alert).map(({ until }) => until))}
+              silencedUntil={endOf(silencesOf(alert))}
+              canEndSilence={ownSilences(alert).length > 0}
+              onAcknowledge={() => void acknowledge([alert])}
               onSilence={() => void silence(alert)}
               onEndSilence={() => void endSilences(alert)}
               onEdit={() => alert.ruleNow !== null && setOpen({ rule: alert.ruleNow })}
             />
           )}
         </For>
-        <Show when={alerts().length > SHOWN}>
-          <p class="muted">… and {alerts().length - SHOWN} more</p>
-        </Show>
+        <list.More />
       </div>
       <div class="below">
         <Earlier />
-        <Rules data={data} onEdit={(rule) => setOpen({ rule })} />
+        <Rules data={data} onEdit={({ rule, version }) => setOpen({ rule, version })} />
         <div class="stack">
           <Receivers data={data} />
           <Silences data={data} />

@@ -18,6 +18,7 @@ import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, newest, withValues } from '../../store/points.ts';
 import { serverNow } from '../../stream/connection.ts';
+import { HostSilence } from '../alerts/host-silence.tsx';
 import type { Page } from '../page.ts';
 import { Containers } from './containers.tsx';
 import { FileSystems } from './file-systems.tsx';
@@ -120,6 +121,7 @@ function HostView(props: { id: string }) {
                 {stateText(host(), (newestRow() ?? 0) * 1000) || 'online'}
               </span>
               <AlertNote hostId={props.id} />
+              <HostSilence hostId={props.id} labels={host().labels} />
               <Show when={stateOf(host()) === 'offline'}>
                 <DeleteHost hostId={props.id} onDeleted={() => go('/')}>
                   Delete

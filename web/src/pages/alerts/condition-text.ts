@@ -1,0 +1,53 @@
+// The condition of a rule in words: `CPU above 90 % for 2 min`.
+import { labelsText } from '../../parts/form-dialog.tsx';
+import { bytes, spanText } from '../../parts/format.ts';
+import type { Rule } from '../../store/alerts.ts';
+import { mainMetrics, selectorOf } from '../../store/metrics.ts';
+
+/** The values that the brokers compute themselves. Those in the first list are 1 while something is so. */
+const STATES: Readonly<Record<string, string>> = {
+  'vedette.host.offline': 'a host has missed three heartbeats',
+  'vedette.broker.down': 'a broker does not answer',
+  'vedette.broker.clock_in_doubt': 'a broker doubts its clock',
+  'vedette.receiver.failing': 'a receiver accepts no messages',
+  'vedette.cluster.leaderless_shards': 'a shard has no leader',
+  'vedette.cluster.overloaded_brokers': 'a broker is overloaded',
+};
+const AMOUNTS: Readonly<Record<string, string>> = {
+  'vedette.host.clock_skew': 'error of a clock in seconds',
+  'vedette.host.agents': 'agents of one host',
+  'vedette.cluster.elections': 'elections in 10 min',
+  'vedette.cluster.rows_change': 'rows, compared with the last hour,',
+  'vedette.cluster.queries_change': 'queries, compared with the last hour,',
+};
+
+function valueText({ promql, metric, fn, window }: Rule): string {
+  if (promql !== undefined) return promql;
+  const main = mainMetrics.find((each) => selectorOf(each) === metric && each.fn === fn && window === '1m');
+  return AMOUNTS[metric] ?? main?.label ?? `${fn} of ${metric} over ${spanText(window)}`;
+}
+
+function thresholdText({ promql, metric, fn }: Rule, threshold: number): string {
+  const [name = ''] = metric.split('{');
+  if (promql !== undefined || fn === 'count') return String(threshold);
+  if (/(utilization|_ratio|_change)$/.test(name)) return `${Number((threshold * 100).toPrecision(6))} %`;
+  return name.endsWith('_bytes') && threshold >= 1024 ? bytes(threshold) : String(threshold);
+}
+
+export function conditionText(rule: Rule): string {
+  const { metric, hosts, labels, when, threshold, ahead, for: span } = rule;
+  const state = when === 'above' && (threshold ?? 0) < 1 ? STATES[metric] : undefined;
+  const where = hosts.join() === 'vedette/*' ? 'the brokers' : hosts.join(', ');
+  return [
+    state ?? valueText(rule),
+    where && `on ${where}`,
+    labelsText(labels) && `with ${labelsText(labels)}`,
+    state === undefined &&
+      threshold !== undefined &&
+      `${ahead ? 'will be ' : ''}${when} ${thresholdText(rule, threshold)}`,
+    ahead && `within ${spanText(ahead)}`,
+    span !== '0s' && `for ${spanText(span)}`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}

@@ -1,0 +1,102 @@
+// For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
+import { createSignal, For, Show } from 'solid-js';
+import { messageOf, request } from '../../parts/api.ts';
+import { whenText } from '../../parts/format.ts';
+import { SilenceDialog } from '../../parts/silence-dialog.tsx';
+import { reloadAlerts } from '../../store/alerts.ts';
+import { hostName } from '../../store/host.ts';
+import { onlyAdmin } from '../../store/session.ts';
+import { poll } from '../cluster/poll.ts';
+import type { Silence } from './alerts-data.ts';
+import { selectionText } from './silence-text.ts';
+
+const EVERY_MS = 5_000;
+/** A silence that begins within this time is announced. */
+const SOON_MS = 24 * 3_600_000;
+
+/** Goes back only to the last `*`, so that no glob takes long. */
+function matches(glob: string, text: string): boolean {
+  let [g, t, star, starText] = [0, 0, -1, 0];
+  while (t < text.length) {
+    if (glob[g] === '*') [star, starText] = [g++, t];
+    else if (glob[g] === '?' || glob[g] === text[t]) [g, t] = [g + 1, t + 1];
+    else if (star < 0) return false;
+    else [g, t] = [star + 1, ++starText];
+  }
+  return /^\**$/.test(glob.slice(g));
+}
+
+export function HostSilence(props: { hostId: string; labels: Readonly<Record<string, string>> }) {
+  const [silences, setSilences] = createSignal<readonly Silence[]>([]);
+  const [isOpen, setOpen] = createSignal(false);
+  const load = () =>
+    request('GET /api/v1/silences').then(
+      (answer) => void setSilences(answer.silences),
+      () => {},
+    );
+  poll(() => EVERY_MS, load);
+
+  const ofHost = ([name, glob]: [string, string]) =>
+    Object.hasOwn(props.labels, name) && matches(glob, props.labels[name] ?? '');
+
+  /** `some` if the silence names rules, or labels that only an alert can have. */
+  function coverage({ hosts, rules, labels = {} }: Silence): 'all' | 'some' | 'none' {
+    const pairs = Object.entries(labels);
+    const isNamed = hosts.some((glob) => matches(glob, props.hostId) || matches(glob, hostName(props.hostId)));
+    const isOther = pairs.some((pair) => Object.hasOwn(props.labels, pair[0]) && !ofHost(pair));
+    if (isOther || !(hosts.length === 0 ? pairs.some(ofHost) : isNamed)) return 'none';
+    return rules.length === 0 && pairs.every(ofHost) ? 'all' : 'some';
+  }
+
+  const covering = (kind: 'all' | 'some', isActive: boolean) =>
+    silences().filter((silence) => coverage(silence) === kind && silence.active === isActive);
+  const last = (list: readonly Silence[]) =>
+    list.toSorted((a, b) => (b.window?.until ?? 0) - (a.window?.until ?? 0))[0];
+
+  function notes(): { text: string; silence: Silence }[] {
+    const [whole, part] = [last(covering('all', true)), last(covering('some', true))];
+    const silence = whole ?? part;
+    if (silence?.window)
+      return [{ text: `${whole ? '' : 'partly '}silenced until ${whenText(silence.window.until)}`, silence }];
+    const soon = covering('all', false).find(({ window }) => window !== null && window.from < Date.now() + SOON_MS);
+    return soon?.window ? [{ text: `will be silenced at ${whenText(soon.window.from)}`, silence: soon }] : [];
+  }
+
+  /** Wider and weekly silences are ended on the page "Alerts". */
+  const own = () => covering('all', true).filter(({ hosts, weekly }) => hosts.join() === props.hostId && !weekly);
+
+  async function end(): Promise<void> {
+    for (const { id } of own())
+      await request('DELETE /api/v1/silences/{id}', { params: { id } }).catch((error) => alert(messageOf(error)));
+    await Promise.all([load(), reloadAlerts()]);
+  }
+
+  return (
+    <>
+      <For each={notes()}>
+        {({ text, silence }) => (
+          <a
+            class="pill"
+            data-tone={silence.active ? 'warn' : ''}
+            href="/alerts"
+            title={silence.why || selectionText(silence)}
+          >
+            {text}
+          </a>
+        )}
+      </For>
+      <button type="button" {...onlyAdmin()} onClick={() => (own().length > 0 ? void end() : setOpen(true))}>
+        {own().length > 0 ? 'End silence' : 'Silence'}
+      </button>
+      <Show when={isOpen()}>
+        <SilenceDialog
+          hosts={props.hostId}
+          onClose={() => {
+            setOpen(false);
+            void load();
+          }}
+        />
+      </Show>
+    </>
+  );
+}

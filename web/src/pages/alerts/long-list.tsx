@@ -1,0 +1,37 @@
+// A list that may have thousands of items: a search, and only the first results until the user asks for more.
+import { createMemo, createSignal, Show } from 'solid-js';
+
+/** @param textOf the text in which every word of the search must occur. */
+export function createLongList<T>(items: () => readonly T[], textOf: (item: T) => string, pageSize: number) {
+  const [search, setSearch] = createSignal('');
+  const [limit, setLimit] = createSignal(pageSize);
+  const found = createMemo(() => {
+    const words = search().toLowerCase().split(/\s+/).filter(Boolean);
+    const isFound = (text: string) => words.every((word) => text.includes(word));
+    return words.length === 0 ? items() : items().filter((item) => isFound(textOf(item).toLowerCase()));
+  });
+  return {
+    search,
+    found,
+    shown: () => found().slice(0, limit()),
+    Search: (props: { label: string }) => (
+      <input
+        type="search"
+        aria-label={props.label}
+        placeholder={props.label}
+        value={search()}
+        onInput={(event) => {
+          setSearch(event.currentTarget.value);
+          setLimit(pageSize);
+        }}
+      />
+    ),
+    More: () => (
+      <Show when={found().length > limit()}>
+        <button type="button" class="plain" onClick={() => setLimit(limit() + 2 * pageSize)}>
+          Show more ({found().length - limit()} left)
+        </button>
+      </Show>
+    ),
+  };
+}

@@ -1,0 +1,123 @@
+// The dialog for a receiver: where its messages go, which alerts it gets, and when.
+import { For, Show } from 'solid-js';
+import { createStore } from 'solid-js/store';
+import { type Json, request } from '../../parts/api.ts';
+import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
+import type { Receiver } from './alerts-data.ts';
+
+type Kind = Receiver['kind'];
+
+/** For each kind: its name, an example of its URL, and what its secret is, if it has one. */
+const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?: string]>> = {
+  webhook: ['Webhook with JSON', 'https://example.com/hook'],
+  email: ['E-mail', 'smtp://USER:PASSWORD@HOST:587/?from=…&to=…'],
+  slack: ['Slack', 'https://hooks.slack.com/services/…'],
+  teams: ['Teams', 'the URL of the workflow'],
+  discord: ['Discord', 'https://discord.com/api/webhooks/…'],
+  telegram: ['Telegram', 'https://api.telegram.org/botTOKEN/sendMessage?chat_id=ID'],
+  dingtalk: ['DingTalk', 'the URL of the robot', 'Key for signing'],
+  feishu: ['Feishu', 'the URL of the robot', 'Key for signing'],
+  wecom: ['WeCom', 'the URL of the robot'],
+  ntfy: ['ntfy', 'https://ntfy.sh/TOPIC', 'Access token'],
+  pagerduty: ['PagerDuty', 'https://events.pagerduty.com/v2/enqueue', 'Integration key'],
+  alertmanager: ['Alertmanager', 'http://HOST:9093/api/v2/alerts'],
+  heartbeat: ['Heartbeat', 'the URL that a watchdog expects to be called'],
+};
+
+/** @param before missing for a new receiver. */
+export function ReceiverDialog(props: {
+  before?: Receiver | undefined;
+  name: string;
+  url: string;
+  onClose: () => void;
+}) {
+  // A copy, because the page keeps reloading the receiver.
+  const before = props.before && { ...props.before };
+  const { severity = [], hosts = [], labels = {} } = before?.match ?? {};
+  const first = {
+    ...{ name: before?.name ?? props.name, url: before ? '' : props.url, kind: before?.kind ?? '', secret: '' },
+    ...{ severity: severity.join(', '), hosts: hosts.join(', '), labels: labelsText(labels) },
+    ...{ after: before?.after ?? '', repeat: before?.repeat ?? '', dashboard: before?.dashboard ?? location.origin },
+  };
+  const [form, setForm] = createStore({ ...first });
+  const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
+  const about = () => (form.kind === '' ? undefined : KINDS[form.kind as Kind]);
+
+  /** A field that was not touched keeps its value, even if its text would be read differently. */
+  const routing = () => ({
+    match: {
+      severity: form.severity === first.severity ? severity : namesIn(form.severity),
+      hosts: form.hosts === first.hosts ? hosts : namesIn(form.hosts),
+      labels: form.labels === first.labels ? labels : labelsIn(form.labels),
+    },
+    after: form.after.trim(),
+    repeat: form.repeat.trim(),
+  });
+
+  async function save(): Promise<readonly string[]> {
+    // With the version, the brokers keep the fields that the dialog does not send.
+    const body: Json<'NewReceiver'> = {
+      ...{ version: before?.version ?? 0, dashboard: form.dashboard },
+      ...(form.url !== '' && { url: form.url.trim() }),
+      ...(form.kind !== '' && { kind: form.kind as Kind }),
+      ...(form.secret !== '' && { secret: form.secret }),
+      ...(form.kind !== 'heartbeat' && routing()),
+    };
+    return (await request('PUT /api/v1/alerts/receivers/{name}', { params: { name: form.name }, body })).warnings;
+  }
+
+  return (
+    <FormDialog title={before?.name ?? 'New receiver'} action="Save receiver" save={save} onClose={props.onClose}>
+      <div class="pair">
+        <Show when={before === undefined}>
+          <Field label="Name" hint="ops" required {...bound('name')} />
+        </Show>
+        <label>
+          <span>Kind</span>
+          <select onChange={(event) => setForm('kind', event.currentTarget.value)}>
+            <Show when={before === undefined}>
+              <option value="">as the URL says</option>
+            </Show>
+            <For each={Object.entries(KINDS)}>
+              {([kind, [name]]) => (
+                <option value={kind} selected={form.kind === kind}>
+                  {name}
+                </option>
+              )}
+            </For>
+          </select>
+        </label>
+      </div>
+      <Field
+        label="URL"
+        hint={before ? `unchanged: ${before.url}` : (about()?.[1] ?? 'https://… or smtp://…')}
+        required={!before}
+        {...bound('url')}
+      />
+      <Show when={about()?.[2]}>
+        {(label) => <Field label={label()} type="password" hint={before ? 'unchanged' : ''} {...bound('secret')} />}
+      </Show>
+      <Show
+        when={form.kind !== 'heartbeat'}
+        fallback={
+          <p class="muted small">
+            It gets no alerts. It is called every minute, so that a service notices when vedette is dead.
+          </p>
+        }
+      >
+        <h3>Which alerts</h3>
+        <div class="pair">
+          <Field label="Severities" hint="all; or critical" {...bound('severity')} />
+          <Field label="Hosts" hint="all; or db-*, web-1" {...bound('hosts')} />
+        </div>
+        <Field label="Labels of the alert or host" hint="any; or team=storage" {...bound('labels')} />
+        <h3>While nobody acknowledges</h3>
+        <div class="pair">
+          <Field label="Send only after" hint="at once; or 15m" {...bound('after')} />
+          <Field label="Remind every" hint="never; or 4h" {...bound('repeat')} />
+        </div>
+        <Field label="Address of the dashboard, for links" {...bound('dashboard')} />
+      </Show>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,147 @@
+// The list of receivers, and the form for a new one.
+import { createSignal, For, Show } from 'solid-js';
+import { labelsText } from '../../parts/form-dialog.tsx';
+import { count, spanText } from '../../parts/format.ts';
+import { activeAlerts } from '../../store/alerts.ts';
+import { onlyAdmin } from '../../store/session.ts';
+import type { AlertsData, Receiver } from './alerts-data.ts';
+import { ReceiverDialog } from './receiver-dialog.tsx';
+
+/** `critical alerts of db-*, after 15 min, again every 4 h` */
+function routingText({ kind, match: { severity, hosts, labels } = {}, after, repeat }: Receiver): string {
+  if (kind === 'heartbeat') return 'called every minute';
+  const which = `${severity?.join(' or ') ?? 'all'} alerts${hosts ? ` of ${hosts.join(', ')}` : ''}`;
+  return [
+    `${which}${labels ? ` with ${labelsText(labels)}` : ''}`,
+    ...(after ? [`after ${spanText(after)}`] : []),
+    ...(repeat ? [`again every ${spanText(repeat)}`] : []),
+  ].join(', ');
+}
+
+const failureOf = (name: string) =>
+  activeAlerts().find(
+    ({ rule, hostId, state }) => rule === 'receiver-failing' && hostId === name && state !== 'recovering',
+  );
+
+export function Receivers(props: { data: AlertsData }) {
+  const [sent, setSent] = createSignal('');
+  const [name, setName] = createSignal('');
+  const [url, setUrl] = createSignal('');
+  const [problem, setProblem] = createSignal<string | null>(null);
+  const [open, setOpen] = createSignal<{ readonly before?: Receiver } | null>(null);
+
+  async function add(event: SubmitEvent): Promise<void> {
+    event.preventDefault();
+    // With version 0, a new receiver never replaces one that has the same name.
+    const call = { params: { name: name() }, body: { url: url(), dashboard: location.origin, version: 0 } };
+    if (props.data.receivers()?.some((receiver) => receiver.name === name()))
+      setProblem(`There is already a receiver ${name()}. Press its name to change it.`);
+    else if (await props.data.change('PUT /api/v1/alerts/receivers/{name}', call, setProblem)) clear();
+  }
+  function clear(): void {
+    setName('');
+    setUrl('');
+  }
+  async function test(receiver: string): Promise<void> {
+    setSent('');
+    const call = { params: { name: receiver }, body: {} };
+    if (await props.data.change('POST /api/v1/alerts/receivers/{name}/test', call, setProblem)) setSent(receiver);
+  }
+
+  return (
+    <section class="card part">
+      <header>
+        <h2>Notifications</h2>
+        <span class="muted small">{count(props.data.receivers()?.length ?? 0, 'receiver')}</span>
+        <button type="button" class="plain more" {...onlyAdmin()} onClick={() => setOpen({})}>
+          New receiver
+        </button>
+      </header>
+      <For each={props.data.receivers() ?? []}>
+        {(entry) => (
+          <div class="line">
+            <div class="words">
+              <button type="button" class="plain" title={entry.url} onClick={() => setOpen({ before: entry })}>
+                <b>{entry.name}</b>
+              </button>
+              <span class="muted">{entry.kind}</span>
+              <Show when={failureOf(entry.name)}>
+                {(alert) => (
+                  <span class="warning" title={alert().text}>
+                    {' '}
+                    failing
+                  </span>
+                )}
+              </Show>
+              <p class="muted small">{routingText(entry)}</p>
+              <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
+            </div>
+            <button type="button" class="plain" {...onlyAdmin()} onClick={() => void test(entry.name)}>
+              {sent() === entry.name ? 'sent' : 'Test'}
+            </button>
+            <button
+              type="button"
+              class="plain"
+              {...onlyAdmin()}
+              aria-label={`Delete ${entry.name}`}
+              onClick={() =>
+                confirm(`Delete the receiver ${entry.name}?`) &&
+                void props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: { name: entry.name } })
+              }
+            >
+              ×
+            </button>
+          </div>
+        )}
+      </For>
+      <form class="receiver" onSubmit={(event) => void add(event)}>
+        <input
+          required
+          placeholder="Name"
+          title="A short name, such as ops"
+          aria-label="Name of the receiver"
+          value={name()}
+          onInput={(event) => setName(event.currentTarget.value)}
+        />
+        <input
+          required
+          value={url()}
+          onInput={(event) => setUrl(event.currentTarget.value)}
+          autocomplete="off"
+          placeholder="Webhook URL, or smtp://…"
+          aria-label="URL of the receiver"
+          title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
+        />
+        <button type="submit" {...onlyAdmin()}>
+          Add
+        </button>
+      </form>
+      <Show
+        when={problem()}
+        fallback={
+          <p class="muted small words">
+            For e-mail: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=ops@example.com
+          </p>
+        }
+      >
+        <p class="notice words" role="alert">
+          {problem()}
+        </p>
+      </Show>
+      <Show when={open()} keyed>
+        {({ before }) => (
+          <ReceiverDialog
+            before={before}
+            name={name()}
+            url={url()}
+            onClose={() => {
+              setOpen(null);
+              if (before === undefined) clear();
+              void props.data.load();
+            }}
+          />
+        )}
+      </Show>
+    </section>
+  );
+}

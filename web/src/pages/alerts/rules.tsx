@@ -1,0 +1,74 @@
+// The list of rules, with their conditions.
+import { For, Show } from 'solid-js';
+import { onlyAdmin } from '../../store/session.ts';
+import type { AlertsData, RuleAnswer } from './alerts-data.ts';
+import { conditionText } from './condition-text.ts';
+import { createLongList } from './long-list.tsx';
+import { Severity } from './severity.tsx';
+
+const SHOWN = 30;
+
+export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => void }) {
+  const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
+  const list = createLongList(
+    () => props.data.rules().toSorted((a, b) => Number(a.builtIn) - Number(b.builtIn)),
+    ({ name, rule }) => `${name} ${rule.severity} ${conditionText(rule)}`,
+    SHOWN,
+  );
+  return (
+    <section class="card part rules">
+      <header>
+        <h2>Rules</h2>
+        <span class="muted small">
+          {props.data.rules().length - own()} built in, {own()} yours
+        </span>
+      </header>
+      <list.Search label="Find a rule" />
+      <For each={list.shown()} fallback={<p class="muted small">No rule matches.</p>}>
+        {(entry) => (
+          <div class="line" data-off={entry.rule.off}>
+            <div class="words">
+              <button type="button" class="plain" title={entry.rule.why} onClick={() => props.onEdit(entry)}>
+                {entry.name}
+              </button>
+              <Severity of={entry.rule.severity} />
+              <p class="small muted condition" title={conditionText(entry.rule)}>
+                {conditionText(entry.rule)}
+              </p>
+              <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
+            </div>
+            <button
+              type="button"
+              class="plain"
+              {...onlyAdmin()}
+              aria-label={`Switch ${entry.name} ${entry.rule.off ? 'on' : 'off'}`}
+              onClick={() =>
+                void props.data.change('PUT /api/v1/alerts/rules/{name}', {
+                  params: { name: entry.name },
+                  body: { ...entry.rule, off: !entry.rule.off, version: entry.version },
+                })
+              }
+            >
+              {entry.rule.off ? 'off' : 'on'}
+            </button>
+            <Show when={!entry.builtIn}>
+              <button
+                type="button"
+                class="plain"
+                {...onlyAdmin()}
+                aria-label={`Delete ${entry.name}`}
+                onClick={() =>
+                  confirm(`Delete the rule ${entry.name}?`) &&
+                  void props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })
+                }
+              >
+                ×
+              </button>
+            </Show>
+          </div>
+        )}
+      </For>
+      <list.More />
+    </section>
+  );
+}

@@ -1,0 +1,22 @@
+// Silences in words.
+import { labelsText } from '../../parts/form-dialog.tsx';
+import { whenText } from '../../parts/format.ts';
+import { hostName } from '../../store/host.ts';
+import type { Silence } from './alerts-data.ts';
+
+/** A weekly silence without an end lasts until the year 9999. */
+const hasEnd = ({ until }: Silence): boolean => until < Date.UTC(9000, 0);
+
+/** `db-*, everything with role=db` */
+export const selectionText = ({ hosts, rules, labels }: Silence): string =>
+  `${hosts.map(hostName).join(', ') || 'all hosts'}, ${rules.join(', ') || 'everything'}${labels ? ` with ${labelsText(labels)}` : ''}`;
+
+/** `until 09:00`, `every sat 02:00–04:00 (Europe/Berlin), next 3 Jan 01:00` */
+export function timesText(silence: Silence): string {
+  const { weekly, window, active, until } = silence;
+  if (weekly === undefined)
+    return `${active || !window ? '' : `from ${whenText(window.from)} `}until ${whenText(until)}`;
+  const every = `every ${weekly.days.join(', ')} ${weekly.from}–${weekly.to} (${weekly.zone})`;
+  const next = !window ? '' : !active ? `, next ${whenText(window.from)}` : ', in effect now';
+  return `${every}${hasEnd(silence) ? ` until ${whenText(until)}` : ''}${next}`;
+}

@@ -1,0 +1,82 @@
+// The list of silences, and the form for a new one.
+import { createSignal, For, Show } from 'solid-js';
+import { namesIn } from '../../parts/form-dialog.tsx';
+import { SilenceDialog } from '../../parts/silence-dialog.tsx';
+import { onlyAdmin } from '../../store/session.ts';
+import type { AlertsData } from './alerts-data.ts';
+import { selectionText, timesText } from './silence-text.ts';
+
+export function Silences(props: { data: AlertsData }) {
+  const [hostsText, setHostsText] = createSignal('');
+  const [span, setSpan] = createSignal('1h');
+  const [warnings, setWarnings] = createSignal<readonly string[]>([]);
+  const [isOpen, setOpen] = createSignal(false);
+
+  async function add(event: SubmitEvent): Promise<void> {
+    event.preventDefault();
+    const body = { hosts: namesIn(hostsText()), for: span() };
+    const answer = await props.data.change('POST /api/v1/silences', { body });
+    setWarnings(answer?.warnings ?? []);
+    if (answer !== null) setHostsText('');
+  }
+
+  return (
+    <section class="card part">
+      <header>
+        <h2>Silences</h2>
+        <span class="muted small">no notifications</span>
+        <button type="button" class="plain more" {...onlyAdmin()} onClick={() => setOpen(true)}>
+          Plan a silence
+        </button>
+      </header>
+      <For each={props.data.silences()} fallback={<p class="muted small">None.</p>}>
+        {(silence) => (
+          <div class="line" data-active={silence.active}>
+            <div>
+              <p>{selectionText(silence)}</p>
+              <p class="muted small">{[timesText(silence), silence.why].filter(Boolean).join(' · ')}</p>
+            </div>
+            <button
+              type="button"
+              class="plain"
+              {...onlyAdmin()}
+              aria-label={`End the silence of ${silence.hosts.join(', ') || 'all hosts'}`}
+              onClick={() => void props.data.change('DELETE /api/v1/silences/{id}', { params: { id: silence.id } })}
+            >
+              ×
+            </button>
+          </div>
+        )}
+      </For>
+      <form class="silence" onSubmit={(event) => void add(event)}>
+        <input
+          required
+          placeholder="Hosts, such as db-*"
+          aria-label="Hosts to silence"
+          value={hostsText()}
+          onInput={(event) => setHostsText(event.currentTarget.value)}
+        />
+        <input
+          required
+          title="A duration such as 30m, 2h or 7d"
+          aria-label="Duration of the silence"
+          value={span()}
+          onInput={(event) => setSpan(event.currentTarget.value)}
+        />
+        <button type="submit" {...onlyAdmin()}>
+          Silence
+        </button>
+      </form>
+      <For each={warnings()}>{(warning) => <p class="small warning">{warning}</p>}</For>
+      <Show when={isOpen()}>
+        <SilenceDialog
+          hosts={hostsText()}
+          onClose={() => {
+            setOpen(false);
+            void props.data.load();
+          }}
+        />
+      </Show>
+    </section>
+  );
+}
