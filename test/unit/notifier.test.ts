@@ -42,11 +42,16 @@ function story(fields: object) {
     });
   let notifier = start();
 
-  function change(host: string, to: 'firing' | 'recovering' | 'ended', rule = 'cpu-high'): string {
+  function change(
+    host: string,
+    to: 'firing' | 'recovering' | 'ended',
+    rule = 'cpu-high',
+    series: string[] = [],
+  ): string {
     const now = clock.now();
     const { beganMs = now } = state.alerts.active.get(`${rule}/${host}`) ?? {};
-    const alert = { rule, subject: host, state: to, beganMs, sinceMs: now, firedMs: beganMs, to: ['ops'] };
-    apply({ alertsChanged: { alerts: [alert] } });
+    const alert = { rule, subject: host, state: to, beganMs, sinceMs: now, firedMs: beganMs, raisedMs: beganMs };
+    apply({ alertsChanged: { alerts: [{ ...alert, series }] } });
     return alertId(alert);
   }
 
@@ -105,6 +110,28 @@ test('a new leader keeps the rhythm of reminders, and those that are nearly due 
   failOver();
   await wait(150);
   assert.equal(sent, ['3: a', '11: b', '103: a, b', '203: a, b']);
+});
+
+test('a receiver that an alert was escalated to hears of a further series and of the end, also after an acknowledgement', async () => {
+  const { sent, change, apply, wait } = story({ after: '10s' });
+  const id = change('a', 'firing', 'cpu-high', ['', 'one']);
+  await wait(20);
+  apply({ alertAcknowledged: { id, by: 'Anna' } });
+  change('a', 'firing', 'cpu-high', ['', 'one', 'two']);
+  await wait(10);
+  change('a', 'firing', 'cpu-high', ['', 'one', 'two', 'three']);
+  change('a', 'ended');
+  await wait(10);
+  assert.equal(sent, ['12: a', '23: a', '33: a ended']);
+});
+
+test('PagerDuty is told of an acknowledgement, once', async () => {
+  const { sent, change, apply, wait } = story({ kind: 'pagerduty', secret: 'key', repeat: '20s' });
+  const id = change('a', 'firing');
+  await wait(10);
+  apply({ alertAcknowledged: { id, by: 'Anna' } });
+  await wait(60);
+  assert.equal(sent, ['3: a', '11: a']);
 });
 
 test('Alertmanager gets its alerts every minute, also those of offline hosts, and an end for five minutes', async () => {

@@ -9,7 +9,7 @@
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //   2. If an alert ends before a receiver could be reached, the receiver gets one message that says so, unless that takes more than a day.
 //   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver.
-import { type AgreedAlert, alertId } from '../../core/alerts/alert-log.ts';
+import { activeAlert, type AgreedAlert, alertId, hasFurtherSeries } from '../../core/alerts/alert-log.ts';
 import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
 import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/payloads.ts';
@@ -106,7 +106,10 @@ export function createNotifier(ports: NotifierPorts): Notifier {
   }
 
   function recordsOf(name: string, due: readonly Due[], isRefused: boolean, dispatch: Dispatch): ControlChange[] {
-    const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' ? [] : alert));
+    const log = ports.dispatch().alerts;
+    // A series that has failed while the message was on its way needs another one.
+    const isOutdated = (alert: AgreedAlert) => hasFurtherSeries(alert, activeAlert(log, alertId(alert)) ?? alert);
+    const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' || isOutdated(alert) ? [] : alert));
     // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
     const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
     const delivery = ports.hasNewFormats() && { atMs, refusedVersion: isRefused ? dispatch.versionOf(name) : 0 };

@@ -116,7 +116,7 @@ export function activeAlert({ active }: Pick<AlertLog, 'active'>, id: string): A
 export const awaitingEnd = ({ to, notified, notifiedOfEnd }: AgreedAlert): string[] =>
   [...to, ...notified].filter((receiver) => !notifiedOfEnd.includes(receiver));
 
-function hasFurtherSeries(before: Alert, { series = [] }: Alert): boolean {
+export function hasFurtherSeries(before: Alert, { series = [] }: Alert): boolean {
   const known = new Set(before.series);
   return known.size > 0 && series.some((mark) => !known.has(mark));
 }
@@ -130,8 +130,10 @@ export function createAlertLog(
 
   function end(alert: AgreedAlert, index: LogIndex, at: Millis, value: number): void {
     active.delete(alertKey(alert));
+    // Those who knew of the alert before a further series failed get its end, too.
+    const notified = [...new Set([...alert.notified, ...alert.deliveries.map(({ receiver }) => receiver)])];
     if (alert.firedMs > 0)
-      past = [...past, { ...alert, value, state: 'ended' as const, sinceMs: at, endedIndex: index }];
+      past = [...past, { ...alert, value, notified, state: 'ended' as const, sinceMs: at, endedIndex: index }];
   }
 
   /** Removes old alerts, unless a receiver still has to be notified of the end. */

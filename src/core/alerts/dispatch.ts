@@ -94,7 +94,11 @@ export function createDispatch(state: DispatchState): Dispatch {
     if (knows && alert.acknowledged !== null)
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
     if (knows && (repeatMs === 0 || kind === 'alertmanager' || now - atMs < share * repeatMs)) return null;
-    if (alert.state !== 'firing' || !mustKnow(alert, name, receiver) || isSilenced(alert)) return null;
+    if (alert.state !== 'firing' || isSilenced(alert)) return null;
+    // A further series has failed. An acknowledgement was not about that one.
+    if (!knows && alert.deliveries.some((each) => each.receiver === name))
+      return isChosen(alert, name, receiver) ? 'fired' : null;
+    if (!mustKnow(alert, name, receiver)) return null;
     return knows ? 'reminder' : afterMs > 0 ? 'escalation' : 'fired';
   }
 

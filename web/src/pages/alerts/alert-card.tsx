@@ -196,7 +196,9 @@ function RecentValues(props: { alert: Alert; isVisible: boolean }) {
       if (promql !== undefined) return queryPoints(promql, props.alert);
       const hosts = hostId === 'cluster' ? (ruleNow?.hosts.join() ?? '') : hostId;
       // The labels of the alert name its series, such as one of several disks.
-      const pairs = Object.entries(labels).map(([name, value]) => `${name}="${value}"`);
+      const pairs = Object.entries(labels).flatMap(([name, value]) =>
+        name === 'instance' ? [] : `${name}="${value}"`,
+      );
       const selector = pairs.length === 0 ? metric : `${metric.split('{')[0]}{${pairs.join()}}`;
       const query = { metric: selector, fn, hosts, step: '10s', start: '-15m' };
       const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
