@@ -398,6 +398,52 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   await fetch(`${url}/api/v1/alerts/rules/memory`, { method: 'DELETE', headers });
 });
 
+test('an alert is acknowledged on its card, and a host is silenced on its page', async ({ page, url }) => {
+  const headers = { 'Content-Type': 'application/json' };
+  const rule = { metric: 'system.memory.usage', hosts: ['web-2'], threshold: 1, message: '{host} <b>is alive</b>' };
+  await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'PUT', headers, body: JSON.stringify(rule) });
+  const card = page.getByRole('article').filter({ hasText: 'web-2 <b>is alive</b>' });
+  await card.getByRole('button', { name: 'Acknowledge' }).click();
+  await card.getByText('acknowledged by this host').waitFor();
+  await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'DELETE', headers });
+
+  await card.getByRole('link').first().click();
+  await page.getByRole('button', { name: 'Silence', exact: true }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
+  await page.getByText(/^silenced until/).waitFor();
+  await page.getByRole('button', { name: 'End silence' }).click();
+  await page.getByText(/^silenced until/).waitFor({ state: 'detached' });
+});
+
+test('a change on the page keeps the fields of a receiver and a rule that the form does not show', async ({
+  page,
+  url,
+}) => {
+  const path = `${url}/api/v1/alerts`;
+  const put = (name: string, body: object) =>
+    fetch(`${path}/${name}`, {
+      method: 'PUT',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+  const get = async (name: string) => (await (await fetch(`${path}/${name}`)).json()) as Record<string, object>;
+  await put('receivers/ops', { url: 'http://127.0.0.1:1/a', proxy: 'none', match: { hosts: ['no body'] } });
+  await put('rules/big', { metric: 'system.memory.usage', threshold: '1000 GiB', each: 'series', to: ['ops'] });
+  const [{ receivers }, { rule }] = [await get('receivers'), await get('rules/big')];
+  await page.goto(`${url}/alerts`);
+  await page.getByRole('button', { name: 'ops', exact: true }).click();
+  await page.getByLabel('Remind every').fill('4h');
+  await page.getByRole('button', { name: 'Save receiver' }).click();
+  await page.getByText('again every 4 h').waitFor();
+  const withoutVersion = (list: unknown) => ({ ...(list as object[])[0], version: 0 });
+  assert.equal(withoutVersion((await get('receivers'))['receivers']), { ...withoutVersion(receivers), repeat: '4h' });
+  await page.getByRole('button', { name: 'big', exact: true }).click();
+  await page.getByLabel('Severity').fill('critical');
+  await saveRule(page);
+  assert.equal((await get('rules/big'))['rule'], { ...rule, severity: 'critical' });
+  await fetch(`${path}/receivers/ops`, { method: 'DELETE' });
+});
+
 test('the bell on the chart of a counter creates a rule for its rate', async ({ page, url }) => {
   await page.goto(`${url}/hosts/db-1?metric=process.created`);
   // Charts below the screen are not drawn yet.

@@ -115,10 +115,10 @@ test('the time for an escalation begins when a silence is over', async () => {
 });
 
 test('the other alerts of an offline host are sent when it is back, if they still fire', async () => {
-  const { cluster, putRule, got, active } = await alone({ ops: {} });
+  const { cluster, putRule, got, active } = await alone({ ops: {}, pager: { match: { severity: 'critical' } } });
   const { agent } = startAgent(cluster, 'web-1', 1);
   await cluster.advance(6_000);
-  await putRule('quiet', { promql: 'absent_over_time({instance="web-1", part="a"}[8s])' });
+  await putRule('quiet', { promql: 'absent_over_time({instance="web-1", part="a"}[8s])', severity: 'critical' });
   agent.stop();
   await cluster.until('somebody is told', () => got('ops').length > 0, 30_000);
   await putRule('reports', REPORTS);
@@ -127,6 +127,11 @@ test('the other alerts of an offline host are sent when it is back, if they stil
   startAgent(cluster, 'web-1', 2);
   await cluster.advance(35_000);
   assert.equal(got('ops'), ['host-offline/web-1 firing', 'host-offline/web-1 ended', 'reports/web-1 firing']);
+  assert.equal(
+    got('pager'),
+    ['host-offline/web-1 firing', 'host-offline/web-1 ended'],
+    'in place of the critical alert',
+  );
 });
 
 test('hosts that go offline within some seconds are one message, and a lone one waits only for a moment', async () => {

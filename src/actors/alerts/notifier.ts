@@ -131,7 +131,16 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     if (outcome.type === 'retry') return;
     outbox.gathering = null;
     if (began >= outbox.resendAt) outbox.resendAt = began + resendMs;
-    outbox.unrecorded = recordsOf(name, due, outcome.type === 'refused', dispatch);
+    const arrived = new Set(outcome.type === 'sent' ? alerts : outcome.arrived);
+    const hasArrived = alerts.map((alert) => arrived.has(alert));
+    outbox.unrecorded = [false, true].flatMap((isRefused) =>
+      recordsOf(
+        name,
+        due.filter((_, at) => hasArrived[at] !== isRefused),
+        isRefused,
+        dispatch,
+      ),
+    );
     await record(outbox);
   }
 

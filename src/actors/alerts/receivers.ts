@@ -45,7 +45,7 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     };
   }
 
-  /** @param isEdit true if the caller has read the receiver. Then a new URL on the same server keeps the other secrets. */
+  /** @param isEdit true if the caller has read the receiver. Then a new URL keeps the other fields, but the secret only on the same server. */
   function withHidden(name: string, written: RuleJson, isEdit: boolean): RuleJson {
     const before = documents.allReceivers().get(name);
     if (before === undefined) return written;
@@ -55,7 +55,7 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     const { kind, dashboard: _dashboard, match: _match, after: _after, repeat: _repeat, ...hidden } = before;
     if (url === maskedUrl(before.url)) return { ...hidden, kind, ...rest };
     const isSameServer = typeof url === 'string' && URL.canParse(url) && maskedUrl(url) === maskedUrl(before.url);
-    return { ...(isEdit && isSameServer && hidden), ...rest, url };
+    return { ...(isEdit && { ...hidden, secret: isSameServer ? hidden.secret : '' }), ...rest, url };
   }
 
   return {

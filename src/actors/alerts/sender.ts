@@ -20,7 +20,7 @@ export type Outcome =
   /** Send the alerts again later, with any that are due by then. `afterMs` is the time to wait instead of the backoff, or null. */
   | { readonly type: 'retry'; readonly reason: string; readonly afterMs: Millis | null }
   /** Some alerts or recipients were refused for good, and the rest has arrived. Do not send these alerts again. */
-  | { readonly type: 'refused'; readonly reason: string };
+  | { readonly type: 'refused'; readonly reason: string; readonly arrived?: readonly NotifiedAlert[] };
 
 /** Takes any number of alerts, and never rejects. It makes as many requests as the service needs. */
 export type SendAlerts = (receiver: Receiver, alerts: readonly NotifiedAlert[]) => Promise<Outcome>;
@@ -169,7 +169,8 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
     const reasons = alerts.length === 0 ? [lastRefusal] : alerts.map((alert) => progress.get(keyOf(alert))?.refusal);
     for (const alert of alerts) progress.delete(keyOf(alert));
     const reason = reasons.find((one) => typeof one === 'string');
-    if (reason !== undefined) return { type: 'refused', reason };
+    const arrived = alerts.filter((_, at) => reasons[at] === null);
+    if (reason !== undefined) return { type: 'refused', reason, ...(arrived.length > 0 && { arrived }) };
     memory.deferredSince = null;
     return { type: 'sent' };
   };

@@ -7,9 +7,12 @@
 //   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
+//   4. An offline host hides no page. The alert about it also goes to the receivers of the more urgent alerts that it holds back.
+import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type AgreedAlert, type Alert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
+import { URGENCIES, urgencyOf } from './messages/facts.ts';
 import type { Receiver } from './receiver.ts';
 import { routeOf } from './routing.ts';
 import { isSentTo, type Rule } from './rule.ts';
@@ -54,6 +57,8 @@ type Routable = Selectable & Pick<AgreedAlert, 'raisedMs' | 'acknowledged'>;
 
 const { backOnlineMs, resendEndsMs, reminderSlack } = limits.alerts;
 
+const rankOf = (alert: Selectable): number => URGENCIES.indexOf(urgencyOf(alert));
+
 export const watchesOffline = (rule: Rule | undefined): boolean =>
   rule?.metric === 'vedette.host.offline' && rule.when === 'above' && !rule.off;
 
@@ -73,10 +78,21 @@ export function createDispatch(state: DispatchState): Dispatch {
     return cause?.state === 'ended' && now - cause.sinceMs >= waitMs ? undefined : cause;
   }
 
-  const isChosen = (alert: Selectable, name: string, receiver: Receiver): boolean =>
-    isSentTo(rules.get(alert.rule), name) &&
-    routeOf(receiver).matches(alert) &&
-    (receiver.kind === 'alertmanager' || heldBy(alert) === undefined);
+  const held = new Map<string, AgreedAlert[]>();
+  for (const alert of alerts.active.values())
+    if (alert.state === 'firing' && heldBy(alert) !== undefined && !isSilenced(alert))
+      cached(held, alert.host, () => []).push(alert);
+
+  const fits = (alert: Selectable, name: string, receiver: Receiver): boolean =>
+    isSentTo(rules.get(alert.rule), name) && routeOf(receiver).matches(alert);
+
+  function isChosen(alert: Selectable, name: string, receiver: Receiver): boolean {
+    if (receiver.kind === 'alertmanager') return fits(alert, name, receiver);
+    if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name, receiver);
+    const standsFor = (other: AgreedAlert): boolean =>
+      rankOf(other) > rankOf(alert) && !other.notified.includes(name) && fits(other, name, receiver);
+    return fits(alert, name, receiver) || (held.get(alert.host) ?? []).some(standsFor);
+  }
 
   function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
     const { afterMs } = routeOf(receiver);

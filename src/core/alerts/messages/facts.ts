@@ -40,7 +40,7 @@ const WORDS: readonly (readonly [severity: RegExp, urgency: Urgency])[] = [
 ];
 
 /** A severity is any word. Unknown ones count as `warning`. */
-export const urgencyOf = ({ severity }: NotifiedAlert): Urgency =>
+export const urgencyOf = ({ severity }: Pick<NotifiedAlert, 'severity'>): Urgency =>
   WORDS.find(([words]) => words.test(severity))?.[1] ?? 'warning';
 
 /** The words before the text of an alert that has not just fired, such as `Resolved: `. */
