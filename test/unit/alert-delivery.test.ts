@@ -92,7 +92,8 @@ const HOSTS = Array.from({ length: 200 }, (_, n) => `web-${n}`);
 for (const status of [400, 403])
   test(`an alert that is refused with ${status} is given up, and the others of its message arrive once`, async () => {
     const { send, seen } = service(HOOK, (body) => (body.includes('"web-7"') ? { status, text: 'no' } : {}));
-    assert.equal(await send(HOSTS), { type: 'refused', reason: `it answered ${status}: no` });
+    const { arrived: named = [], ...outcome } = (await send(HOSTS)) as { arrived?: readonly unknown[] };
+    assert.equal([outcome, named.length], [{ type: 'refused', reason: `it answered ${status}: no` }, HOSTS.length - 1]);
     assert.equal(seen.hosts.toSorted(), HOSTS.filter((host) => host !== 'web-7').sort());
     assert.ok(seen.requests < 20, `${seen.requests} requests`);
   });
