@@ -21,6 +21,7 @@ import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { checkSubscribeRequest } from '../../src/actors/subscriptions/request.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/actors/transports/grpc/peer-codec.ts';
 import type { Directory } from '../../src/actors/shard/directory.ts';
+import { failureOf } from '../../src/core/alerts/messages/answers.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
@@ -250,6 +251,14 @@ export const networkParsers: readonly Parser[] = [
     (request) => checkSubscribeRequest(request, CLUSTER, directory),
   ),
   ofText('cursors', [cursor], (written) => decodeCursor(written, CLUSTER, 4)),
+  ofText(
+    'answers of receivers',
+    ['{"ok":false,"errcode":1,"parameters":{"retry_after":3}}', 'Sat Jan 31 00:01:30 2026'],
+    (text) =>
+      (['telegram', 'teams', 'wecom'] as const).map((kind) =>
+        failureOf(kind, { status: 200, headers: { 'retry-after': text }, text }, NOW),
+      ),
+  ),
   ofText('page tokens', [encodePageToken('request', 'next')], (token) => decodePageToken(token, 'request')),
   ofMessages(
     'queries for rows',

@@ -1,4 +1,4 @@
-import type { NotifiedAlert } from '../../src/core/alerts/payloads.ts';
+import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
 
 /** A firing alert about a host, as a receiver is told of it. */
 export const notifiedAlert = (host: string, fields: Partial<NotifiedAlert> = {}): NotifiedAlert => ({

@@ -133,7 +133,7 @@ test('a recipient whom the mail server keeps putting off is given up after half 
   const sentTo = new Set<string>();
   const send = createSender((_, { recipients = [`all ${clock.now()}`] }) => {
     sentTo.add(recipients.join());
-    return Promise.reject(new NotSent({ fault: 'receiver', reason: '452', afterMs: null }, ['full@b']));
+    return Promise.reject(new NotSent({ fault: 'passing', reason: '452', afterMs: null }, ['full@b']));
   }, clock);
   for (;;) {
     const outcome = await send(receiver, [notifiedAlert('web-1')]);
@@ -141,6 +141,17 @@ test('a recipient whom the mail server keeps putting off is given up after half 
     clock.advance(outcome.afterMs ?? 0);
   }
   assert.equal([Math.floor((clock.now() - NOW) / 60_000), [...sentTo]], [30, [`all ${NOW}`, 'full@b']]);
+});
+
+test('a recipient who is refused for good is named, even if another one gets the mail only later', async () => {
+  const receiver = parseReceiver({ url: 'smtp://x/?from=a@b&to=gone@b,new@b,ops@b' });
+  const refusal = new NotSent({ fault: 'receiver', reason: 'gone@b (550), new@b (451)', afterMs: null }, ['new@b']);
+  const send = createSender(
+    (_, { recipients }) => (recipients ? Promise.resolve() : Promise.reject(refusal)),
+    createVirtualClock(),
+  );
+  assert.is((await send(receiver, [notifiedAlert('web-1')])).type, 'retry');
+  assert.equal(await send(receiver, [notifiedAlert('web-1')]), { type: 'refused', reason: refusal.message });
 });
 
 test('a + belongs to an address, and is a space elsewhere', () => {

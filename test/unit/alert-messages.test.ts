@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { alertFromProto, alertId, alertToProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { payloadOf } from '../../src/core/alerts/messages/payloads.ts';
-import { type NotifiedAlert, toNotification } from '../../src/core/alerts/payloads.ts';
+import { type NotifiedAlert, toNotification } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { ruleQuery } from '../../src/core/alerts/rule-query.ts';

@@ -2,7 +2,7 @@
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
 import { builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
-import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/payloads.ts';
+import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
 import { maskedUrl } from '../../core/alerts/receiver.ts';
 import { DEFAULT_SEVERITY, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
 import { storedRule } from '../../core/alerts/stored-rule.ts';

@@ -12,7 +12,7 @@
 import { activeAlert, type AgreedAlert, alertId, hasFurtherSeries } from '../../core/alerts/alert-log.ts';
 import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
 import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
-import { type NotifiedAlert, toNotification } from '../../core/alerts/payloads.ts';
+import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';

@@ -6,7 +6,7 @@
 //   3. No request is made while the service has asked to wait.
 import type { Failure } from '../../core/alerts/messages/answers.ts';
 import { payloadOf, takesSingleAlerts } from '../../core/alerts/messages/payloads.ts';
-import { type NotifiedAlert, oldestFirst } from '../../core/alerts/payloads.ts';
+import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -29,7 +29,7 @@ export type SendAlerts = (receiver: Receiver, alerts: readonly NotifiedAlert[]) 
 interface Progress {
   /** The recipients of an e-mail that do not have it yet. Empty if nothing is left to do. */
   readonly owed: readonly string[];
-  /** The reason, if it was refused for good. */
+  /** The reason, if it was refused for good, at least for some recipients. */
   readonly refusal: string | null;
   usedAt: Millis;
 }
@@ -111,7 +111,8 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
       return { type: 'retry', reason: pause.reason, afterMs: pause.until - clock.monotonic() };
 
     function note(part: Part, refusal: string | null, owed: readonly string[] = []): void {
-      for (const alert of part.alerts) progress.set(keyOf(alert), { owed, refusal, usedAt: clock.monotonic() });
+      for (const key of part.alerts.map(keyOf))
+        progress.set(key, { owed, refusal: progress.get(key)?.refusal ?? refusal, usedAt: clock.monotonic() });
     }
 
     const queue = partsOf(receiver, alerts, memory);
@@ -145,7 +146,7 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
         const forMs = clock.monotonic() - (memory.deferredSince ?? clock.monotonic());
         if (deferred.length > 0) memory.deferredSince ??= clock.monotonic();
         const isOver = deferred.length === 0 || forMs >= deferredMaxMs;
-        note(part, isOver ? failure.reason : null, isOver ? [] : deferred);
+        note(part, isOver || failure.fault !== 'passing' ? failure.reason : null, isOver ? [] : deferred);
         // The wait stays short, because new alerts for the other recipients wait, too.
         const afterMs = Math.min(Math.max(forMs, retryBaseMs), deferredRetryMaxMs);
         if (!isOver) later = { type: 'retry', reason: failure.reason, afterMs };

@@ -1,7 +1,7 @@
 // Notifies people of a problem that keeps the cluster from recording alerts, such as the loss of the quorum. So this alert works
 // differently: of the brokers that still reach each other, the one with the lowest id sends it, and keeps its state in memory. If they are
 // split, each part sends one.
-import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/payloads.ts';
+import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/notification.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import { routeOf } from '../../core/alerts/routing.ts';
 import { ofCluster } from '../../core/alerts/selection.ts';

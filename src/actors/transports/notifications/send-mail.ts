@@ -25,7 +25,11 @@ function refusedRecipients(errors: readonly MailError[]): NotSent {
   const named = errors.map(({ recipient, response, message }) => `${recipient} (${response ?? message})`);
   const deferred = errors.flatMap((error) => (isFinal(error) ? [] : (error.recipient ?? [])));
   return new NotSent(
-    { fault: 'receiver', reason: `the mail server refused ${named.join(', ')}`, afterMs: null },
+    {
+      fault: errors.some(isFinal) ? 'receiver' : 'passing',
+      reason: `the mail server refused ${named.join(', ')}`,
+      afterMs: null,
+    },
     deferred,
   );
 }

@@ -1,7 +1,7 @@
 // What messages of all kinds say about an alert, besides its text.
 import type { Millis } from '../../ids.ts';
 import { ageText } from '../../units.ts';
-import type { NotifiedAlert } from '../payloads.ts';
+import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 
 /** A longer link would leave no room for the text. */

@@ -7,7 +7,7 @@
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
-import { nameAt, type NotifiedAlert, oldestFirst } from '../payloads.ts';
+import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
 import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, URGENCIES, urgencyOf } from './facts.ts';

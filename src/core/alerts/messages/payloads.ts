@@ -6,7 +6,7 @@ import { shownName } from '../../own-hosts.ts';
 import { promqlLabel } from '../../prometheus/names.ts';
 import { MINUTE_MS } from '../../units.ts';
 import { alertLabels, hostOrSubject } from '../alert-log.ts';
-import { type NotifiedAlert, oldestFirst, TEST_RULE } from '../payloads.ts';
+import { type NotifiedAlert, oldestFirst, TEST_RULE } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
 import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, type Urgency, urgencyOf } from './facts.ts';
 import { card, clip, cut, dingtalk, html, markdown, oneLine, plain, slack, tagged } from './markup.ts';
