@@ -122,8 +122,15 @@ export const limits = {
     partValuesMin: 128 * KIB,
     /** The size of a message with rows for the history process. Encoding one holds the broker for a few milliseconds. */
     chunkBytes: 1 * MIB,
-    /** The samples in one answer of the history process. They take 64 MB, and each process holds them about three times for a moment. */
+    /**
+     * The samples in one answer of the history process. They take 64 MB, and each process holds them about three times for a moment. PromQL
+     * reads slices of a quarter of this, but a series always as a whole.
+     */
     samplesMax: 4_000_000,
+    /** The samples that one selector reads from files, in about half the time that a query has. Beyond this, rollups give an estimate. */
+    exactSamplesMax: 50_000_000,
+    /** The lists of the series in files that the history process keeps (engine/catalog.ts). */
+    catalogBytes: 48 * MIB,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */
     minutesFromMs: 60 * 60 * 1000,
     /** A query for rows that are older than this may have to read files, … */

@@ -7,6 +7,7 @@ import { merge } from '../../src/core/compute/partial.ts';
 import type { ReduceRequest } from '../../src/core/compute/request.ts';
 import type { HostRows, SeriesDefinition } from '../../src/core/frame.ts';
 import type { Block } from '../../src/core/history/blocks.ts';
+import { type Detail, minutesAt } from '../../src/core/history/detail.ts';
 import { identityOf } from '../../src/core/prometheus/selector.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import type { HostId } from '../../src/core/ids.ts';
@@ -380,13 +381,15 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       // Earlier samples are those of a host that was deleted.
       [{ hosts: [{ host: 'a' as HostId, sinceMs: START + 15_000 }] }, ['a up 15=0 30=1']],
       [{ matchers: [{ label: 'a_b', op: '=', value: '1;2' }] }, ['c up 5=5']],
+      [{ hosts: [{ host: 'a' as HostId, sinceMs: 0, from: 'd', before: 'u' }] }, ['a system.cpu.time 0=0.25']],
       [{ matchers: [named('none')] }, []],
       [{ seriesMax: 5 }, ['too many series']],
     ];
     for (const [query, expected] of cases) {
       assert.equal(await selected(store, { ...query, recent }), expected);
       assert.equal(
-        await listed(store, { ...query, recent }),
+        // This series has samples on both sides of the short range, so a list may have it.
+        (await listed(store, { ...query, recent })).filter((line) => line !== 'b up' || query.endMs === undefined),
         expected.map((line) => line.replace(/ \d+=.*/, '')),
       );
     }
@@ -455,6 +458,43 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       assert.is(finish(merge(query.request, [await store.reduce(query)])).groups[0]?.values[0], 6);
       await store.tidy(START + HOUR);
     }
+  });
+
+  check('rollups stand in for samples: exactly between cuts, or as an estimate', async ({ store }) => {
+    // Minutes begin at 53 s, 113 s, 173 s and so on. The counter is reset at 200 s, and one sample comes late.
+    const every20 = Array.from({ length: 18 }, (_, at) => [20 * at, at < 10 ? 10 + at : at - 9] as const);
+    await store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, ...every20.toSpliced(4, 1))]));
+    await store.store(0, { first: 2, last: 2 }, oneChunk([recordOf('a', UP, [80, 14], [250, Number.NaN])]));
+    const recent = [recordOf('a', UP, [340, 9])];
+    const detail = (rollups: Detail['rollups'], keep: Detail['keep'], ...seconds: number[]): Detail => ({
+      ...{ rollups, keep, needed: minutesAt([START], HOUR), intervalMs: seconds.length === 0 ? 60_000 : Infinity },
+      cuts: Float64Array.from(seconds, (second) => START + second * 1_000),
+    });
+    const sampled = '240=3 250=NaN 260=4 280=5 300=6 320=7 340=9';
+    for (const [asked, expected, counts] of [
+      [detail('uncut', 'max', 10), `0=10 20=11 40=12 232.999=19 ${sampled}`, ''],
+      [detail('uncut', 'sum', 130), `112.999=75 120=16 140=17 160=18 232.999=22 ${sampled}`, '6,1,1,1,3,1,1,1,1,1,1,1'],
+      [detail('all', 'min', 172.999), '172.999=10 352.999=1', ''],
+      [detail('all', 'counter'), '40=-7 100=-4 160=-1 220=2 280=5 340=8', ''],
+    ] as const) {
+      const query = { detail: asked, startMs: START - 7_000, recent: asked.rollups === 'all' ? [] : recent };
+      assert.equal(await selected(store, query), [`a up ${expected}`]);
+      const found = await store.samples(selecting(query));
+      assert.ok(found.kind === 'found');
+      assert.equal([found.counts?.join() ?? '', found.estimatedThroughMs !== null], [counts, asked.rollups === 'all']);
+    }
+    const refused = await store.samples(selecting({ detail: detail('expired', 'last'), workMax: 10 }));
+    assert.is(refused.kind === 'tooMany' && refused.of, 'work');
+  });
+
+  check('a list of label values needs only one series for each value', async ({ store }) => {
+    const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
+    await store.store(0, { first: 1, last: 1 }, oneChunk(records));
+    const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' });
+    assert.equal(found.kind === 'found' && found.series.map(({ definition }) => definition.labels['job']).sort(), [
+      'x',
+      'y',
+    ]);
   });
 
   check('a query that is cancelled fails with the reason', async ({ store }) => {

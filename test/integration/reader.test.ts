@@ -192,7 +192,7 @@ test('aggregates and top k are the same, and have each group once', async () => 
 test('PromQL gets each series once, under the name that it had at the time', async () => {
   const lines = await assertSame('samples', async (reader, shard) =>
     linesOf(
-      await reader.samples([shard], { ...EVERYTHING, thinnings: [] }, GO_ON),
+      await reader.samples([shard], EVERYTHING, GO_ON),
       ({ host, labels, times, values }) => `${host} ${labels['__name__']} ${times.join()} ${values.join()}`,
     ),
   );
@@ -243,7 +243,6 @@ test('a host with many series is read in batches, and the caller can cancel the 
   const query = {
     selector: finish(selectSeries([{ label: '__name__', op: '=', value: 'many' }])),
     ...RANGE,
-    thinnings: [],
   };
   const sizes: number[] = [];
   for await (const batch of (await reader.samples([shard], query, GO_ON)).batches) {
@@ -260,7 +259,7 @@ test('a host with many series is read in batches, and the caller can cancel the 
 
 test('rows that leave memory while a read pauses are reported as missing', async () => {
   const { reader, shard, window } = open(0, null);
-  const set = await reader.samples([shard], { ...EVERYTHING, thinnings: [] }, GO_ON);
+  const set = await reader.samples([shard], EVERYTHING, GO_ON);
   window.begin('c' as HostId, RANGE.endMs, EVICTED);
   for await (const batch of set.batches) assert.ok(batch.length > 0);
   assert.equal(set.missingThroughMs(), EVICTED);

@@ -95,8 +95,9 @@ export async function startPrometheus(): Promise<{ readonly url: string; readonl
   return { url, process: child };
 }
 
-export async function store(url: string): Promise<void> {
+/** @param body a compressed remote write. */
+export async function store(url: string, body = writeRequest()): Promise<void> {
   const headers = { 'Content-Type': 'application/x-protobuf', 'Content-Encoding': 'snappy' };
-  const response = await fetch(url, { method: 'POST', headers, body: writeRequest() });
+  const response = await fetch(url, { method: 'POST', headers, body });
   assert.ok(response.ok, `${url}: ${response.status} ${await response.text()}`);
 }

@@ -13,6 +13,7 @@ import * as assert from 'uvu/assert';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
+import { ask, difference } from './answers.ts';
 import { grafanaRequests, type GrafanaRequest } from './grafana-requests.ts';
 import { QUERIES } from './queries.ts';
 import { LAST_MS, RULES, startPrometheus, store } from './reference.ts';
@@ -32,48 +33,6 @@ test.after(async () => {
   reference.process.kill();
   await cluster.stop();
 });
-
-interface Answer {
-  readonly data?: { readonly resultType: string; readonly result: unknown };
-  readonly error?: string;
-}
-type Sample = readonly [time: number, value: string];
-interface ResultSeries {
-  readonly metric: Readonly<Record<string, string>>;
-  readonly value?: Sample;
-  readonly values?: readonly Sample[];
-}
-
-async function ask(url: string, path: string, parameters: Readonly<Record<string, string>>): Promise<Answer> {
-  const response = await fetch(`${url}/api/v1/${path}`, { method: 'POST', body: new URLSearchParams(parameters) });
-  return (await response.json()) as Answer;
-}
-
-/** The samples by series and time. */
-function samplesOf({ data, error }: Answer): Map<string, string> {
-  if (data === undefined) return new Map([['error', error ?? '']]);
-  if (data.resultType === 'scalar' || data.resultType === 'string')
-    return new Map([[data.resultType, String(data.result)]]);
-  const found = new Map<string, string>();
-  for (const { metric, value, values } of data.result as readonly ResultSeries[]) {
-    const name = JSON.stringify(Object.entries(metric).sort(([a], [b]) => (a < b ? -1 : 1)));
-    for (const [time, text] of values ?? (value === undefined ? [] : [value])) found.set(`${name} at ${time}`, text);
-  }
-  return found;
-}
-
-function difference(expected: Answer, actual: Answer): string {
-  const [expectedSamples, actualSamples] = [samplesOf(expected), samplesOf(actual)];
-  for (const [key, value] of expectedSamples) {
-    const other = actualSamples.get(key);
-    if (other === undefined) return `${key} should be ${value}, and is missing`;
-    const [a, b] = [Number(value), Number(other)];
-    const isClose = value === other || Math.abs(a - b) <= 1e-9 * Math.max(1e-3, Math.abs(a));
-    if (!isClose) return `${key} should be ${value}, not ${other}`;
-  }
-  const extra = [...actualSamples.keys()].find((key) => !expectedSamples.has(key));
-  return extra === undefined ? '' : `${extra} should not be there`;
-}
 
 test(`${QUERIES.length} queries, each for one moment and for a range`, async () => {
   const now = LAST_MS + 11_000;

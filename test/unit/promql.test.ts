@@ -140,25 +140,17 @@ function evictedShard(now: number): Shard {
 
 const budget = createWindowBudget(() => 0);
 
-const TOO_MANY_SAMPLES: Pick<Files, 'samples' | 'series'> = {
-  samples: async () => ({ kind: 'tooMany', of: 'samples', count: 1e9 }),
-  series: async () => ({ kind: 'found', series: [], missingThroughMs: null }),
-};
-
-function readShardsWith(reduceFiles: Files['reduce']) {
-  const reader = createReader({
-    budget,
-    pool: createInlinePool(reduce),
-    files: { ...TOO_MANY_SAMPLES, reduce: reduceFiles } as Files,
-  });
+function readShardsWith(samples: Files['samples']) {
+  const series: Files['series'] = async () => ({ kind: 'found', series: [], missingThroughMs: null });
+  const reader = createReader({ budget, pool: createInlinePool(reduce), files: { samples, series } as Files });
   return createReadShards({ clock: createVirtualClock(), reader });
 }
 
-test('a range of a hundred years is refused, and series can be listed over it', async () => {
+test('a range that is too long even for rollups is refused, and series can be listed over it', async () => {
   const matchers = [{ label: '__name__', op: '=', value: 'x' }] as const;
   const steps = { startMs: Date.UTC(2026), stepMs: 1, count: 1 };
   const rangeMs = 100 * 365 * 86_400_000;
-  const readShards = readShardsWith(async () => ({ groups: [], groupsWithValue: 0, missingThroughMs: null }));
+  const readShards = readShardsWith(async () => ({ kind: 'tooMany', of: 'samples', count: 1e9 }));
   const read = (fn: string) =>
     readShards([evictedShard(steps.startMs)], {
       matchers,

@@ -174,6 +174,9 @@ test('PromQL sees every sample once, and series end at a marker or after five mi
     ['load', at(14.1)],
     ['increase(jobs[3m]) + changes(jobs[3m])', range],
     ['count_over_time(load[10m])', range],
+    ['avg_over_time(jobs[21m]) + max_over_time(jobs[21m]) + count_over_time(jobs[21m])', at(22.5)],
+    ['sum_over_time(load[20m]) + last_over_time(load[20m] offset 12m)', at(21.1)],
+    ['rate(jobs[40s]) or load', { ...range, stepMs: 7 * MINUTE }],
     ['count({app=~".+"})', range],
     ['avg by (app) (rate(jobs[2m]))', range],
     ['sum without (pod) ((jobs))', range],
@@ -183,6 +186,12 @@ test('PromQL sees every sample once, and series end at a marker or after five mi
     assert.ok(expected.length > 0, text);
     assert.deepEqual(linesOf(await ask(WHOLE, text, times)), expected, text);
     assert.deepEqual(linesOf(await ask(SHORT, text, times, true)), expected, `${text}, with files`);
+    const { samplesMax, minutesFromMs } = limits.history;
+    Object.assign(limits.history, { samplesMax: 120, minutesFromMs: 0 });
+    const sliced = await ask(SHORT, text, times).finally(() =>
+      Object.assign(limits.history, { samplesMax, minutesFromMs }),
+    );
+    assert.deepEqual(linesOf(sliced), expected, `${text}, in slices and with rollups`);
   }
 });
 

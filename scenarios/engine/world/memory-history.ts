@@ -3,6 +3,7 @@ import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
 import { reduceMemory } from '../../../src/actors/reader/plan.ts';
 import type {
   HistoryLevel,
+  HistorySamples,
   HistorySeries,
   HistoryStore,
   StoredHost,
@@ -14,19 +15,22 @@ import { SeriesMemory } from '../../../src/actors/shard/series/series-memory.ts'
 import { SeriesStore } from '../../../src/actors/shard/series/series-store.ts';
 import { createHotWindow, type WritableWindow } from '../../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../src/actors/shard/window/window-budget.ts';
+import { cached } from '../../../src/core/cached.ts';
 import { reduce } from '../../../src/core/compute/reduce.ts';
 import { stepsOf } from '../../../src/core/compute/request.ts';
 import { type HistoryFile, historyFile, parseHistoryFile } from '../../../src/core/history/files.ts';
 import type { HostRecord, HostRows, SampleRecord } from '../../../src/core/frame.ts';
 import { type Block, isRecord, timesOf } from '../../../src/core/history/blocks.ts';
+import { SampleCollector } from '../../../src/core/history/collect-samples.ts';
+import { touches } from '../../../src/core/history/detail.ts';
 import {
+  createSeriesList,
+  type FoundSamples,
   type FoundSeries,
-  foundSamples,
-  foundSeries,
   selectRuns,
   type TooMany,
 } from '../../../src/core/history/found-series.ts';
-import { type SeriesRun, seriesRuns } from '../../../src/core/history/series-runs.ts';
+import { clipRun, filterRuns, joinRuns, type SeriesRun, seriesRuns } from '../../../src/core/history/series-runs.ts';
 import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
 import { pack } from '../../../src/core/series-codec.ts';
 import type { HostId, Millis, ShardId } from '../../../src/core/ids.ts';
@@ -44,6 +48,36 @@ export interface StoredPart {
 
 const blocksOf = ({ rows, samples }: StoredPart): Block[] => [...rows, ...samples];
 
+const runsOfParts = new WeakMap<StoredPart, readonly SeriesRun[]>();
+
+/** Samples and rollups expire together, so an answer is an estimate only if the query asks for one. */
+function samplesOf(
+  query: HistorySamples,
+  stored: readonly SeriesRun[],
+  recent: readonly SeriesRun[],
+): FoundSamples | TooMany {
+  const collector = new SampleCollector(query, Number.NEGATIVE_INFINITY);
+  const rows = filterRuns(stored, isMeasured).map((run) => {
+    const extent = { samples: run.times.length, oldestMs: run.times[0] ?? 0, newestMs: run.times.at(-1) ?? 0 };
+    return { run, series: collector.expect(run.host, run, extent) };
+  });
+  collector.addOthers(
+    filterRuns(stored, (value) => !isMeasured(value)),
+    recent,
+  );
+  const refusal = collector.refusal(1);
+  if (refusal !== null) return refusal;
+  const sampled = collector.sampledMinutes();
+  for (const { run, series } of rows) {
+    if (query.detail !== undefined)
+      collector.addAsRollups(clipRun(run, query.startMs, collector.rollupsBeforeMs - 1), query.detail);
+    const exact = [clipRun(run, collector.exactFromMs, query.endMs)];
+    for (const { times, values } of filterRuns(exact, (_, time) => sampled === null || touches(sampled, time)))
+      collector.addRows(series, times, values);
+  }
+  return collector.finish();
+}
+
 /** @param parts the stored parts. They outlive the store. An expired part stays, without its rows. */
 export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Number.POSITIVE_INFINITY): HistoryStore {
   const budget = createWindowBudget(() => Number.MAX_SAFE_INTEGER);
@@ -59,11 +93,12 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
   async function select<Found extends FoundSeries>(
     query: HistorySeries,
     signal: AbortSignal | undefined,
-    answer: (runs: readonly SeriesRun[]) => Found | TooMany,
+    answer: (stored: readonly SeriesRun[], recent: readonly SeriesRun[]) => Found | TooMany,
   ): Promise<Found | TooMany> {
     signal?.throwIfAborted();
     const own = partsOf(query.shards);
-    const found = answer(selectRuns(seriesRuns([...own.flatMap(blocksOf), ...query.recent]), query));
+    const stored = own.flatMap((part) => cached(runsOfParts, part, () => seriesRuns(blocksOf(part))));
+    const found = answer(joinRuns(selectRuns(stored, query)), selectRuns(seriesRuns(query.recent), query));
     const expiredMs = Math.max(...own.flatMap((part) => part.expiredMs ?? []));
     const isWhole = found.kind === 'tooMany' || expiredMs === Number.NEGATIVE_INFINITY || expiredMs < query.startMs;
     return isWhole ? found : { ...found, missingThroughMs: Math.min(expiredMs, query.endMs) };
@@ -118,8 +153,13 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       }),
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>
       withWindow([shard], recent, (window) => window.read(host, startMs, endMs, matchSeries(metrics), maxRows)),
-    samples: (query, signal) => select(query, signal, (runs) => foundSamples(runs, query)),
-    series: (query, signal) => select(query, signal, (runs) => foundSeries(runs, query.seriesMax)),
+    samples: (query, signal) => select(query, signal, (stored, recent) => samplesOf(query, stored, recent)),
+    series: (query, signal) =>
+      select(query, signal, (stored, recent) => {
+        const list = createSeriesList(query);
+        for (const { host, series } of [...stored, ...recent]) list.add(host, series);
+        return list.finish();
+      }),
     shards: () => [...new Set(parts.map(({ shard }) => shard))],
     drop(shard) {
       const others = parts.filter((part) => part.shard !== shard);

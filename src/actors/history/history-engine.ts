@@ -37,11 +37,17 @@ export interface ReadFiles extends Omit<HistoryRead, 'shard'> {
   readonly files: readonly string[];
 }
 
-export interface SeriesInFiles extends Omit<HistorySeries, 'shards'> {
+export interface KeptFiles {
   readonly files: Files;
+  /** The time from which all files of samples are kept. */
+  readonly samplesFromMs: Millis;
+  /** False if some samples in the range have no rollups, because those have expired first or are damaged. */
+  readonly hasAllRollups: boolean;
 }
 
-export interface SamplesInFiles extends SeriesInFiles, Pick<HistorySamples, 'samplesMax'> {}
+export interface SeriesInFiles extends Omit<HistorySeries, 'shards'>, KeptFiles {}
+
+export interface SamplesInFiles extends Omit<HistorySamples, 'shards'>, KeptFiles {}
 
 export interface HistoryEngine {
   /** Keeps rows for `write`. @param part a name for the rows that go into one file. @param chunk counts the calls for this part, from 0. */

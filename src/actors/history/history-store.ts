@@ -10,7 +10,13 @@ import type { PartialResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import type { Block } from '../../core/history/blocks.ts';
 import type { HistoryFile, Part } from '../../core/history/files.ts';
-import type { FoundSamples, FoundSeries, Selection, TooMany } from '../../core/history/found-series.ts';
+import type {
+  FoundSamples,
+  FoundSeries,
+  SampleSelection,
+  SeriesSelection,
+  TooMany,
+} from '../../core/history/found-series.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { WindowRead } from '../shard/shard.ts';
@@ -51,17 +57,13 @@ export interface HistoryRead {
   readonly recent: readonly Block[];
 }
 
-export interface HistorySeries extends Selection {
+export interface HistorySeries extends SeriesSelection {
   readonly shards: readonly ShardId[];
-  readonly seriesMax: number;
   /** Blocks that may not be stored yet, in the order of the log. */
   readonly recent: readonly Block[];
 }
 
-export interface HistorySamples extends HistorySeries {
-  /** More than `limits.history.samplesMax` are never read at once. */
-  readonly samplesMax: number;
-}
+export interface HistorySamples extends SampleSelection, Pick<HistorySeries, 'shards' | 'recent'> {}
 
 /** The levels of detail: all samples, and rollups of minutes. The files of a part are stored in this order. */
 export const HISTORY_LEVELS = ['raw', 'minute'] as const;
@@ -89,13 +91,13 @@ export interface HistoryStore {
   /** @throws VedetteError UNAVAILABLE if the files cannot be read now. */
   read(query: HistoryRead): Promise<WindowRead>;
   /**
-   * The exact samples of the series that match. Those in files are counted first, so a query that has too many reads none.
+   * The samples of the series that match. Their number is estimated first, so a query that has too many usually reads none.
    * @throws VedetteError UNAVAILABLE if the files cannot be read now; the reason of `signal` once that is aborted.
    */
   samples(query: HistorySamples, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
   /**
-   * The series that match and have samples in the range, or in the same minute on both sides of it. It reads no samples, and reaches back as
-   * far as rollups do. @throws like `samples`.
+   * The series that match and have samples in the range, and perhaps some that have samples on both sides of it. It reads no values, and
+   * reaches back as far as rollups do. @throws like `samples`.
    */
   series(query: HistorySeries, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
   /** Returns the shards that have files. */

@@ -22,7 +22,7 @@ import { DAY_MS, MINUTE_MS, sizeText } from '../../core/units.ts';
 import { isImpossible } from '../../core/trusted-time.ts';
 import { createActiveReads } from '../shard/active-reads.ts';
 import type { Disk } from '../stores/disk.ts';
-import type { Files, HistoryEngine, WrittenFile } from './history-engine.ts';
+import type { HistoryEngine, KeptFiles, WrittenFile } from './history-engine.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
 import {
   HISTORY_LEVELS as LEVELS,
@@ -150,18 +150,24 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     return latest(removed, damagedThrough(shardIds, startMs, endMs + 1));
   }
 
-  /** @param level the level that must be complete. */
+  /** @param levels one of these must be complete. */
   function select<Found extends FoundSeries>(
-    level: Level,
+    levels: readonly Level[],
     { shards: shardIds, startMs, endMs }: HistorySeries,
     signal: AbortSignal,
-    ask: (files: Files) => Promise<Found | TooMany>,
+    ask: (kept: KeptFiles) => Promise<Found | TooMany>,
   ): Promise<Found | TooMany> {
     return readIntactFiles(async () => {
       signal.throwIfAborted();
-      const missingThroughMs = missingThrough(level, shardIds, startMs, endMs);
+      const missing = levels.flatMap((level) => missingThrough(level, shardIds, startMs, endMs) ?? []);
+      const missingThroughMs = missing.length < levels.length ? null : Math.min(...missing);
       const paths = (of: Level) => pathsIn(of, shardIds, startMs, endMs + 1);
-      const found = await ask({ raw: paths('raw'), minute: paths('minute') }).finally(() => signal.throwIfAborted());
+      const samplesFromMs = keptFrom('raw', shardIds);
+      const found = await ask({
+        files: { raw: paths('raw'), minute: paths('minute') },
+        samplesFromMs,
+        hasAllRollups: missingThrough('minute', shardIds, Math.max(startMs, samplesFromMs), endMs) === null,
+      }).finally(() => signal.throwIfAborted());
       return found.kind === 'found' ? { ...found, missingThroughMs } : found;
     });
   }
@@ -341,10 +347,12 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       }),
     samples(query, signal = new AbortController().signal) {
       const samplesMax = Math.min(query.samplesMax, limits.history.samplesMax);
-      return select('raw', query, signal, (files) => engine.samples({ ...query, samplesMax, files }, signal));
+      const { detail } = query;
+      const levels = detail === undefined ? LEVELS.slice(0, 1) : LEVELS.slice(detail.rollups === 'all' ? 1 : 0);
+      return select(levels, query, signal, (kept) => engine.samples({ ...query, ...kept, samplesMax }, signal));
     },
     series: (query, signal = new AbortController().signal) =>
-      select('minute', query, signal, (files) => engine.series({ ...query, files }, signal)),
+      select(LEVELS, query, signal, (kept) => engine.series({ ...query, ...kept }, signal)),
     stop: () => engine.stop(),
   };
 }

@@ -8,7 +8,7 @@
 //
 // A host's record says when its current state began. Earlier states follow from the times of the host's rows.
 import type { HostRecord } from '../../core/frame.ts';
-import type { HostId, Millis } from '../../core/ids.ts';
+import type { HostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { NO_HOST } from '../../core/own-hosts.ts';
 import { promqlLabel } from '../../core/prometheus/names.ts';
@@ -18,9 +18,9 @@ import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import type { Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { ReadableShard, Reader } from '../reader/reader.ts';
+import type { ReadableShard, Reader, SampleSet } from '../reader/reader.ts';
 import type { Results } from './read-shards.ts';
-import { rangeOf, thinningsFor } from './thinning.ts';
+import { rangeOf, samplesFor } from './thinning.ts';
 
 export interface HostSeriesRequest {
   readonly shards: readonly ReadableShard[];
@@ -28,6 +28,7 @@ export interface HostSeriesRequest {
   readonly selector: SeriesSelector;
   readonly reader: Reader;
   readonly pace: Pace;
+  readonly signal?: AbortSignal | undefined;
 }
 
 const { staleAfterMs } = limits.shard;
@@ -41,17 +42,24 @@ const INFO = { __name__: 'target_info' };
 /** Matches a metric that every agent reports in every row. */
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
-export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<void> {
+export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<{ isEstimate: boolean }> {
   const { selection, selector, pace } = request;
-  if (!(await runPaced(matchesEither(selector), pace))) return;
+  if (!(await runPaced(matchesEither(selector), pace))) return { isEstimate: false };
   const times = timesOf(selection);
   const records = await runPaced(addTargetInfo(request, times, await hostsWithInfo(request), results), pace);
-  if (!(await runPaced(selector.series(UP), pace))) return;
+  if (!(await runPaced(selector.series(UP), pace))) return { isEstimate: false };
   const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
-  const changed = agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
-  const seen = changed.length === 0 || results.listsOnly ? new Map() : await rowTimes(request, changed);
-  for (const record of agents)
-    await runPaced(results.add(record.host, UP, upAt(times, record, seen.get(record.host) ?? [])), pace);
+  const left = new Map(agents.map((record) => [record.host, record]));
+  const changed = results.listsOnly ? [] : agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
+  const rows = changed.length === 0 ? null : await rowsOf(request, changed);
+  async function add(host: HostId, rowTimes: Float64Array): Promise<void> {
+    const record = left.get(host);
+    left.delete(host);
+    if (record !== undefined) await runPaced(results.add(host, UP, upAt(times, record, rowTimes)), pace);
+  }
+  for await (const batch of rows?.batches ?? []) for (const series of batch) await add(series.host, series.times);
+  for (const host of left.keys()) await add(host, new Float64Array(0));
+  return { isEstimate: rows?.isEstimate() ?? false };
 }
 
 function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
@@ -117,10 +125,10 @@ function timesOf(selection: Selection): Float64Array {
 }
 
 /** @param rows the times of the host's rows. Before its current state began, the host counts as up while rows kept coming. */
-function upAt(times: Float64Array, record: HostRecord, rows: ArrayLike<Millis>): Samples {
+function upAt(times: Float64Array, record: HostRecord, rows: Float64Array): Samples {
   const { state, stateSinceMs = 0, firstSeenMs } = record;
   const sampleTimes = times.filter((time) => time >= firstSeenMs);
-  const ends = endsOf(Float64Array.from(rows), stateSinceMs);
+  const ends = endsOf(rows, stateSinceMs);
   let [row, end] = [-1, -1];
   const values = sampleTimes.map((time) => {
     if (time >= stateSinceMs) return state === 'offline' ? 0 : 1;
@@ -131,17 +139,14 @@ function upAt(times: Float64Array, record: HostRecord, rows: ArrayLike<Millis>):
   return { times: sampleTimes, values, ends: new Float64Array(0) };
 }
 
-/** The times at which these hosts had rows. If some are missing, the read of the selection itself reports it. */
-async function rowTimes(
-  { shards, selection, reader, pace }: HostSeriesRequest,
+/** A sample for each row of these hosts. If some are missing, the read of the selection itself reports it. */
+async function rowsOf(
+  { shards, selection, reader, pace, signal }: HostSeriesRequest,
   hosts: readonly HostRecord[],
-): Promise<Map<HostId, ArrayLike<Millis>>> {
+): Promise<SampleSet> {
   const names = new Set<string>(hosts.map(({ host }) => host));
   const matchers = [IN_EVERY_ROW, ...selection.matchers.filter(({ label }) => label === 'instance')];
   const selector = { ...(await runPaced(selectSeries(matchers), pace)), hosts: (host: string) => names.has(host) };
-  const thinnings = thinningsFor({ ...selection, fn: isInstant(selection.fn) ? 'value' : 'last_over_time' });
-  const { batches } = await reader.samples(shards, { selector, ...rangeOf(selection), thinnings }, pace);
-  const found = new Map<HostId, ArrayLike<Millis>>();
-  for await (const batch of batches) for (const { host, times } of batch) found.set(host, times);
-  return found;
+  const needed = samplesFor(isInstant(selection.fn) ? selection : { ...selection, fn: 'samples' }, true);
+  return reader.samples(shards, { selector, signal, ...needed }, pace);
 }

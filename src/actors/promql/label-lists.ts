@@ -20,8 +20,8 @@ export const asLabelList = (selection: Selection, name: string | null): Selectio
 export const isLabelList = ({ fn, parameters }: Selection): boolean => fn === 'series' && parameters.length > 0;
 
 /** @throws VedetteError INVALID_ARGUMENT if the list is too long. */
-export async function readLabelList(request: HostSeriesRequest, signal?: AbortSignal): Promise<FoundSeries> {
-  const { shards, selection, selector, reader, pace } = request;
+export async function readLabelList(request: HostSeriesRequest): Promise<FoundSeries> {
+  const { shards, selection, selector, reader, pace, signal } = request;
   const name = selection.parameters[0] === VALUES ? (selection.matchers.at(-1)?.label ?? null) : null;
   const { seriesMax } = limits.promql;
   const texts = new Set<string>();

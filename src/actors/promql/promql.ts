@@ -46,7 +46,7 @@ export interface PromqlAnswer<Value> {
 }
 
 const THINNED =
-  'the result is an estimate: it uses at most one sample per minute, because the samples on disk are too many or have expired; add matchers, or query a shorter or more recent time';
+  'the result is an estimate: it uses the rollups of minutes, because the samples on disk have expired or are too many; add matchers, or query a shorter or more recent time';
 
 export interface QueryOptions {
   /** Aborted when the caller has left. */

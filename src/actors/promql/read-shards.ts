@@ -2,21 +2,23 @@
 import { invalidArgument, type VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { firstAtLeast } from '../../core/history/series-runs.ts';
 import { selectSeries } from '../../core/prometheus/selector.ts';
 import { instanceOf } from '../../core/prometheus/series.ts';
 import type { FoundSeries } from '../../core/promql/codec.ts';
 import type { SelectedSeries } from '../../core/promql/evaluate.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
-import { isInstant, type Selection, selectSteps } from '../../core/promql/select.ts';
+import { isInstant, type Selection } from '../../core/promql/select.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createPace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
+import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
 import { addHostSeries } from './host-series.ts';
 import { isLabelList, readLabelList } from './label-lists.ts';
 import { createPartialAggregates } from './partial-aggregates.ts';
-import { type Computation, computationFor, rangeOf, thinningsFor } from './thinning.ts';
+import { rangeOf, samplesFor, selectSummarized } from './thinning.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;
@@ -34,30 +36,20 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
-    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace }, signal);
-    const query = { selector, signal, ...rangeOf(selection) };
+    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace, signal });
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
-    function* addAll(batch: readonly (HostSeries | HostSamples)[], computation?: Computation): Work<void> {
-      for (const series of batch)
-        yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING, computation);
+    function* addAll(batch: readonly (HostSeries | HostSamples)[]): Work<void> {
+      for (const series of batch) yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
     }
-    await addHostSeries({ shards, selection, selector, reader, pace }, results);
-    if (results.listsOnly) {
-      const listed = await reader.series(shards, query, pace);
-      for await (const batch of listed.batches) await runPaced(addAll(batch), pace);
-      return {
-        series: await runPaced(results.series(), pace),
-        missingThroughMs: listed.missingThroughMs(),
-        isThinned: false,
-      };
-    }
-    const read = await reader.samples(shards, { ...query, thinnings: thinningsFor(selection) }, pace);
-    const computation = computationFor(selection, read.thinning);
-    for await (const batch of read.batches) await runPaced(addAll(batch, computation), pace);
+    const ofHosts = await addHostSeries({ shards, selection, selector, reader, pace, signal }, results);
+    const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
+      ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
+      : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
+    for await (const batch of read.batches) await runPaced(addAll(batch), pace);
     return {
       series: await runPaced(results.series(), pace),
       missingThroughMs: read.missingThroughMs(),
-      isThinned: computation.isThinned,
+      isThinned: ofHosts.isEstimate || read.isEstimate?.() === true,
     };
   };
 }
@@ -66,7 +58,7 @@ export interface Results {
   /** True if the request needs only labels. */
   readonly listsOnly: boolean;
   /** @throws VedetteError INVALID_ARGUMENT at a limit. */
-  add(host: HostId, labels: Labels, samples: Samples, computation?: Computation): Work<void>;
+  add(host: HostId, labels: Labels, samples: SummarizedSamples): Work<void>;
 }
 
 /** The time of the host's newest row. Infinity if the host is offline or has no rows, because then all its series have ended. */
@@ -83,9 +75,9 @@ function createResults(
   lastRowTime: (host: HostId) => Millis,
 ): Results & { series(): Work<SelectedSeries[]> } {
   const found: SelectedSeries[] = [];
-  const { grouping, steps } = selection;
+  const { fn, grouping, steps } = selection;
   const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);
-  const asAsked = computationFor(selection, null);
+  const { startMs } = rangeOf(selection);
   let [series, samples, values] = [0, 0, 0];
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
   return {
@@ -93,21 +85,21 @@ function createResults(
     *series() {
       return groups === null ? found : yield* groups.series();
     },
-    *add(host, labels, all, { fn, rangeMs, scale } = asAsked) {
+    *add(host, labels, all) {
       samples += all.times.length;
       const own = () => ({ ...labels, ...instanceOf(host) });
       if (fn === 'samples' || fn === 'series') {
-        const { times, values: numbers } = fn === 'series' ? NOTHING : all;
+        const first = fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs);
+        // Copies, because the arrays of a whole slice would stay in memory otherwise.
+        const [times, numbers] = [all.times.slice(first), all.values.slice(first)];
         series = found.push({ labels: own(), values: numbers, times, has: new Uint8Array(times.length).fill(1) });
         values += times.length;
         yield 100 + times.length;
       } else {
         const withEnds =
           isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
-        const isAsked = fn === selection.fn && rangeMs === selection.rangeMs;
-        const selected = yield* selectSteps(withEnds, isAsked ? selection : { ...selection, fn, rangeMs });
+        const selected = yield* selectSummarized(withEnds, selection);
         if (selected === null) return;
-        if (scale !== 1) selected.values.set(selected.values.map((value) => value * scale));
         if (groups === null) found.push({ labels: own(), values: selected.values, has: selected.has });
         if (groups === null || groups.add(host, labels, selected)) {
           series++;

@@ -1,55 +1,53 @@
-// How a selection gets along with thinned samples, which the reader gives if the real ones on disk are too many, or have expired. There is one
-// value for each interval: the newest sample; or for `max_over_time` the highest, and so on. Intervals are a minute or more, for which the
-// history has summaries (core/history/rollup.ts). If a function's range, such as `[1m]`, is too short for these samples, it is made longer,
-// and totals are then scaled back to the requested length.
+// What a selection needs from files (core/history/detail.ts), and how it is computed from summaries.
+//
+// Some functions give the same result from rollups. The others get an estimate where the real samples have expired or are too many. If a
+// range such as `[30s]` is then too short, it is made longer, and totals are scaled back to the requested length. Steps whose windows have
+// only real samples stay exact.
+import { type Detail, minutesAt, shareOf } from '../../core/history/detail.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
+import { type Samples, timeOf } from '../../core/promql/samples.ts';
+import { isInstant, type Selected, type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
 import { MINUTE_MS } from '../../core/units.ts';
-import type { Thinning, TimeRange } from '../reader/reader.ts';
+import type { Work } from '../../core/work.ts';
+import type { SampleQuery, SummarizedSamples, TimeRange } from '../reader/reader.ts';
 
-/** The way to compute a selection from the samples that were read. */
-export interface Computation {
-  /** The function for these samples, and its range. */
-  readonly fn: string;
-  readonly rangeMs: Millis;
-  /** The factor for the function's results. */
-  readonly scale: number;
-  /** True if samples were left out. */
-  readonly isThinned: boolean;
-}
-
-const INTERVALS: readonly Millis[] = [1, 2, 5, 30, 120, 1440].map((minutes) => minutes * MINUTE_MS);
-
-/** For each function, the way to reduce an interval, and the function for the results. Other functions need only the newest samples. */
-const THINNED: Readonly<Record<string, readonly [keep: Thinning['keep'], fn: string]>> = {
-  min_over_time: ['min', 'min_over_time'],
-  max_over_time: ['max', 'max_over_time'],
-  avg_over_time: ['avg', 'avg_over_time'],
-  sum_over_time: ['sum', 'sum_over_time'],
-  count_over_time: ['count', 'sum_over_time'],
+/** The functions that need one summary between two edges of windows. */
+const SUMMARIES: Readonly<Record<string, Detail['keep']>> = {
+  ...{ min_over_time: 'min', max_over_time: 'max', sum_over_time: 'sum', count_over_time: 'sum', avg_over_time: 'sum' },
+  ...{ last_over_time: 'last', ts_of_last_over_time: 'last', present_over_time: 'last' },
 };
 
-/** SUMS add up whole intervals. TOTALS are all functions whose result grows with the length of the range. */
+/** SUMS add up whole minutes. TOTALS are all functions whose result grows with the length of the range. */
 const SUMS: ReadonlySet<string> = new Set(['sum_over_time', 'count_over_time']);
 const TOTALS: ReadonlySet<string> = new Set([...SUMS, 'increase', 'delta']);
+/** These give each sample the same weight, so a window must not mix summaries with the much denser samples. */
+const UNWEIGHTED = /^(quantile_|mad_|std|deriv|predict_|double_)/;
 
-/** The range that a function needs for samples at this interval. */
-function rangeFor({ fn, rangeMs }: Selection, interval: Millis): Millis {
-  if (SUMS.has(fn)) return Math.max(1, Math.round(rangeMs / interval)) * interval;
-  const needsOneSample = isInstant(fn) || Object.hasOwn(THINNED, fn);
-  return Math.max(rangeMs, needsOneSample ? interval : 2 * interval);
+/** An estimate has at least this many values in a window, and in all, if there are that many minutes. */
+const WINDOW_VALUES = 10;
+const SERIES_VALUES = 2_000;
+/** Rollups are not worth a second read if more of the minutes have an edge. */
+const CUT_SHARE_MAX = 1 / 4;
+/** The end of an agent's series is guessed from its last intervals, which may be before the window. */
+const GUESS_LEAD_MS = MINUTE_MS;
+
+const needsOneValue = (fn: string): boolean => isInstant(fn) || Object.hasOwn(SUMMARIES, fn);
+
+/** The range that a function needs with one value for each minute. */
+function roughRangeOf({ fn, rangeMs }: Selection): Millis {
+  if (SUMS.has(fn)) return Math.max(1, Math.round(rangeMs / MINUTE_MS)) * MINUTE_MS;
+  return Math.max(rangeMs, needsOneValue(fn) ? MINUTE_MS : 2 * MINUTE_MS);
 }
 
-/** The intervals to try, in this order. The first one is the most exact. The later ones need fewer values. */
-function intervalsFor({ fn, rangeMs, steps }: Selection, lengthMs: Millis): readonly Millis[] {
-  const enough = isInstant(fn) ? Math.min(rangeMs, steps.stepMs) : rangeMs / (SUMS.has(fn) ? 100 : 4);
-  const first = Math.max(
-    0,
-    INTERVALS.findLastIndex((interval) => interval <= enough),
-  );
-  return INTERVALS.slice(first).filter((interval) => lengthMs / interval < limits.compute.stepsMax - 1);
+function intervalOf(selection: Selection): Millis {
+  if (needsOneValue(selection.fn)) return Number.POSITIVE_INFINITY;
+  const { fromMs, toMs } = spanOf(selection);
+  const enoughMs = Math.min(selection.rangeMs / WINDOW_VALUES, (toMs - fromMs) / SERIES_VALUES);
+  return Math.max(1, Math.floor(enoughMs / MINUTE_MS)) * MINUTE_MS;
 }
+
+const endOf = ({ atMs, steps, offsetMs }: Selection, step: number): Millis => (atMs ?? timeOf(steps, step)) - offsetMs;
 
 /** The times of the samples that a selection needs. */
 export function rangeOf(selection: Selection): TimeRange {
@@ -57,20 +55,67 @@ export function rangeOf(selection: Selection): TimeRange {
   return { startMs: Math.floor(fromMs) + 1, endMs: Math.floor(toMs) };
 }
 
-export function thinningsFor(selection: Selection): readonly Thinning[] {
-  const { startMs, endMs } = rangeOf(selection);
-  return intervalsFor(selection, endMs - startMs).map((intervalMs) => ({
-    intervalMs,
-    keep: THINNED[selection.fn]?.[0] ?? 'last',
-    leadMs: 2 * intervalMs,
-  }));
+/** @param guessesEnds true if the caller needs to know where agents' series end. */
+export function samplesFor(selection: Selection, guessesEnds = isInstant(selection.fn)): Omit<SampleQuery, 'selector'> {
+  const leadMs = Math.max(0, roughRangeOf(selection) - selection.rangeMs) + (guessesEnds ? GUESS_LEAD_MS : 0);
+  return { ...rangeOf(selection), leadMs, detail: () => detailOf(selection, leadMs) };
 }
 
-/** @param thinning null if all samples were read. */
-export function computationFor(selection: Selection, thinning: Thinning | null): Computation {
-  const { fn } = selection;
-  if (thinning === null) return { fn, rangeMs: selection.rangeMs, scale: 1, isThinned: false };
-  const rangeMs = rangeFor(selection, thinning.intervalMs);
-  const scale = TOTALS.has(fn) ? selection.rangeMs / rangeMs : 1;
-  return { fn: THINNED[fn]?.[1] ?? fn, rangeMs, scale, isThinned: true };
+function detailOf(selection: Selection, leadMs: Millis): Detail {
+  const { fn, rangeMs, steps, atMs } = selection;
+  const ends = Float64Array.from({ length: atMs === null ? steps.count : 1 }, (_, step) => endOf(selection, step));
+  const edges = (lengthMs: Millis) => ends.map((end) => Math.floor(end - lengthMs));
+  const keep = Object.hasOwn(SUMMARIES, fn) ? SUMMARIES[fn] : undefined;
+  const lengths = keep !== undefined ? [0, rangeMs, roughRangeOf(selection)] : isInstant(fn) ? [0] : [];
+  const cuts = Float64Array.from([...new Set(lengths)].flatMap((lengthMs) => [...edges(lengthMs)])).sort();
+  const needed = minutesAt(edges(rangeMs + leadMs), rangeMs + leadMs + 1);
+  const { startMs, endMs } = rangeOf(selection);
+  const isLong = endMs - startMs >= limits.history.minutesFromMs;
+  const isUncut = keep !== undefined && isLong && shareOf(minutesAt(cuts)) <= CUT_SHARE_MAX * shareOf(needed);
+  return {
+    rollups: isUncut ? 'uncut' : 'expired',
+    // Skipping a few minutes costs more than it saves.
+    needed: shareOf(needed) < 1 / 2 ? needed : minutesAt([startMs - leadMs], endMs - startMs + leadMs),
+    keep: keep ?? (fn === 'rate' || fn === 'increase' ? 'counter' : 'last'),
+    cuts,
+    intervalMs: intervalOf(selection),
+  };
+}
+
+/** Like `selectSteps`, for samples that may be summaries. */
+export function* selectSummarized(samples: SummarizedSamples, selection: Selection): Work<Selected | null> {
+  const { estimatedThroughMs = Number.NEGATIVE_INFINITY } = samples;
+  const { fn, rangeMs, steps } = selection;
+  const isRough = (step: number) => endOf(selection, step) - rangeMs < estimatedThroughMs;
+  if (!isRough(0)) return yield* selectCounted(samples, selection);
+  const roughRangeMs = roughRangeOf(selection);
+  const even = UNWEIGHTED.test(fn) ? thinned(samples, intervalOf(selection)) : samples;
+  const rough = yield* selectCounted(even, { ...selection, rangeMs: roughRangeMs });
+  if (TOTALS.has(fn)) rough?.values.set(rough.values.map((value) => (value * rangeMs) / roughRangeMs));
+  if (isRough(steps.count - 1) || (even === samples && roughRangeMs === rangeMs)) return rough;
+  const exact = yield* selectCounted(samples, selection);
+  const { values, has } = exact ?? { values: new Float64Array(steps.count), has: new Uint8Array(steps.count) };
+  for (let step = 0; isRough(step); step++)
+    [values[step], has[step]] = [rough?.values[step] ?? 0, rough?.has[step] ?? 0];
+  return has.includes(1) ? { values, has } : null;
+}
+
+function* selectCounted(samples: SummarizedSamples, selection: Selection): Work<Selected | null> {
+  const { times, counts } = samples;
+  if (counts === undefined || selection.fn === 'sum_over_time') return yield* selectSteps(samples, selection);
+  const summing = { ...selection, fn: 'sum_over_time' };
+  const numbers = yield* selectSteps({ times, values: counts }, summing);
+  if (numbers === null || selection.fn === 'count_over_time') return numbers;
+  const sums = yield* selectSteps(samples, summing);
+  return {
+    ...numbers,
+    values: numbers.values.map((count, step) => (count === 0 ? 0 : (sums?.values[step] ?? 0) / count)),
+  };
+}
+
+/** Keeps the last sample of each interval. */
+function thinned({ times, values }: Samples, intervalMs: Millis): Samples {
+  const intervalAt = (at: number) => Math.floor((times[at] ?? Number.POSITIVE_INFINITY) / intervalMs);
+  const isLast = (_: number, at: number) => intervalAt(at) !== intervalAt(at + 1);
+  return { times: times.filter(isLast), values: values.filter(isLast) };
 }

@@ -10,7 +10,6 @@ import { limits } from '../../core/limits.ts';
 import { identityOf } from '../../core/prometheus/selector.ts';
 import { each, type Work } from '../../core/work.ts';
 import type { HistorySeries } from '../history/history-store.ts';
-import { type FoundHost, foundHost } from './find-series.ts';
 import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
 import { cutAfter, storedHosts } from './sources.ts';
 
@@ -53,14 +52,4 @@ export function* byHostAndIdentity(series: FoundSeries['series']): Work<FiledByH
     cached(found, host, () => new Map()).set(identityOf(definition), { definition, at }),
   );
   return found;
-}
-
-/** Adds the hosts that only the files have. */
-export function withFiledHosts(hosts: FoundHost[], shards: readonly ReadableShard[], filed: FiledByHost): FoundHost[] {
-  if (filed.size === 0) return hosts;
-  const known = new Set(hosts.map(({ id }) => id));
-  const others = [...filed.keys()].filter((id) => !known.has(id));
-  return hosts.concat(
-    others.flatMap((id) => shards.filter((shard) => shard.hosts.has(id)).map((shard) => foundHost(shard, id))),
-  );
 }

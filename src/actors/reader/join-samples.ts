@@ -57,6 +57,6 @@ export function promqlSamplesOf(
   const kept = hasMarkers ? filtered(all, (value) => value !== STALE) : all;
   const { times, values } = kept === stored ? { times: kept.times.slice(), values: kept.values.slice() } : kept;
   if (rows === null) return { times, values, ends: markers };
-  const guessed = endsOf(rows.times, storedFromMs).filter((end) => end < storedFromMs);
+  const guessed = endsOf(mergeByTime(filed, rows).times, storedFromMs).filter((end) => end < storedFromMs);
   return { times, values, ends: Float64Array.from([...guessed, ...markers]).sort() };
 }

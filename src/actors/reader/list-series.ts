@@ -23,11 +23,13 @@ interface Listed {
   readonly rest: SeriesQuery;
 }
 
+/** @param label as in `SeriesSelection`. */
 async function listFiles(
   sources: Sources,
   shards: readonly ReadableShard[],
   query: SeriesQuery,
   pace: Pace,
+  label?: string | null,
 ): Promise<Listed> {
   const nothing: Listed = { filed: new Map(), missingThroughMs: null, rest: query };
   return filesOrMemory(
@@ -38,7 +40,7 @@ async function listFiles(
       // Pages fill their menus from these lists, so a part is better than an error.
       try {
         sources.admit(query);
-        const found = await files.series(selection, query.signal);
+        const found = await files.series({ ...selection, label }, query.signal);
         if (found.kind === 'tooMany') return nothing;
         const filed = await runPaced(byHostAndIdentity(found.series), pace);
         return {
@@ -95,7 +97,7 @@ export async function listLabels(
   name: string | null,
   pace: Pace,
 ): Promise<SeriesSet<string>> {
-  const { filed, rest, ...stored } = await listFiles(sources, shards, query, pace);
+  const { filed, rest, ...stored } = await listFiles(sources, shards, query, pace, name);
   const texts = createTexts(name);
   let missing = stored.missingThroughMs;
   function* collect(): Work<void> {

@@ -1,66 +1,103 @@
-// The samples of the series that a PromQL selector matches. Files and memory both give all their samples, and each series is joined by time.
-import { invalidArgument } from '../../core/errors.ts';
-import type { FoundSamples } from '../../core/history/found-series.ts';
+// The samples of the series that a PromQL selector matches. Files and memory both give their samples, and each series is joined by time.
+import type { SeriesDefinition } from '../../core/frame.ts';
+import { countsAt } from '../../core/history/collect-samples.ts';
+import { minuteOf } from '../../core/history/detail.ts';
+import { type FoundSamples, isInSlice, type SelectedHost } from '../../core/history/found-series.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
-import type { Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import { identityOf, labelsOf } from '../../core/prometheus/selector.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
-import { byHostAndIdentity, type FiledSeries, leftForMemory, selectFiles, withFiledHosts } from './filed-series.ts';
-import { BATCH_SERIES, findSelected, type FoundHost, later, missingAt, partsOf } from './find-series.ts';
-import { type SeriesParts, storedSeriesOf } from './find-series.ts';
+import { byHostAndIdentity, type FiledSeries, leftForMemory, selectFiles } from './filed-series.ts';
+import { type FiledSlice, readSlices } from './filed-slices.ts';
+import { BATCH_SERIES, type ColumnsOf, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
+import { missingAt, partsOf, type SeriesParts, storedSeriesOf } from './find-series.ts';
 import { promqlSamplesOf } from './join-samples.ts';
-import type { HostSamples, ReadableShard, SampleQuery, SampleSet, SeriesQuery, SeriesSet } from './reader.ts';
-import type { TimeRange } from './reader.ts';
-import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
-import { readThinned } from './thinned-series.ts';
+import type { HostSamples, ReadableShard, SampleQuery, SampleSet, SeriesSet, TimeRange } from './reader.ts';
+import { evictedThrough, type Files, type Sources } from './sources.ts';
 
 /** A batch also ends with this many samples, which take about 2 ms to unpack. */
 const BATCH_SAMPLES = 100_000;
 
-export function readSamples(
-  sources: Sources,
+const samplesIn = ({ times }: HostSamples): number => times.length;
+
+export async function readSamples(
+  { files, admit }: Sources,
   shards: readonly ReadableShard[],
   query: SampleQuery,
   pace: Pace,
 ): Promise<SampleSet> {
-  /** @param checked the times for which memory must have all samples. */
-  async function join(found: FoundSamples | null, checked: TimeRange): Promise<SampleSet> {
+  const evictedMs = evictedThrough(shards, query.selector.hosts, query);
+  if (files !== null && evictedMs !== null) {
+    admit(query);
+    return withFiles(files, evictedMs, shards, query, pace);
+  }
+  const range = withLead(query);
+  const read = (host: FoundHost) => samplesAt(host, range, query.selector.columnsOf, null);
+  const hosts = await runPaced(findSelected(shards, query), pace);
+  return { ...fromMemory(hosts, query, pace, read, samplesIn), isEstimate: () => false };
+}
+
+const withLead = ({ startMs, endMs, leadMs = 0 }: SampleQuery): TimeRange => ({ startMs: startMs - leadMs, endMs });
+
+async function withFiles(
+  files: Files,
+  evictedMs: Millis,
+  shards: readonly ReadableShard[],
+  query: SampleQuery,
+  pace: Pace,
+): Promise<SampleSet> {
+  const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
+  const inMemory = new Map((await runPaced(findSelected(shards, query), pace)).map((host) => [host.id, host]));
+  const hostOf = (id: HostId): FoundHost[] =>
+    shards.flatMap((shard) => (shard.hosts.has(id) ? (inMemory.get(id) ?? foundHost(shard, id)) : [])).slice(0, 1);
+  const detail = query.detail?.();
+  const startMs = detail === undefined ? query.startMs : minuteOf(withLead(query).startMs);
+  const slices = readSlices({
+    ...{ files, pace, signal: query.signal },
+    query: { ...selection, startMs, detail },
+    shardsOf: (hosts) => shards.filter((shard) => hosts.some(({ host }) => shard.hosts.has(host))).map(({ id }) => id),
+  });
+  const inRange = (time: Millis | null = null) => (time !== null && time >= query.startMs ? time : null);
+  let missing: Millis | null = null;
+  let isEstimate = false;
+
+  async function* join(hosts: readonly FoundHost[], slice: FiledSlice | null): AsyncIterable<readonly HostSamples[]> {
+    const found = slice?.found ?? null;
     const filed = await runPaced(byHostAndIdentity(found?.series ?? []), pace);
-    const hosts = withFiledHosts(await runPaced(findSelected(shards, query), pace), shards, filed);
-    const read = (host: FoundHost) => samplesAt(host, query, found, filed.get(host.id));
-    const { batches, missingThroughMs } = fromMemory(hosts, checked, pace, read, ({ times }) => times.length);
-    return {
-      batches,
-      thinning: null,
-      missingThroughMs: () => later(missingThroughMs(), found?.missingThroughMs ?? null),
-    };
+    const parts = new Map(slice?.hosts.map((part) => [part.host, part]));
+    const rest = found === null ? query : leftForMemory(query, selection);
+    // Summaries stand for all samples of their time, so memory must not add any to them.
+    const summarizedMs = detail?.rollups === 'uncut' ? found && selection.endMs : found?.estimatedThroughMs;
+    const range = { ...query, startMs: (summarizedMs ?? withLead(query).startMs - 1) + 1 };
+    function read(host: FoundHost): Iterable<HostSamples> {
+      const [own, columnsOf] = narrowed(host, query.selector.columnsOf, parts.get(host.id));
+      return samplesAt(own, range, columnsOf, found && { found, series: filed.get(host.id) ?? new Map() });
+    }
+    const set = fromMemory(hosts, rest, pace, read, samplesIn);
+    yield* set.batches;
+    missing = later(missing, later(set.missingThroughMs(), inRange(found?.missingThroughMs)));
+    isEstimate ||= inRange(found?.estimatedThroughMs) !== null;
   }
 
-  return filesOrMemory(
-    sources.files,
-    evictedThrough(shards, query.selector.hosts, query),
-    async (files, evictedMs) => {
-      sources.admit(query);
-      const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
-      const found = await files.samples({ ...selection, samplesMax: limits.history.samplesMax }, query.signal);
-      const exact = found.kind === 'found' ? found : null;
-      if (exact === null || exact.missingThroughMs !== null) {
-        // Rollups are kept longer than samples. They are no help if a file is damaged.
-        const thinned = await readThinned({ ...sources, files, shards, pace }, query);
-        const lostMs = exact?.missingThroughMs ?? Number.POSITIVE_INFINITY;
-        if (thinned !== null && (thinned.missingThroughMs() ?? Number.NEGATIVE_INFINITY) < lostMs) return thinned;
-      }
-      if (exact !== null) return join(exact, leftForMemory(query, selection));
-      throw invalidArgument(
-        'query',
-        query.thinnings.length === 0
-          ? 'the range is too long to read from disk: use a shorter one'
-          : 'the query needs too many samples from disk: add matchers, or query a shorter time',
+  async function* batches(): AsyncIterable<readonly HostSamples[]> {
+    for await (const slice of slices)
+      yield* join(
+        slice.hosts.flatMap(({ host }) => hostOf(host)),
+        slice,
       );
-    },
-    () => join(null, query),
-  );
+    for (const { host } of selection.hosts) inMemory.delete(host);
+    yield* join([...inMemory.values()], null);
+  }
+  return { batches: batches(), missingThroughMs: () => missing, isEstimate: () => isEstimate };
+}
+
+/** Keeps the series of a host that are in a slice. */
+function narrowed(host: FoundHost, columnsOf: ColumnsOf, part: SelectedHost | undefined): [FoundHost, ColumnsOf] {
+  if (part === undefined || (part.from === undefined && part.before === undefined)) return [host, columnsOf];
+  return [
+    { ...host, stored: host.stored.filter(({ indexed }) => isInSlice(part, indexed.definition)) },
+    (schema) => columnsOf(schema).filter((column) => isInSlice(part, schema.series[column] as SeriesDefinition)),
+  ];
 }
 
 /** Reads host by host. Samples can leave memory during each pause, so each batch is checked for that. */
@@ -91,34 +128,39 @@ export function fromMemory<Series>(
   return { batches: batches(), missingThroughMs: () => missing };
 }
 
-/** @param filed the host's series in `found`. Those that memory has, too, are removed from it. */
+/** @param filed the answer of the files, and the host's series in it. Those that memory has, too, are removed from them. */
 function* samplesAt(
   host: FoundHost,
-  query: SeriesQuery,
-  found: FoundSamples | null,
-  filed: Map<string, FiledSeries> | undefined,
+  range: TimeRange,
+  columnsOf: ColumnsOf,
+  filed: { readonly found: FoundSamples; readonly series: Map<string, FiledSeries> } | null,
 ): Iterable<HostSamples> {
   function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
-    const [from, to] = inFiles === undefined ? [] : [found?.ends[inFiles.at - 1] ?? 0, found?.ends[inFiles.at]];
-    const older =
-      found === null || to === undefined
-        ? null
-        : { times: found.times.subarray(from, to), values: found.values.subarray(from, to) };
-    const { times, values, ends } = promqlSamplesOf(parts, older, older !== null && hasMarkers(host, parts));
     const labels = labelsOf(parts.definition);
-    return ends === undefined
-      ? { host: host.id, labels, times, values }
-      : { host: host.id, labels, times, values, ends };
+    if (filed === null || inFiles === undefined) {
+      const { times, values, ends } = promqlSamplesOf(parts, null, false);
+      return ends === undefined
+        ? { host: host.id, labels, times, values }
+        : { host: host.id, labels, times, values, ends };
+    }
+    const { found } = filed;
+    const own = (all: Float64Array) => all.subarray(found.ends[inFiles.at - 1] ?? 0, found.ends[inFiles.at]);
+    const older = { times: own(found.times), values: own(found.values) };
+    const samples = promqlSamplesOf(parts, older, hasMarkers(host, parts));
+    const counts = found.counts && countsAt(samples.times, older.times, own(found.counts));
+    return { host: host.id, labels, ...samples, ...(counts === null ? {} : { counts }) };
   }
-  for (const parts of partsOf(host, query, query.selector.columnsOf)) {
-    const inFiles = filed?.get(identityOf(parts.definition));
-    filed?.delete(identityOf(parts.definition));
+  const estimatedThroughMs = filed?.found.estimatedThroughMs ?? null;
+  const marked = (series: HostSamples) => (estimatedThroughMs === null ? series : { ...series, estimatedThroughMs });
+  for (const parts of range.startMs > range.endMs ? [] : partsOf(host, range, columnsOf)) {
+    const inFiles = filed?.series.get(identityOf(parts.definition));
+    filed?.series.delete(identityOf(parts.definition));
     const series = joined(parts, inFiles);
-    if (series.times.length > 0) yield series;
+    if (series.times.length > 0) yield marked(series);
   }
-  for (const inFiles of filed?.values() ?? []) {
+  for (const inFiles of filed?.series.values() ?? []) {
     const series = joined({ definition: inFiles.definition, rows: null, stored: null }, inFiles);
-    if (series.times.length > 0) yield series;
+    if (series.times.length > 0) yield marked(series);
   }
 }
 

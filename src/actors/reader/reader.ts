@@ -11,6 +11,7 @@
 import type { PartialResult, ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import type { HostRecord } from '../../core/frame.ts';
+import type { Detail } from '../../core/history/detail.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import type { SeriesSelector } from '../../core/prometheus/selector.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
@@ -40,18 +41,11 @@ export interface SeriesQuery extends TimeRange {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A way to leave out samples: one value for each interval. Intervals begin at multiples of their length since 1970. */
-export interface Thinning {
-  readonly intervalMs: Millis;
-  /** `last` keeps the newest sample with its time. The others give a value at the end of the interval. */
-  readonly keep: 'last' | 'min' | 'max' | 'avg' | 'sum' | 'count';
-  /** The read begins this long before the range. */
-  readonly leadMs: Millis;
-}
-
 export interface SampleQuery extends SeriesQuery {
-  /** The thinnings that the caller accepts if the samples on disk are too many or have expired, the most exact one first. */
-  readonly thinnings: readonly Thinning[];
+  /** Samples of this time before the range are given, too, as far as they are at hand. */
+  readonly leadMs?: Millis;
+  /** Called only if files are read. Without it, the result has all samples or says that they are missing, and has no summaries. */
+  readonly detail?: () => Detail;
 }
 
 export interface HostSeries {
@@ -60,8 +54,16 @@ export interface HostSeries {
   readonly labels: Labels;
 }
 
+/** Samples of which some may be summaries (core/history/detail.ts). */
+export interface SummarizedSamples extends Samples {
+  /** If some values are sums, the number of samples in each value. */
+  readonly counts?: Float64Array;
+  /** A window that has a time up to this one gives only an estimate. */
+  readonly estimatedThroughMs?: Millis;
+}
+
 /** The `ends` are the times of stale markers. A series that came as rows has no markers, and no `ends`. */
-export type HostSamples = HostSeries & Samples;
+export type HostSamples = HostSeries & SummarizedSamples;
 
 /** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
 export interface SeriesSet<Series> {
@@ -72,8 +74,8 @@ export interface SeriesSet<Series> {
 }
 
 export interface SampleSet extends SeriesSet<HostSamples> {
-  /** Null if the set has all samples. */
-  readonly thinning: Thinning | null;
+  /** True if rollups stood in for samples that have expired or are too many. Call it after the last batch. */
+  isEstimate(): boolean;
 }
 
 export interface Reader {
@@ -92,7 +94,7 @@ export interface Reader {
     name: string | null,
     pace: Pace,
   ): Promise<SeriesSet<string>>;
-  /** @throws VedetteError INVALID_ARGUMENT if there are too many samples for every thinning; RESOURCE_EXHAUSTED like `reduce`. */
+  /** @throws VedetteError INVALID_ARGUMENT if even an estimate needs too much; RESOURCE_EXHAUSTED like `reduce`. The batches may throw, too. */
   samples(shards: readonly ReadableShard[], query: SampleQuery, pace: Pace): Promise<SampleSet>;
   /**
    * Reduces the rows that these shards have applied so far. `merge` (core/compute/partial.ts) makes a result of it.

@@ -61,10 +61,6 @@ export async function filesOrMemory<Result>(
   }
 }
 
-/** True for the error of a reduction that would have more than `limits.compute.cellsMax` values. */
-export const hasTooManyValues = (error: unknown): boolean =>
-  error instanceof VedetteError && error.code === 'INVALID_ARGUMENT' && error.field === 'by';
-
 /** The matching hosts, without deleted ones. */
 export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
   const isWanted = matchNames(patterns);

@@ -2,19 +2,45 @@
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
-import { labelsOf, selectSeries } from '../prometheus/selector.ts';
+import { identityOf, labelsOf, labelTexts, selectSeries } from '../prometheus/selector.ts';
+import { instanceOf } from '../prometheus/series.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { finish } from '../work.ts';
-import { bySeries, clipRun, concatenated, joinRuns, type RunDefinition, type SeriesRun } from './series-runs.ts';
+import type { Detail } from './detail.ts';
+import { clipRun, type SeriesRun } from './series-runs.ts';
+
+export interface SelectedHost {
+  readonly host: HostId;
+  /** Earlier samples are left out. */
+  readonly sinceMs: Millis;
+  /** Selects only the series whose `identityOf` is at least `from`, and less than `before`. */
+  readonly from?: string | undefined;
+  readonly before?: string | undefined;
+}
 
 export interface Selection {
-  /** Only the series of these hosts are selected, from `sinceMs` on. */
-  readonly hosts: readonly { readonly host: HostId; readonly sinceMs: Millis }[];
+  /** Only the series of these hosts are selected. */
+  readonly hosts: readonly SelectedHost[];
   /** Matchers for `instance` are ignored, because `hosts` decides. */
   readonly matchers: readonly Matcher[];
   /** Both inclusive. */
   readonly startMs: Millis;
   readonly endMs: Millis;
+  readonly seriesMax: number;
+}
+
+export interface SeriesSelection extends Selection {
+  /** If set, a series may be left out unless it adds a value of this label to the others, or for null the name of a label. */
+  readonly label?: string | null | undefined;
+}
+
+export interface SampleSelection extends Selection {
+  /** More than `limits.history.samplesMax` are never read at once. */
+  readonly samplesMax: number;
+  /** Without it, all samples are read, and no rollups. */
+  readonly detail?: Detail | undefined;
+  /** The query is refused if it would take longer than reading this many samples, even in slices. Estimates do not count. */
+  readonly workMax?: number;
 }
 
 export interface FoundSeries {
@@ -33,14 +59,20 @@ export interface FoundSamples extends FoundSeries {
   readonly times: Float64Array;
   /** Includes NaN and `STALE`. */
   readonly values: Float64Array;
+  /** If some values are sums of rollups, the number of samples in each value. */
+  readonly counts: Float64Array | null;
+  /** The values up to this time are estimates from rollups. Null if none are. */
+  readonly estimatedThroughMs: Millis | null;
 }
 
 export interface TooMany {
   readonly kind: 'tooMany';
   /** The limit that is exceeded. */
-  readonly of: 'series' | 'samples';
+  readonly of: 'series' | 'samples' | 'work';
   /** About how many there are, or at least. */
   readonly count: number;
+  /** With too many samples: about how many each series has, so that the caller can ask for them in slices. */
+  readonly sizes?: readonly { readonly host: HostId; readonly identity: string; readonly samples: number }[];
 }
 
 export const tooMany = (of: TooMany['of'], count: number): TooMany => ({ kind: 'tooMany', of, count });
@@ -52,39 +84,46 @@ export function matchDefinitions(matchers: readonly Matcher[]): (series: SeriesD
   return (series) => cached(known, series, () => finish(selector.series(labelsOf(series))));
 }
 
+export function isInSlice({ from, before }: SelectedHost, series: SeriesDefinition): boolean {
+  return (from === undefined || identityOf(series) >= from) && (before === undefined || identityOf(series) < before);
+}
+
 /** Keeps the samples that a query selects, and the runs that have any. */
 export function selectRuns(runs: readonly SeriesRun[], { hosts, matchers, startMs, endMs }: Selection): SeriesRun[] {
-  const since = new Map(hosts.map(({ host, sinceMs }) => [host, sinceMs]));
+  const selected = new Map(hosts.map((one) => [one.host, one]));
   const matches = matchDefinitions(matchers);
-  return runs
-    .filter(({ host, series }) => since.has(host) && matches(series))
-    .map((run) => clipRun(run, Math.max(startMs, since.get(run.host) ?? 0), endMs))
-    .filter(({ times }) => times.length > 0);
+  return runs.flatMap((run) => {
+    const host = selected.get(run.host);
+    if (host === undefined || !matches(run.series) || !isInSlice(host, run.series)) return [];
+    const clipped = clipRun(run, Math.max(startMs, host.sinceMs), endMs);
+    return clipped.times.length === 0 ? [] : clipped;
+  });
 }
 
-/** @param found may have a series several times. */
-export function foundSeries(found: readonly (RunDefinition & { host: HostId })[], seriesMax: number) {
-  const series = bySeries(found).flatMap(([one]) => (one ? { host: one.host, definition: one.series } : []));
-  if (series.length > seriesMax) return tooMany('series', series.length);
-  return { kind: 'found', series, missingThroughMs: null } satisfies FoundSeries;
-}
+/** Collects the answer to a query for series. `add` may get a series several times, and returns false once there are too many. */
+export function createSeriesList({ label, seriesMax }: SeriesSelection) {
+  const series: FoundSeries['series'][number][] = [];
+  const byHost = new Map<HostId, Set<string>>();
+  const texts = new Set<string>();
+  const seen = new Set<HostId | SeriesDefinition>();
+  const ofHosts = label === null || label === 'instance';
 
-/** @param runs may have a series several times. Of samples with the same time, the one in the later run wins. */
-export function foundSamples(
-  runs: readonly SeriesRun[],
-  { seriesMax, samplesMax }: { readonly seriesMax: number; readonly samplesMax: number },
-): FoundSamples | TooMany {
-  const joined = joinRuns(runs);
-  if (joined.length > seriesMax) return tooMany('series', joined.length);
-  let count = 0;
-  const ends = Uint32Array.from(joined, ({ times }) => (count += times.length));
-  if (count > samplesMax) return tooMany('samples', count);
+  function isNew(host: HostId, definition: SeriesDefinition): boolean {
+    const known = label === undefined ? cached(byHost, host, () => new Set()) : texts;
+    const { size } = known;
+    if (label === undefined) return known.add(identityOf(definition)).size > size;
+    if (ofHosts && !seen.has(host)) for (const text of labelTexts(instanceOf(host), label)) texts.add(text);
+    if (!seen.has(definition)) for (const text of labelTexts(labelsOf(definition), label)) texts.add(text);
+    seen.add(host).add(definition);
+    return texts.size > size;
+  }
+
   return {
-    kind: 'found',
-    series: joined.map(({ host, series }) => ({ host, definition: series })),
-    ends,
-    times: concatenated(joined, 'times'),
-    values: concatenated(joined, 'values'),
-    missingThroughMs: null,
+    add(host: HostId, definition: SeriesDefinition): boolean {
+      if (isNew(host, definition)) series.push({ host, definition });
+      return series.length <= seriesMax;
+    },
+    finish: (): FoundSeries | TooMany =>
+      series.length > seriesMax ? tooMany('series', series.length) : { kind: 'found', series, missingThroughMs: null },
   };
 }

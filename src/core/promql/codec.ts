@@ -17,7 +17,7 @@ export interface FoundSeries {
   readonly series: readonly SelectedSeries[];
   /** Rows of the range up to this time could not be read. Null if none are missing. */
   readonly missingThroughMs: Millis | null;
-  /** True if the samples came from disk, and only one for each interval was read instead of all. */
+  /** True if the values are estimates from rollups. */
   readonly isThinned: boolean;
 }
 

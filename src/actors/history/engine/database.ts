@@ -126,7 +126,7 @@ export async function loadTable(
   await connection.run(`create or replace temp table ${table} (${columns.join(', ')})`);
   const appender = await connection.createAppender(table, null, 'temp');
   const [textColumns, numberColumns] = [Object.values(texts), Object.values(numbers)];
-  for (let row = 0; row < (textColumns[0]?.length ?? 0); row++) {
+  for (let row = 0; row < ((textColumns[0] ?? numberColumns[0])?.length ?? 0); row++) {
     for (const column of textColumns) appender.appendVarchar(storable(column[row] ?? ''));
     for (const column of numberColumns) appender.appendDouble(column[row] ?? 0);
     appender.endRow();

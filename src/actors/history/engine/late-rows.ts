@@ -62,10 +62,7 @@ async function scanFor(runs: readonly SeriesRun[], paths: readonly string[]): Pr
 /** The stored rows of the series that have one at or after the beginning of their run. */
 async function rowsBeside(connection: DuckDBConnection, runs: readonly SeriesRun[], scan: Scan): Promise<SeriesRun[]> {
   const found: StoredSeries[] = [];
-  await findStored(connection, 'raw', scan, (_, ofHosts) => {
-    for (const one of ofHosts()) found.push(one);
-    return true;
-  });
+  await findStored(connection, scan, (one) => found.push(one));
   const overlapping = pairs(runs, found).flatMap(([{ times }, stored]) =>
     stored.filter(({ newestMs }) => newestMs >= (times[0] ?? 0)),
   );

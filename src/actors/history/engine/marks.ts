@@ -49,12 +49,25 @@ export const marksMetadata = (marks: readonly PackedMarks[]): Record<string, str
 export const marksIn = async (connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> =>
   (await metadataIn(connection, paths, KEY)).flatMap((text) => JSON.parse(text) as PackedMarks[]);
 
+/** The marks of each of these files. */
+export async function marksByFile(connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[][]> {
+  const texts = new Map(await valuesByName(connection, paths, KEY));
+  return paths.map((path) => JSON.parse(texts.get(basename(path)) ?? '[]') as PackedMarks[]);
+}
+
 /** The values that files have for a key of their metadata, in the order of the log. */
 export async function metadataIn(
   connection: DuckDBConnection,
   paths: readonly string[],
   key: string,
 ): Promise<string[]> {
+  // Entries of different shards cannot be compared, but a host is in one shard.
+  return (await valuesByName(connection, paths, key))
+    .sort(([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10))
+    .map(([, text]) => text);
+}
+
+async function valuesByName(connection: DuckDBConnection, paths: readonly string[], key: string) {
   if (paths.length === 0) return [];
   const files = `[${paths.map(pathAsGlob).map(quoted).join(', ')}]`;
   const rows = await ask(
@@ -62,10 +75,5 @@ export async function metadataIn(
     `select file_name, decode(value) from parquet_kv_metadata(${files}) where key = ${quoted(key)}::blob`,
   );
   const texts = rows.texts(1);
-  // Entries of different shards cannot be compared, but a host is in one shard.
-  return rows
-    .texts(0)
-    .map((path, at) => ({ first: Number.parseInt(basename(path), 10), text: texts[at] ?? '' }))
-    .sort((a, b) => a.first - b.first)
-    .map(({ text }) => text);
+  return rows.texts(0).map((path, at): [name: string, text: string] => [basename(path), texts[at] ?? '']);
 }

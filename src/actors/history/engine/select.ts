@@ -1,98 +1,208 @@
-// Finds the series that match PromQL matchers, with or without their samples: in the rows of files, in their marks, and in recent blocks.
+// Finds the series that match PromQL matchers, with or without their samples: in files, in their marks, and in recent blocks.
+import { basename } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
+import { cached } from '../../../core/cached.ts';
+import { type CollectedSeries, SampleCollector } from '../../../core/history/collect-samples.ts';
+import { eachMinute, minuteOf, type Minutes, touches } from '../../../core/history/detail.ts';
+import { parseHistoryFile } from '../../../core/history/files.ts';
 import {
+  createSeriesList,
   type FoundSamples,
-  foundSamples,
   type FoundSeries,
-  foundSeries,
+  isInSlice,
   matchDefinitions,
   selectRuns,
   type Selection,
   type TooMany,
-  tooMany,
 } from '../../../core/history/found-series.ts';
-import { type SeriesRun, seriesRuns } from '../../../core/history/series-runs.ts';
+import { type RunDefinition, type SeriesRun, seriesRuns } from '../../../core/history/series-runs.ts';
+import { ROLLUP_FIELDS } from '../../../core/history/summaries.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
 import { matchNames } from '../../../core/names.ts';
 import { metricsOf } from '../../../core/prometheus/selector.ts';
-import { MINUTE_MS } from '../../../core/units.ts';
-import type { SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
+import type { KeptFiles, SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
+import { keptMarksIn, type VisitExtent, visitSeries } from './catalog.ts';
 import { checkedFiles, filesBetween } from './check-files.ts';
-import { quoted } from './database.ts';
-import { marksIn, unpackMarks } from './marks.ts';
+import { loadTable, quoted } from './database.ts';
+import { unpackMarks } from './marks.ts';
 import { metricCondition } from './selection.ts';
-import { findStored, readStored, type Scan, type StoredSeries } from './stored-runs.ts';
+import { SAMPLE_COLUMNS, scanRows } from './stored-runs.ts';
+
+const ROLLUP_COLUMNS = {
+  ...{ lastTimes: 'epoch_ms(last_time)::double', firstTimes: 'epoch_ms(first_time)::double', counts: 'count::double' },
+  ...{ mins: 'min', maxs: 'max', sums: 'sum', firsts: 'first', lasts: 'last', increases: 'increase' },
+};
+
+/** Files of rollups have the same series as those of samples in fewer rows, unless they cover this many times as long. */
+const ROLLUP_GAIN = 8;
+
+/** A series whose unit or kind has changed is stored under several definitions. */
+interface Wanted extends RunDefinition {
+  readonly host: HostId;
+  readonly collected: CollectedSeries;
+}
 
 export async function selectSamples(
   connection: DuckDBConnection,
-  query: SamplesInFiles,
+  asked: SamplesInFiles,
   signal: AbortSignal,
 ): Promise<FoundSamples | TooMany> {
-  const scan = scanOf(query, await checkedFiles(query.files.raw, query.startMs, query.endMs + 1));
-  const stored = await findMatching(connection, 'raw', scan, query, signal);
-  if (!Array.isArray(stored)) return stored;
-  const samples = stored.reduce((sum, one) => sum + one.samples, 0);
-  if (samples > query.samplesMax) return tooMany('samples', samples);
-  const rows = await readStored(connection, scan, stored);
+  const lacksRollups = asked.detail?.rollups === 'uncut' && !asked.hasAllRollups;
+  const query = lacksRollups ? { ...asked, detail: { ...asked.detail, rollups: 'expired' } as const } : asked;
+  const { files, startMs, endMs, detail } = query;
+  const collector = new SampleCollector(query, query.samplesFromMs);
+  const { exactFromMs, rollupsBeforeMs } = collector;
+  const wanted = await findWanted(connection, query, collector, signal);
+  const raw = filesBetween(files.raw, exactFromMs, endMs + 1);
+  collector.addOthers(await marksOf(connection, raw, query, signal), selectRuns(seriesRuns(query.recent), query));
+  const sampled = collector.sampledMinutes();
+  const scanned = raw.filter((path) => sampled === null || touches(sampled, ...timesOf([path])));
+  const refusal = collector.refusal(scanned.length / Math.max(1, raw.length));
+  if (refusal !== null) return refusal;
+
+  const scan = { ...query, where: conditionOf(query) };
+  if (detail !== undefined && rollupsBeforeMs > startMs) {
+    const paths = await checkedFiles(files.minute, startMs, rollupsBeforeMs);
+    signal.throwIfAborted();
+    await scanRows(
+      connection,
+      { ...scan, paths, startMs: minuteOf(startMs), endMs: rollupsBeforeMs - 1 },
+      {
+        ...{ level: 'minute', series: wanted },
+        columns: ROLLUP_FIELDS[detail.keep].map((field) => ROLLUP_COLUMNS[field]),
+        visit({ collected }, columns, from, to) {
+          collector.addRollups(collected, columns, from, to);
+          return !collector.isFull;
+        },
+      },
+    );
+  }
+  const paths = collector.isFull || wanted.length === 0 ? [] : await checkedFiles(scanned, exactFromMs, endMs + 1);
+  const where = `${scan.where} and ${await minuteCondition(connection, sampled, paths)}`;
   signal.throwIfAborted();
-  const marks = await marksOf(connection, scan.paths, query);
-  return foundSamples([...rows, ...marks, ...selectRuns(seriesRuns(query.recent), query)], query);
+  await scanRows(
+    connection,
+    { ...scan, paths, startMs: exactFromMs, where },
+    {
+      ...{ level: 'raw', series: wanted, columns: SAMPLE_COLUMNS },
+      visit({ collected }, [times, values], from, to) {
+        if (times && values) collector.addRows(collected, times.subarray(from, to), values.subarray(from, to));
+        return !collector.isFull;
+      },
+    },
+  );
+  signal.throwIfAborted();
+  return collector.finish();
 }
 
-/** Reads rollups, which have the same series as the rows of samples, but are smaller and are kept longer. */
 export async function listSeries(
   connection: DuckDBConnection,
   query: SeriesInFiles,
   signal: AbortSignal,
 ): Promise<FoundSeries | TooMany> {
-  const { files, startMs, endMs } = query;
-  const scan = scanOf(query, await checkedFiles(files.minute, startMs - MINUTE_MS, endMs + 1));
-  const stored = await findMatching(connection, 'minute', scan, query, signal);
-  if (!Array.isArray(stored)) return stored;
-  // Packed marks have their own checksums, so gigabytes of samples are checked only if one of those fails.
-  const marks = await marksOf(connection, filesBetween(files.raw, startMs, endMs + 1), query).catch(
-    async (error: unknown) => {
-      signal.throwIfAborted();
-      await checkedFiles(files.raw, startMs, endMs + 1);
-      throw error;
-    },
-  );
-  return foundSeries([...stored, ...marks, ...selectRuns(seriesRuns(query.recent), query)], query.seriesMax);
+  const { files, startMs, endMs, samplesFromMs } = query;
+  const list = createSeriesList(query);
+  await visitMatching(connection, query, samplesFromMs, signal, (host, { series }) => list.add(host, series));
+  const marks = await marksOf(connection, filesBetween(files.raw, startMs, endMs + 1), query, signal);
+  for (const { host, series } of [...marks, ...selectRuns(seriesRuns(query.recent), query)]) list.add(host, series);
+  return list.finish();
 }
 
-function scanOf(query: Selection, paths: readonly string[]): Scan {
+/** Tells the collector what the files have. */
+async function findWanted(
+  connection: DuckDBConnection,
+  query: SamplesInFiles,
+  collector: SampleCollector,
+  signal: AbortSignal,
+): Promise<Wanted[]> {
+  const wanted = new Map<CollectedSeries, Wanted[]>();
+  // The catalog may give one definition as several objects.
+  const byText = new Map<string, RunDefinition>();
+  const shared = new Map<RunDefinition, RunDefinition>();
+  const textOf = ({ series, labels }: RunDefinition) =>
+    JSON.stringify([series.metric, series.unit, series.kind, labels]);
+  await visitMatching(connection, query, collector.exactFromMs, signal, (host, found, extent) => {
+    const definition = cached(shared, found, () => cached(byText, textOf(found), () => found));
+    const collected = collector.expect(host, definition, extent);
+    const own = cached(wanted, collected, () => []);
+    if (!own.some(({ series }) => series === definition.series)) own.push({ ...definition, host, collected });
+    return !collector.isFull;
+  });
+  return [...wanted.values()].flat();
+}
+
+/** Visits the selected series of each file. @param samplesFromMs before this time, only files of rollups may be used. */
+async function visitMatching(
+  connection: DuckDBConnection,
+  query: Selection & KeptFiles,
+  samplesFromMs: Millis,
+  signal: AbortSignal,
+  visit: VisitExtent,
+): Promise<void> {
+  const { files, startMs, endMs, hasAllRollups } = query;
+  const spanOf = (paths: readonly string[]) =>
+    paths.map((path) => timesOf([path])).reduce((sum, [from, to]) => sum + to - from, 0);
+  const needsRollups = samplesFromMs > Math.max(0, startMs);
+  const usesRollups = needsRollups || (hasAllRollups && spanOf(files.minute) <= ROLLUP_GAIN * spanOf(files.raw));
+  const hosts = new Map(query.hosts.map((one) => [one.host, one]));
+  const matches = matchDefinitions(query.matchers);
+  for (const level of ['minute', 'raw'] as const) {
+    if (level === 'minute' ? !usesRollups : usesRollups && hasAllRollups) continue;
+    const paths = await checkedFiles(
+      files[level],
+      level === 'raw' ? Math.max(startMs, samplesFromMs) : startMs,
+      endMs + 1,
+    );
+    signal.throwIfAborted();
+    const asked = { level, paths, where: conditionOf(query), hosts: [...hosts.keys()] };
+    await visitSeries(connection, asked, (host, definition, extent) => {
+      const selected = hosts.get(host);
+      if (selected === undefined || extent.newestMs < Math.max(startMs, selected.sinceMs) || extent.oldestMs > endMs)
+        return true;
+      return !matches(definition.series) || !isInSlice(selected, definition.series) || visit(host, definition, extent);
+    });
+  }
+  signal.throwIfAborted();
+}
+
+/** The times of the first and the last sample in some files. */
+function timesOf(paths: readonly string[]): [fromMs: Millis, toMs: Millis] {
+  const files = paths.flatMap((path) => parseHistoryFile(basename(path)) ?? []);
+  return [Math.min(...files.map(({ fromMs }) => fromMs)), Math.max(...files.map(({ toMs }) => toMs))];
+}
+
+/** Selects the samples of some minutes. */
+async function minuteCondition(connection: DuckDBConnection, minutes: Minutes | null, paths: readonly string[]) {
+  if (minutes === null || minutes.length <= 2 || paths.length === 0) return 'true';
+  await loadTable(connection, 'minutes', {}, { minute: eachMinute(minutes, ...timesOf(paths)) });
+  return 'epoch_ms(time) // 60000 in (select (minute / 60000)::bigint from minutes)';
+}
+
+/** A condition on the columns of a definition. It may select more than the matchers do. */
+function conditionOf({ matchers }: Selection): string {
   // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
-  const values = query.matchers
+  const values = matchers
     .filter(
       ({ label, op, value }) => op === '=' && /^[^;]+$/.test(value) && label !== '__name__' && label !== 'instance',
     )
-    .filter(({ value }) => !value.includes(';'))
     .map(({ value }) => `contains(labels, ${quoted(`:${JSON.stringify(value)}`)})`);
-  return { ...query, paths, where: [metricCondition(metricsOf(query.matchers)), ...values.slice(0, 8)].join(' and ') };
+  return [metricCondition(metricsOf(matchers)), ...values.slice(0, 8)].join(' and ');
 }
 
-async function findMatching(
+/** Packed marks have their own checksums, so gigabytes of samples are checked only if one of those fails. */
+async function marksOf(
   connection: DuckDBConnection,
-  level: 'raw' | 'minute',
-  scan: Scan,
-  { matchers, seriesMax }: SeriesInFiles,
+  paths: readonly string[],
+  query: Selection,
   signal: AbortSignal,
-): Promise<StoredSeries[] | TooMany> {
-  const matches = matchDefinitions(matchers);
-  const found: StoredSeries[] = [];
-  // A series whose kind has changed is found twice, so only the result can be held to the limit itself.
-  const foundMax = 2 * seriesMax;
-  signal.throwIfAborted();
-  await findStored(connection, level, scan, ({ series }, ofHosts) => {
-    if (matches(series)) for (const one of ofHosts()) found.push(one);
-    return found.length <= foundMax;
-  });
-  signal.throwIfAborted();
-  return found.length > foundMax ? tooMany('series', Math.ceil(found.length / 2)) : found;
-}
-
-async function marksOf(connection: DuckDBConnection, paths: readonly string[], query: Selection): Promise<SeriesRun[]> {
+): Promise<SeriesRun[]> {
   const mayMatch = matchNames(metricsOf(query.matchers));
-  return (await marksIn(connection, paths)).flatMap((marks) =>
-    mayMatch(marks[0]) ? selectRuns(unpackMarks(marks), query) : [],
-  );
+  try {
+    const packed = (await keptMarksIn(connection, paths)).filter(([metric]) => mayMatch(metric));
+    return selectRuns(packed.flatMap(unpackMarks), query);
+  } catch (error) {
+    signal.throwIfAborted();
+    await checkedFiles(paths, query.startMs, query.endMs + 1);
+    throw error;
+  }
 }

@@ -35,9 +35,9 @@ export function inCondition(column: string, values: readonly string[]): string {
 /** DuckDB refuses times beyond the year 294,000, and a query may have no start or end. */
 const timestamp = (ms: Millis): string => `make_timestamp_ms(${Math.max(-1e15, Math.min(1e15, Math.ceil(ms)))})`;
 
-/** Selects the rows with times from `fromMs` to `beforeMs`, which is exclusive. A rollup has two columns for its times. */
-export const timeCondition = (fromMs: Millis, beforeMs: Millis, oldest = 'time', newest = 'time'): string =>
-  `${newest} >= ${timestamp(fromMs)} and ${oldest} < ${timestamp(beforeMs)}`;
+/** Selects the rows with times from `fromMs` to `beforeMs`, which is exclusive. */
+export const timeCondition = (fromMs: Millis, beforeMs: Millis): string =>
+  `time >= ${timestamp(fromMs)} and time < ${timestamp(beforeMs)}`;
 
 /** With `hive_partitioning`, a folder named `host=b1` would set the column `host`. */
 export const filesOf = (paths: readonly string[], ...options: readonly string[]): string =>

@@ -1,5 +1,4 @@
-// Reads the rows of files as runs, in two passes. The first one finds the series and counts their samples. So the caller can choose among
-// them, or give up, before any sample is read.
+// Reads the rows of files, in two passes. The first one finds the series, so the caller can choose among them before any sample is read.
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { Selection } from '../../../core/history/found-series.ts';
@@ -9,7 +8,7 @@ import { askInChunks, loadTable } from './database.ts';
 import { filesOf, inCondition, timeCondition } from './selection.ts';
 import { exactRows } from './short-values.ts';
 
-export interface Scan extends Omit<Selection, 'matchers'> {
+export interface Scan extends Omit<Selection, 'matchers' | 'seriesMax'> {
   /** Files that were checked. */
   readonly paths: readonly string[];
   /** A condition on the columns that identify a series. It only saves work. */
@@ -33,7 +32,7 @@ export const definitionOf = (metric: string, labels: string, unit: string, kind:
   labels,
 });
 
-const DEFINITION = 'metric, labels, unit, kind';
+export const DEFINITION = 'metric, labels, unit, kind';
 
 /** Creates the table `hosts`. Returns the condition that selects their rows from a join with it. */
 async function selectHosts(connection: DuckDBConnection, { hosts }: Scan, time: string): Promise<string> {
@@ -42,23 +41,18 @@ async function selectHosts(connection: DuckDBConnection, { hosts }: Scan, time: 
   return `${inCondition('host', names)} and epoch_ms(${time}) >= since`;
 }
 
-/**
- * Calls `visit` for the series that have samples in the range, until it returns false.
- * @param level from rollups, a series is also found if its samples in one minute are on both sides of the range.
- */
+/** Calls `visit` for the series that have samples in the range. */
 export async function findStored(
   connection: DuckDBConnection,
-  level: 'raw' | 'minute',
   scan: Scan,
-  visit: (definition: RunDefinition, ofHosts: () => StoredSeries[]) => boolean,
+  visit: (series: StoredSeries) => void,
 ): Promise<void> {
   const { paths, hosts, startMs, endMs, where } = scan;
   if (paths.length === 0 || hosts.length === 0) return;
-  const [oldest, newest] = level === 'raw' ? ['time', 'time'] : ['first_time', 'last_time'];
   const sql = `select ${DEFINITION}, list(h), list(samples), list(newest) from
-    (select ${DEFINITION}, h, count(*)::double as samples, epoch_ms(max(${newest}))::double as newest
+    (select ${DEFINITION}, h, count(*)::double as samples, epoch_ms(max(time))::double as newest
      from ${filesOf(paths)} join hosts using (host)
-     where ${timeCondition(startMs, endMs + 1, oldest, newest)} and ${where} and ${await selectHosts(connection, scan, newest)}
+     where ${timeCondition(startMs, endMs + 1)} and ${where} and ${await selectHosts(connection, scan, 'time')}
      group by all)
     group by all`;
   for await (const rows of askInChunks(connection, sql)) {
@@ -66,26 +60,32 @@ export async function findStored(
     const [numbers, samples, newestMs] = [rows.lists(4), rows.lists(5), rows.lists(6)];
     for (const [row, metric] of metrics.entries()) {
       const definition = definitionOf(metric, labels[row] ?? '{}', units[row] ?? '', kinds[row] ?? '');
-      const ofHosts = () =>
-        Array.from(numbers[row] ?? [], (number, at) => ({
-          ...definition,
-          host: hosts[number]?.host as HostId,
-          samples: samples[row]?.[at] ?? 0,
-          newestMs: newestMs[row]?.[at] ?? 0,
-        }));
-      if (!visit(definition, ofHosts)) return;
+      numbers[row]?.forEach((number, at) => {
+        const host = hosts[number]?.host as HostId;
+        visit({ ...definition, host, samples: samples[row]?.[at] ?? 0, newestMs: newestMs[row]?.[at] ?? 0 });
+      });
     }
   }
 }
 
-/** Reads the samples of some of the series that `findStored` has found in the same scan of raw files. */
-export async function readStored(
+export interface WantedRows<Wanted> {
+  readonly level: 'raw' | 'minute';
+  /** Series with one definition must share its object. */
+  readonly series: readonly Wanted[];
+  /** Expressions of type double. */
+  readonly columns: readonly string[];
+  /** Gets the rows `from` to before `to`, which are of one series, and may keep the columns. Returns false to end the scan. */
+  visit(series: Wanted, columns: readonly Float64Array[], from: number, to: number): boolean;
+}
+
+/** Reads the rows of some series, in no order. */
+export async function scanRows<Wanted extends RunDefinition & { readonly host: HostId }>(
   connection: DuckDBConnection,
   scan: Scan,
-  wanted: readonly StoredSeries[],
-): Promise<SeriesRun[]> {
-  if (wanted.length === 0) return [];
+  { level, series: wanted, columns, visit }: WantedRows<Wanted>,
+): Promise<void> {
   const { paths, hosts, startMs, endMs } = scan;
+  if (wanted.length === 0 || paths.length === 0) return;
   const definitions = [...new Map(wanted.map((one) => [one.series, one])).values()];
   const offsets = new Map(definitions.map(({ series }, at) => [series, at * hosts.length]));
   const hostNumbers = new Map(hosts.map(({ host }, at) => [host, at]));
@@ -93,32 +93,46 @@ export async function readStored(
   const labels = definitions.map((one) => one.labels);
   const texts = { metric: column('metric'), labels, unit: column('unit'), kind: column('kind') };
   await loadTable(connection, 'wanted', texts, { d: [...offsets.values()] });
+  const byKey = new Map(wanted.map((one) => [(offsets.get(one.series) ?? 0) + (hostNumbers.get(one.host) ?? 0), one]));
+  const sql = `select d + h, ${columns.join(', ')}
+    from ${exactRows(level, paths)} join hosts using (host) join wanted using (${DEFINITION})
+    where ${timeCondition(startMs, endMs + 1)} and ${inCondition('metric', texts.metric)} and ${scan.where}
+      and ${await selectHosts(connection, scan, level === 'raw' ? 'time' : 'first_time')}`;
+  for await (const rows of askInChunks(connection, sql)) {
+    const [keys = new Float64Array(0), ...own] = rows.columns();
+    for (let from = 0, to = 1; from < keys.length; from = to++) {
+      while (keys[to] === keys[from]) to++;
+      const series = byKey.get(keys[from] ?? -1);
+      if (series !== undefined && !visit(series, own, from, to)) return;
+    }
+  }
+}
 
+export const SAMPLE_COLUMNS = ['epoch_ms(time)::double', 'value'];
+
+/** Reads the samples of some of the series that `findStored` has found in the same scan. */
+export async function readStored(
+  connection: DuckDBConnection,
+  scan: Scan,
+  wanted: readonly StoredSeries[],
+): Promise<SeriesRun[]> {
   let size = 0;
   const places = wanted.map((one) => {
     const from = size;
     size += one.samples;
-    return { one, from, to: from };
+    return { ...one, from, to: from };
   });
-  const keyOf = ({ series, host }: StoredSeries) => (offsets.get(series) ?? 0) + (hostNumbers.get(host) ?? 0);
-  const byKey = new Map(places.map((place) => [keyOf(place.one), place]));
   const [times, values] = [new Float64Array(size), new Float64Array(size)];
-  const sql = `select d + h, epoch_ms(time)::double, value
-    from ${exactRows('raw', paths)} join hosts using (host) join wanted using (${DEFINITION})
-    where ${timeCondition(startMs, endMs + 1)} and ${inCondition('metric', texts.metric)} and ${scan.where}
-      and ${await selectHosts(connection, scan, 'time')}`;
-  for await (const rows of askInChunks(connection, sql)) {
-    const [keys, ownTimes, ownValues] = [rows.numbers(0), rows.numbers(1), rows.numbers(2)];
-    for (let from = 0, to = 1; from < keys.length; from = to++) {
-      while (keys[to] === keys[from]) to++;
-      const place = byKey.get(keys[from] ?? -1);
-      if (place === undefined) continue;
-      times.set(ownTimes.subarray(from, to), place.to);
-      values.set(ownValues.subarray(from, to), place.to);
+  await scanRows(connection, scan, {
+    ...{ level: 'raw', series: places, columns: SAMPLE_COLUMNS },
+    visit(place, [ownTimes, ownValues], from, to) {
+      times.set(ownTimes?.subarray(from, to) ?? [], place.to);
+      values.set(ownValues?.subarray(from, to) ?? [], place.to);
       place.to += to - from;
-    }
-  }
-  return places.map(({ one: { series, labels: text, host }, from, to }) =>
-    ascending({ series, labels: text, host, times: times.subarray(from, to), values: values.subarray(from, to) }),
+      return true;
+    },
+  });
+  return places.map(({ series, labels, host, from, to }) =>
+    ascending({ series, labels, host, times: times.subarray(from, to), values: values.subarray(from, to) }),
   );
 }

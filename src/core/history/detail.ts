@@ -1,0 +1,62 @@
+// Says which minutes of a range a query needs sample by sample, and for which ones the rollups (rollup.ts) will do.
+//
+//   cuts                     │                       │                 the edges of the query's windows
+//   minutes        ├───┼───┼───┼───┼───┼───┼───┼───┼───┼───┤
+//   `expired`        s   s   s   s   s   s   s   s   s   s             s: samples
+//   `uncut`          r   r   s   r   r   r   r   r   s   r             r: rollups. Those between two cuts become one summary
+//   `all`            r   r   r   r   r   r   r   r   r   r
+//
+// Minutes whose samples have expired are always read from rollups. The result is then an estimate, as it is with `all`.
+import type { Millis } from '../ids.ts';
+import { MINUTE_MS } from '../units.ts';
+import { firstAtLeast } from './series-runs.ts';
+
+/** Ranges of whole minutes, ascending: the start of the first one, the time after its end, the start of the second one, and so on. */
+export type Minutes = Float64Array;
+
+export interface Detail {
+  readonly rollups: 'expired' | 'uncut' | 'all';
+  /** The result may lack the samples of other minutes. */
+  readonly needed: Minutes;
+  /** The value of a summary. `counter` is like `last`, but earlier values are lowered by what resets have taken since. */
+  readonly keep: 'min' | 'max' | 'sum' | 'last' | 'counter';
+  /** Ascending. No summary has samples from both up to and after one of these times, or from two intervals. */
+  readonly cuts: Float64Array;
+  /** Whole minutes, or Infinity. */
+  readonly intervalMs: Millis;
+}
+
+export const minuteOf = (time: Millis): Millis => Math.floor(time / MINUTE_MS) * MINUTE_MS;
+
+/** The minutes that touch the ranges. @param starts ascending. @param lengthMs the time from a start to the end of its range. */
+export function minutesAt(starts: Iterable<Millis>, lengthMs: Millis = 0): Minutes {
+  const bounds: Millis[] = [];
+  for (const start of starts) {
+    const [from, before] = [minuteOf(start), minuteOf(start + lengthMs) + MINUTE_MS];
+    if (from <= (bounds.at(-1) ?? Number.NEGATIVE_INFINITY)) bounds[bounds.length - 1] = before;
+    else bounds.push(from, before);
+  }
+  return Float64Array.from(bounds);
+}
+
+/** True if a time from `fromMs` to `toMs` is in one of the minutes. */
+export function touches(minutes: Minutes, fromMs: Millis, toMs: Millis = fromMs): boolean {
+  const next = firstAtLeast(minutes, fromMs + 0.5);
+  return fromMs <= toMs && (next % 2 === 1 || (minutes[next] ?? Number.POSITIVE_INFINITY) <= toMs);
+}
+
+/** The start of each minute that touches the time from `fromMs` to `toMs`. */
+export function eachMinute(minutes: Minutes, fromMs: Millis, toMs: Millis): Millis[] {
+  const starts: Millis[] = [];
+  for (let at = 0; at < minutes.length; at += 2) {
+    const lastMs = Math.min(toMs, (minutes[at + 1] ?? 0) - 1);
+    for (let time = Math.max(minuteOf(fromMs), minutes[at] ?? 0); time <= lastMs; time += MINUTE_MS) starts.push(time);
+  }
+  return starts;
+}
+
+/** The share that the minutes have of the time from the first to the last one. */
+export function shareOf(minutes: Minutes): number {
+  const lengthMs = minutes.reduce((sum, bound, at) => (at % 2 === 0 ? sum - bound : sum + bound), 0);
+  return minutes.length <= 2 ? minutes.length / 2 : lengthMs / ((minutes.at(-1) ?? 0) - (minutes[0] ?? 0));
+}

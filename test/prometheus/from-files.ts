@@ -1,0 +1,164 @@
+// Sends untidy samples to Prometheus and to a real broker with little memory, and compares their answers.
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { suite, type Test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { type Answer, ask, difference } from './answers.ts';
+import { startPrometheus, store } from './reference.ts';
+import { drawRequests } from './untidy-samples.ts';
+
+const HOUR = 3_600_000;
+const LIMITS = new URL('../../dist/src/core/limits.js', import.meta.url);
+
+export interface Comparison {
+  readonly hours: number;
+  readonly hosts: number;
+  /** Replaces some of `limits.history`, so that few samples make many files and slices. */
+  readonly limits: Readonly<Record<string, number>>;
+}
+
+type Request = readonly [path: string, parameters: Readonly<Record<string, string>>];
+
+/** Creates the suite; call `.run()` on it. */
+export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
+  const test = suite(`the answers of Prometheus for ${hours} hours, from files`);
+  const endMs = Math.floor(Date.now() / 60_000) * 60_000;
+  const startMs = endMs - hours * HOUR;
+  const data = tempDirectory('from-files');
+  // Queries are 3 s after a minute, so that no step of a subquery is on an edge.
+  const at = (share: number) => String(Math.floor((startMs + share * hours * HOUR) / 60_000) * 60 + 3);
+  const instant = (query: string, share = 1): Request => ['query', { query, time: at(share) }];
+  const range = (query: string, step: number, from = 0): Request => [
+    'query_range',
+    { query, start: at(from), end: at(1), step: String(step) },
+  ];
+  const minutes = (share: number) => `${Math.round(share * hours * 60)}m`;
+  const [long, step] = [minutes(0.9), 15 * hours];
+  const overTime = ['min', 'max', 'sum', 'count', 'avg', 'last'].map((fn) => `${fn}_over_time`);
+  const requests: readonly Request[] = [
+    ...['increase', 'resets'].map((fn) => instant(`${fn}(jobs_total[${long}])`)),
+    ...['changes', 'deriv', 'stddev_over_time'].map((fn) => instant(`${fn}(queue_length[${long}])`)),
+    ...overTime.map((fn) => instant(`${fn}(wait_seconds[${long}])`)),
+    range('avg_over_time(queue_length[20m])', 1_200),
+    range('max_over_time(wait_seconds{quantile="0.9"}[2m])', step),
+    instant(`quantile_over_time(0.9, queue_length[${long}])`),
+    instant('irate(jobs_total[1m])', 0.2),
+    instant('{job="shop"}', 0.1),
+    instant('wait_seconds{queue=~"gr.*|.*\'.*"}[10m]', 0.3),
+    instant(`max_over_time(rate(jobs_total[5m])[${long}:5m])`),
+    instant(`sum by (pod) (increase(pod_cpu_seconds_total[${long}]))`),
+    range('queue_length{instance=~"web-[01]:9100"}', 60),
+    range('timestamp(jobs_total)', 1_800),
+    range('count by (__name__) ({job="shop"})', step),
+    range('sum by (queue) (rate(jobs_total[5m]))', step),
+    range('sum(irate(pod_cpu_seconds_total[1m]))', step),
+    range(`delta(queue_length{queue="a\\\\b\\nc"}[3m] offset ${minutes(0.4)})`, 600),
+    range(`jobs_total - jobs_total @ ${at(0.25)}`, 900),
+  ];
+  let reference: Awaited<ReturnType<typeof startPrometheus>>;
+  let broker: VedetteProcess;
+  let [port, url] = [0, ''];
+  const expected = new Map<Request, Answer>();
+
+  async function start(...flags: string[]): Promise<void> {
+    const [grpc, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
+    const code = `import { limits } from '${LIMITS.href}'; Object.assign(limits.history, ${JSON.stringify(limits)});`;
+    const { NODE_OPTIONS = '' } = process.env;
+    process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --import=data:text/javascript,${encodeURIComponent(code)}`;
+    broker = startVedette(
+      ...['broker', '--id', 'b1', '--grpc', grpc, '--http', http, '--data', data, '--peers', `b1=${grpc}`],
+      ...['--shards', '2', '--memory', '1M', ...flags],
+    );
+    process.env['NODE_OPTIONS'] = NODE_OPTIONS;
+    url = `http://${http}/prometheus`;
+    await until(
+      'the broker is ready',
+      () => broker.output().includes('ready') || broker.child.exitCode !== null,
+      60_000,
+    );
+    assert.is(broker.child.exitCode, null, broker.output());
+  }
+
+  async function restart(...flags: string[]): Promise<void> {
+    broker.child.kill('SIGTERM');
+    await broker.closed;
+    await start(...flags);
+  }
+
+  async function problemsOf(some: readonly Request[], { tolerance = 1e-9, warning = /^$/ } = {}): Promise<string> {
+    const problems: string[] = [];
+    for (const request of some) {
+      const answer = await ask(url, ...request);
+      const right = expected.get(request) ?? (await ask(reference.url, ...request));
+      expected.set(request, right);
+      const warnings = answer.warnings?.join() ?? '';
+      const isEmpty = !(Array.isArray(right.data?.result) && right.data.result.length > 0);
+      const problem = isEmpty ? `Prometheus has no result ${right.error ?? ''}` : difference(right, answer, tolerance);
+      if (problem !== '' || !warning.test(warnings)) problems.push(`${request[1]['query']}: ${problem} [${warnings}]`);
+    }
+    return problems.join('\n');
+  }
+
+  test.before(async () => {
+    port = (await freePortBase(2)) + 1;
+    const started = Promise.all([startPrometheus(), start()]);
+    const { tidy, untidy } = drawRequests(Number(process.env['PROPERTY_SEED'] ?? 1), startMs, endMs, hosts);
+    [reference] = await started;
+    const sendAll = async (to: string, bodies: typeof tidy) => {
+      for (const body of bodies) await store(`${to}/api/v1/write`, body);
+    };
+    await Promise.all([sendAll(reference.url, tidy), sendAll(url, untidy)]);
+  });
+  test.after(async () => {
+    reference.process.kill('SIGKILL');
+    broker.child.kill('SIGKILL');
+    await broker.closed;
+  });
+
+  test('the answers are equal, and have no warnings', async () => {
+    const figures = async () => (await fetch(new URL('/metrics', url))).text();
+    await until(
+      'the files are written',
+      async () => /^vedette_history_unwritten_files\S* 0$/m.test(await figures()),
+      60_000,
+    );
+    assert.is(await problemsOf(requests), '');
+  });
+
+  test('so they are after a restart, and so are the lists of labels', async () => {
+    await restart();
+    assert.is(await problemsOf(requests), '');
+    const span = new URLSearchParams({ 'match[]': '{job="shop"}', start: at(0), end: at(1) });
+    for (const path of ['labels', 'label/pod/values', 'label/queue/values', 'label/instance/values']) {
+      const [right, answer] = await Promise.all(
+        [reference.url, url].map(async (of) => (await fetch(`${of}/api/v1/${path}?${span}`)).json()),
+      );
+      assert.equal(answer, right, path);
+    }
+  });
+
+  test('beyond the retention, answers are close and say that they are estimates', async () => {
+    await restart('--retention', minutes(0.5));
+    const old = instant(`avg(avg_over_time(queue_length[${long}]) < 100)`);
+    await until('samples have expired', async () => (await ask(url, ...old)).warnings !== undefined, 30_000);
+    const estimates = [
+      instant(`sum(count_over_time(queue_length[${long}]))`),
+      instant(`quantile(0.3, increase(jobs_total[${long}]))`),
+      range('count(wait_seconds)', 1_800, 0.4),
+    ];
+    assert.is(await problemsOf(estimates, { tolerance: 0.1, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
+    assert.is(await problemsOf([range('irate(jobs_total[1m])', step, 0.6)]), '');
+  });
+
+  test('the old samples did come from the files', async () => {
+    const files = readdirSync(join(data, 'history'), { recursive: true, encoding: 'utf8' });
+    for (const name of files) if (name.endsWith('.parquet')) rmSync(join(data, 'history', name), { force: true });
+    assert.match(await problemsOf([instant(`increase(jobs_total[${long}])`)], { tolerance: 0.3 }), /should be.*\[.+\]/);
+  });
+
+  return test;
+}

@@ -1,0 +1,106 @@
+// Draws samples as real senders have them: resets, gaps, stale markers, churn, NaN, odd labels, and samples that come late or twice.
+// No sample is on a whole second, because the ranges of Prometheus 2 include their left edge.
+import SnappyJS from 'snappyjs';
+import { prometheus } from '../../src/core/proto.ts';
+import { createRandom } from '../../src/streams/random.ts';
+
+const MINUTE = 60_000;
+const EVERY_MS = 15_000;
+/** Stands for the NaN of a stale marker until a request is encoded. */
+const MARKER = -1.2345e300;
+const MARKER_BYTES = Buffer.from(Float64Array.of(MARKER).buffer);
+const STALE_BYTES = Buffer.from(BigUint64Array.of(0x7ff0000000000002n).buffer);
+const ODD = ['it\'s "x"', 'a\\b\nc', 'größe 温度', '100%_*?', '{a=b,c}'];
+
+interface Sample {
+  readonly labels: readonly { readonly name: string; readonly value: string }[];
+  readonly timestamp: number;
+  readonly value: number;
+  readonly arrivesMs: number;
+}
+
+/** The same samples twice, as remote writes: `tidy` has each once and in order, `untidy` as they arrive. */
+export function drawRequests(seed: number, startMs: number, endMs: number, hosts: number) {
+  const random = createRandom(seed);
+  const chance = (share: number) => random.next() < share;
+  const [samples, replaced]: [Sample[], Sample[]] = [[], []];
+
+  function draw(named: Record<string, string>, next: () => number, fromMs = startMs, toMs = endMs): void {
+    const labels = Object.entries(named).map(([name, value]) => ({ name, value }));
+    labels.sort((a, b) => (a.name < b.name ? -1 : 1));
+    const add = (second: number, value: number) => {
+      const timestamp = second + random.integer(1, 999);
+      const arrivesMs = timestamp + (chance(0.002) ? random.integer(0, 90 * MINUTE) : 0);
+      const isReplaced = chance(0.001);
+      if (isReplaced) replaced.push({ labels, timestamp, value: 1e6, arrivesMs });
+      samples.push({
+        labels,
+        timestamp,
+        value,
+        arrivesMs: arrivesMs + (isReplaced ? random.integer(20, 90) * MINUTE : 0),
+      });
+    };
+    let time = fromMs + 1_000 * random.integer(0, 14);
+    for (; time < toMs; time += EVERY_MS) {
+      add(time, next());
+      if (!chance(0.004) || time + EVERY_MS >= toMs) continue;
+      if (chance(0.5)) add((time += EVERY_MS), MARKER);
+      time += EVERY_MS * random.integer(0, 40);
+    }
+    if (toMs < endMs - 20 * MINUTE && chance(0.5)) add(time + EVERY_MS, MARKER);
+  }
+
+  // Counters stay far from zero, where Prometheus 2 extrapolates differently.
+  const counter =
+    (count = 1_000) =>
+    () =>
+      (count = count > 1_200 && chance(0.01) ? 1_000 : count + random.integer(5, 30));
+  for (let host = 0; host < hosts; host++) {
+    const named = (name: string, labels = {}) => ({
+      __name__: name,
+      instance: `web-${host}:9100`,
+      job: 'shop',
+      ...labels,
+    });
+    // All series of the first host end early.
+    const toMs = host === 0 ? startMs + (endMs - startMs) / 3 : endMs;
+    for (const queue of ODD) {
+      let length = 5;
+      draw(named('jobs_total', { queue }), counter(), startMs, toMs);
+      draw(
+        named('queue_length', { queue }),
+        () => (length = chance(0.3) ? random.integer(0, 50) : length),
+        startMs,
+        toMs,
+      );
+      for (const quantile of ['0.5', '0.9', '0.99'])
+        draw(
+          named('wait_seconds', { queue, quantile }),
+          () => (quantile === '0.99' && chance(0.005) ? Number.NaN : random.next()),
+          startMs,
+          toMs,
+        );
+    }
+    for (let fromMs = startMs; fromMs < toMs - 30 * MINUTE; fromMs += 20 * MINUTE)
+      draw(named('pod_cpu_seconds_total', { pod: `pod-${fromMs}` }), counter(), fromMs, fromMs + 30 * MINUTE);
+  }
+  return { tidy: requestsOf(samples, 'timestamp'), untidy: requestsOf([...replaced, ...samples], 'arrivesMs') };
+}
+
+/** A request for every ten minutes. */
+function requestsOf(samples: readonly Sample[], time: 'timestamp' | 'arrivesMs'): Uint8Array<ArrayBuffer>[] {
+  const sorted = samples.toSorted((a, b) => a.timestamp - b.timestamp);
+  const requests = [...Map.groupBy(sorted, (sample) => Math.floor(sample[time] / (10 * MINUTE)))];
+  return requests
+    .sort(([a], [b]) => a - b)
+    .map(([, own]) => {
+      const timeseries = Array.from(
+        Map.groupBy(own, ({ labels }) => labels),
+        ([labels, samples]) => ({ labels: [...labels], samples }),
+      );
+      const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
+      for (let at = bytes.indexOf(MARKER_BYTES); at >= 0; at = bytes.indexOf(MARKER_BYTES, at))
+        bytes.set(STALE_BYTES, at);
+      return new Uint8Array(SnappyJS.compress(bytes));
+    });
+}
