@@ -69,12 +69,15 @@ export const RULES = `groups:
       - { record: "limit:hot", expr: vector(25), labels: { team: ops } }
 `;
 
-export async function startPrometheus(): Promise<{ readonly url: string; readonly process: ChildProcess }> {
+/** @param rules with a recording rule, Prometheus refuses samples that are more than an hour old. */
+export async function startPrometheus(
+  rules = RULES,
+): Promise<{ readonly url: string; readonly process: ChildProcess }> {
   const directory = tempDirectory('prometheus');
   const port = (await freePortBase(1)) + 1;
   const config = join(directory, 'prometheus.yml');
   writeFileSync(config, 'global: { evaluation_interval: 1m }\nrule_files: [rules.yml]\n');
-  writeFileSync(join(directory, 'rules.yml'), RULES);
+  writeFileSync(join(directory, 'rules.yml'), rules);
   const child = spawn(
     process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus',
     [

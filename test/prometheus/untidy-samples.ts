@@ -1,6 +1,7 @@
 // Draws samples as real senders have them: resets, gaps, stale markers, churn, NaN, odd labels, and samples that come late or twice.
 // No sample is on a whole second, because the ranges of Prometheus 2 include their left edge.
 import SnappyJS from 'snappyjs';
+import { cached } from '../../src/core/cached.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 
@@ -90,12 +91,12 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
 /** A request for every ten minutes. */
 function requestsOf(samples: readonly Sample[], time: 'timestamp' | 'arrivesMs'): Uint8Array<ArrayBuffer>[] {
   const sorted = samples.toSorted((a, b) => a.timestamp - b.timestamp);
-  const requests = [...Map.groupBy(sorted, (sample) => Math.floor(sample[time] / (10 * MINUTE)))];
+  const requests = [...grouped(sorted, (sample) => Math.floor(sample[time] / (10 * MINUTE)))];
   return requests
     .sort(([a], [b]) => a - b)
     .map(([, own]) => {
       const timeseries = Array.from(
-        Map.groupBy(own, ({ labels }) => labels),
+        grouped(own, ({ labels }) => labels),
         ([labels, samples]) => ({ labels: [...labels], samples }),
       );
       const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
@@ -103,4 +104,10 @@ function requestsOf(samples: readonly Sample[], time: 'timestamp' | 'arrivesMs')
         bytes.set(STALE_BYTES, at);
       return new Uint8Array(SnappyJS.compress(bytes));
     });
+}
+
+function grouped<Key>(samples: readonly Sample[], keyOf: (sample: Sample) => Key): Map<Key, Sample[]> {
+  const groups = new Map<Key, Sample[]>();
+  for (const sample of samples) cached(groups, keyOf(sample), () => []).push(sample);
+  return groups;
 }
