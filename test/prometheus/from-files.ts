@@ -71,7 +71,7 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --import=data:text/javascript,${encodeURIComponent(code)}`;
     broker = startVedette(
       ...['broker', '--id', 'b1', '--grpc', grpc, '--http', http, '--data', data, '--peers', `b1=${grpc}`],
-      ...['--shards', '3', '--memory', '256K', ...flags],
+      ...['--shards', '4', '--memory', '256K', ...flags],
     );
     process.env['NODE_OPTIONS'] = NODE_OPTIONS;
     url = `http://${http}/prometheus`;

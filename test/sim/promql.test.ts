@@ -174,8 +174,8 @@ test('a query over hours reads what has left memory from disk', async () => {
   // Host a has a sample every 20 s.
   assert.equal(await valuesOf('changes(app_requests_total{instance="a"}[10m])'), { values: [29], isEstimate: false });
   // If the samples are too many, the disk gives one for each minute.
-  const { exactSamplesMax } = limits.history;
-  Object.assign(limits.history, { exactSamplesMax: 100 });
+  const { samplesMax } = limits.history;
+  Object.assign(limits.history, { samplesMax: 400 });
   try {
     for (const [query, expected] of [
       ['increase(app_requests_total{instance="a"}[1m])', 60],
@@ -184,7 +184,7 @@ test('a query over hours reads what has left memory from disk', async () => {
     ] as const)
       assert.equal(await valuesOf(query), { values: [expected], isEstimate: true }, query);
   } finally {
-    Object.assign(limits.history, { exactSamplesMax });
+    Object.assign(limits.history, { samplesMax });
   }
   assert.equal(cluster.failures, []);
 });

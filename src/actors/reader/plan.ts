@@ -124,7 +124,7 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
   return { hosts, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };
 }
 
-function* describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
+function* describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
   const columnsOf = columnMatcher(metrics);
   const schemas = new Int32Array(3 * allSchemas.length);
   const columns: number[] = [];
@@ -140,7 +140,7 @@ function* describeSeries({ metrics, by, separatesUnits }: ReduceRequest, allSche
     const chosen = 'next' in wanted ? yield* wanted : wanted;
     for (const column of chosen) {
       const [key = '', series] = [schema.keys[column], schema.series[column]];
-      const number = cached(numbers, separatesUnits ? `${series?.kind} ${series?.unit}\0${key}` : key, () => {
+      const number = cached(numbers, key, () => {
         return groupOfSeries.push(groups.numberOf(series === undefined ? [] : seriesGroupKey(by, series))) - 1;
       });
       columns.push(column, number);

@@ -16,11 +16,6 @@ export interface ReduceRequest {
   readonly labels: Readonly<Record<string, string>>;
   /** `host`, `metric`, `series` (series-group.ts), or a label of the series or of the host. Empty puts everything into one group. */
   readonly by: readonly string[];
-  /**
-   * With `by` series: samples with another unit or kind are in another group, because they may have another name in PromQL. Otherwise a
-   * series is its metric and labels. This field is not sent to other brokers.
-   */
-  readonly separatesUnits?: true;
   /** Both inclusive. */
   readonly startMs: Millis;
   readonly endMs: Millis;

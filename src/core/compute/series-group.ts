@@ -23,9 +23,9 @@ export function decodeSeries(key: string): SeriesDefinition {
 }
 
 /** Returns a function that gives equal texts for the keys of one group. Sources may disagree on the unit and kind of a series. */
-export function groupIdentity({ by, separatesUnits }: ReduceRequest): (key: readonly string[]) => string {
+export function groupIdentity({ by }: ReduceRequest): (key: readonly string[]) => string {
   const at = by.indexOf('series');
-  if (at < 0 || separatesUnits) return (key) => JSON.stringify(key);
+  if (at < 0) return (key) => JSON.stringify(key);
   const identities = new Map<string, string>();
   return (key) => {
     const name = key[at] ?? '';

@@ -15,7 +15,7 @@ import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../
 import { finish } from '../../../core/work.ts';
 import type { ReduceFiles } from '../history-engine.ts';
 import { checkedFiles } from './check-files.ts';
-import { ask, loadTable, quoted, type Result } from './database.ts';
+import { ask, loadTable, type Result } from './database.ts';
 import { withoutStored } from './late-rows.ts';
 import { loadRuns } from './load.ts';
 import { countBuckets, minuteRollups, sampleRollups, reduceSpans } from './reduce-sql.ts';
@@ -37,19 +37,10 @@ export async function reduceFiles(connection: DuckDBConnection, query: ReduceFil
   };
 }
 
-type UnitAndKind = Pick<SeriesDefinition, 'unit' | 'kind'>;
-
-/** @param only reduces only the samples with this unit and kind. */
-async function reduceGroups(
-  connection: DuckDBConnection,
-  query: ReduceFiles,
-  only?: UnitAndKind,
-): Promise<PartialResult> {
+async function reduceGroups(connection: DuckDBConnection, query: ReduceFiles): Promise<PartialResult> {
   const { request, files, hosts } = query;
   const { fn, by, startMs, stepMs } = request;
-  const matches = matchSeries(request.metrics, 'metric');
-  const isWanted = (one: SeriesDefinition) =>
-    matches(one) && (only === undefined || (one.unit === only.unit && one.kind === only.kind));
+  const isWanted = matchSeries(request.metrics, 'metric');
   const untilMs = endOf(query);
   const runs = measuredRuns(query.recent)
     .filter(({ series }) => isWanted(series))
@@ -58,21 +49,10 @@ async function reduceGroups(
   const recent = await withoutStored(connection, runs, files.raw);
   const next = measuredRuns(query.next).filter(({ series }) => isWanted(series));
 
-  const ofMetrics = metricCondition(request.metrics);
-  const condition =
-    only === undefined ? ofMetrics : `${ofMetrics} and unit = ${quoted(only.unit)} and kind = ${quoted(only.kind)}`;
+  const condition = metricCondition(request.metrics);
   const inLog = recent.map(({ series, labels }) => ({ ...series, text: labels }));
-  const definitions = [...(await seriesIn(connection, query, ofMetrics)), ...inLog].filter(isWanted);
+  const definitions = [...(await seriesIn(connection, query, condition)), ...inLog].filter((one) => isWanted(one));
   const candidates = new Map(definitions.map((one) => [`${one.metric} ${one.text}`, one]));
-  const isAmbiguous = (one: StoredSeries) =>
-    unitKey(candidates.get(`${one.metric} ${one.text}`) ?? one) !== unitKey(one);
-  if (request.separatesUnits && definitions.some(isAmbiguous)) {
-    // The queries know a series by its metric and labels. It is rare that these have several units, so each gets its own query.
-    const results: PartialResult[] = [];
-    for (const one of new Map(definitions.map((each) => [unitKey(each), each])).values())
-      results.push(await reduceGroups(connection, query, one));
-    return { ...NOTHING, groups: results.flatMap(({ groups }) => groups) };
-  }
   const [seriesGroups, hostGroups] = [new Groups(), new Groups()];
   const series = [...candidates.values()];
   if (series.length === 0 || hosts.length === 0) return NOTHING;
@@ -119,8 +99,6 @@ async function reduceGroups(
   const sql = reduceSpans(fn.kind, spans.join(' union all '), step('first_time'));
   return cellsOf(fn, await ask(connection, sql), cells);
 }
-
-const unitKey = ({ unit, kind }: UnitAndKind): string => `${kind} ${unit}`;
 
 const RECENT_COLUMNS =
   'metric, labels, host, count, sum, squares, min, max, first, last, first_time, last_time, increase';
