@@ -147,10 +147,10 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     await until('samples have expired', async () => (await ask(url, ...old)).warnings !== undefined);
     const estimates = [
       instant(`sum(count_over_time(queue_length[${long}]))`),
-      instant(`quantile(0.3, increase(jobs_total[${long}]))`),
+      instant(`sum(increase(jobs_total[${long}]))`),
       range('count(wait_seconds)', 1_800, 0.4),
     ];
-    assert.is(await problemsOf(estimates, { tolerance: 0.1, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
+    assert.is(await problemsOf(estimates, { tolerance: 0.05, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
     assert.is(await problemsOf([range('irate(jobs_total[1m])', step, 0.75)]), '');
   });
 

@@ -33,7 +33,7 @@ export function drawRequests(seed: number, startMs: number, endMs: number, hosts
       const timestamp = second + random.integer(1, 999);
       const arrivesMs = timestamp + (chance(0.002) ? random.integer(0, 90 * MINUTE) : 0);
       const isReplaced = chance(0.001);
-      if (isReplaced) replaced.push({ labels, timestamp, value: 1e6, arrivesMs });
+      if (isReplaced) replaced.push({ labels, timestamp, value: value >= 0 ? value + 1 : 1_000, arrivesMs });
       samples.push({
         labels,
         timestamp,
