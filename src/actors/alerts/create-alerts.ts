@@ -172,7 +172,8 @@ export function createAlerts(ports: AlertsPorts): Alerts {
 
   const warningsAbout = (rule: Rule, knownNames: KnownNames | null): string[] => [
     ...ruleWarnings(rule, knownNames),
-    ...receiverWarnings(rule, [...documents.receivers().keys()]),
+    // Finding the receivers goes through all documents, which is too slow for each of a thousand rules.
+    ...(rule.to.length === 0 ? [] : receiverWarnings(rule, [...documents.receivers().keys()])),
   ];
 
   const ruleAnswer = (rule: Rule, version: number, warnings: readonly string[]): RuleAnswer => ({

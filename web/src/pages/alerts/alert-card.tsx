@@ -8,6 +8,7 @@ import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
 import { Severity } from './severity.tsx';
+import { untilText } from './silence-text.ts';
 
 const SECONDS = 900;
 const STEP_MS = 10_000;
@@ -28,7 +29,7 @@ const LIST = new Intl.ListFormat('en-GB');
 
 function notificationText(alert: Alert, silencedUntil: number): string {
   const { state, notified, refusedBy, ruleNow, heldBy, host } = alert;
-  if (silencedUntil > 0) return `no notifications until ${whenText(silencedUntil)}`;
+  if (silencedUntil > 0) return `no notifications ${untilText(silencedUntil)}`;
   if (state === 'silenced') return 'see “Silences” below';
   if (state === 'pending') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
   const sent = notified.filter((name) => !refusedBy.includes(name));

@@ -4,7 +4,6 @@ import './alerts.css';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { messageOf, request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
-import { whenText } from '../../parts/format.ts';
 import { activeAlerts, type Alert, isLoaded, reloadAlerts } from '../../store/alerts.ts';
 import type { Page } from '../page.ts';
 import { AlertCard, canAcknowledge, shownState } from './alert-card.tsx';
@@ -14,6 +13,7 @@ import { createLongList } from './long-list.tsx';
 import { Receivers } from './receivers.tsx';
 import { Rules } from './rules.tsx';
 import { rankOf } from './severity.tsx';
+import { untilText } from './silence-text.ts';
 import { Silences } from './silences.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 
@@ -124,7 +124,7 @@ function Alerts() {
       </Show>
       <Show when={silencedUntil() > 0}>
         <p class="notice" data-tone="bad" role="status">
-          All alerts are silenced: nobody is notified until {whenText(silencedUntil())}.
+          All alerts are silenced: nobody is notified {untilText(silencedUntil())}.
         </p>
       </Show>
       <Show when={data.receivers()?.every(({ kind }) => kind === 'heartbeat')}>

@@ -8,7 +8,7 @@ import { hostName } from '../../store/host.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { poll } from '../cluster/poll.ts';
 import type { Silence } from './alerts-data.ts';
-import { selectionText } from './silence-text.ts';
+import { selectionText, untilText } from './silence-text.ts';
 
 const EVERY_MS = 5_000;
 /** A silence that begins within this time is announced. */
@@ -57,7 +57,7 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
     const [whole, part] = [last(covering('all', true)), last(covering('some', true))];
     const silence = whole ?? part;
     if (silence?.window)
-      return [{ text: `${whole ? '' : 'partly '}silenced until ${whenText(silence.window.until)}`, silence }];
+      return [{ text: `${whole ? '' : 'partly '}silenced ${untilText(silence.window.until)}`, silence }];
     const soon = covering('all', false).find(({ window }) => window !== null && window.from < Date.now() + SOON_MS);
     return soon?.window ? [{ text: `will be silenced at ${whenText(soon.window.from)}`, silence: soon }] : [];
   }

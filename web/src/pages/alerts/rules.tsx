@@ -31,7 +31,9 @@ export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => 
               <button type="button" class="plain" title={entry.rule.why} onClick={() => props.onEdit(entry)}>
                 {entry.name}
               </button>
-              <Severity of={entry.rule.severity} />
+              <Show when={entry.rule.severity !== 'warning'}>
+                <Severity of={entry.rule.severity} />
+              </Show>
               <p class="small muted condition" title={conditionText(entry.rule)}>
                 {conditionText(entry.rule)}
               </p>

@@ -5,7 +5,9 @@ import { hostName } from '../../store/host.ts';
 import type { Silence } from './alerts-data.ts';
 
 /** A weekly silence without an end lasts until the year 9999. */
-const hasEnd = ({ until }: Silence): boolean => until < Date.UTC(9000, 0);
+const isEnd = (until: number): boolean => until < Date.UTC(9000, 0);
+
+export const untilText = (until: number): string => `until ${isEnd(until) ? 'further notice' : whenText(until)}`;
 
 /** `db-*, everything with role=db` */
 export const selectionText = ({ hosts, rules, labels }: Silence): string =>
@@ -18,5 +20,5 @@ export function timesText(silence: Silence): string {
     return `${active || !window ? '' : `from ${whenText(window.from)} `}until ${whenText(until)}`;
   const every = `every ${weekly.days.join(', ')} ${weekly.from}–${weekly.to} (${weekly.zone})`;
   const next = !window ? '' : !active ? `, next ${whenText(window.from)}` : ', in effect now';
-  return `${every}${hasEnd(silence) ? ` until ${whenText(until)}` : ''}${next}`;
+  return `${every}${isEnd(until) ? ` until ${whenText(until)}` : ''}${next}`;
 }
