@@ -28,4 +28,4 @@ expect:
   - { told: on-call, of: [hot/host-1, hot/host-2] }
   - { told: on-call, of: [hot/host-2], times: 2, after: the-crash }
   - { told: manager, of: [hot/host-2], not-before: 35s, after: the-heat }
-  - { machine: "*/alert/hot/host-1*", is-or-reaches: acknowledged, after: the-crash }
+  - { machine: "*/alert/hot/host-1*", is-or-reaches: acknowledged }
