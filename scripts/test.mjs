@@ -21,6 +21,12 @@ const NEEDS = {
   },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
   prometheus: { programs: ['prometheus'], debian: 'prometheus', variable: 'VEDETTE_PROMETHEUS' },
+  promtool: { programs: ['promtool'], debian: 'prometheus', variable: 'VEDETTE_PROMTOOL' },
+  alertmanager: {
+    programs: ['prometheus-alertmanager', 'alertmanager'],
+    debian: 'prometheus-alertmanager',
+    variable: 'VEDETTE_ALERTMANAGER',
+  },
   'victoria-metrics': {
     programs: ['victoria-metrics'],
     debian: 'victoria-metrics',

@@ -36,6 +36,10 @@ import { parseStorageUrl } from '../../src/core/storage-url.ts';
 import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { parseTemplate } from '../../src/core/templates/parse.ts';
+import { alertData, renderTemplate } from '../../src/core/templates/render.ts';
+import { sampleOf } from '../../src/core/templates/values.ts';
+import { TEMPLATE_CASES, TEMPLATE_LABELS } from '../support/template-cases.ts';
 import { FieldError } from '../../scenarios/engine/fields.ts';
 import { scenario } from '../../scenarios/engine/format/scenario.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
@@ -216,8 +220,19 @@ export const diskParsers: readonly Parser[] = [
     [
       'rules:\n  cpu: { metric: system.cpu.utilization, threshold: 90 %, for: 1m }\nreceivers:\n  a: { url: "https://x/y" }\n',
       'groups:\n  - name: a\n    rules:\n      - { alert: A, expr: up == 0, for: 5m, annotations: { summary: "{{ $labels.instance }}" } }\n',
+      'kind: PrometheusRule\nspec:\n  groups:\n  - name: a\n    limit: 1\n    rules:\n    - &a { record: a, expr: "1\n+ 1" }\n    - <<: *a\n---\nkind: List\nitems: []\n',
     ],
     (yaml) => parseRuleFile(yaml, 'file'),
+  ),
+  ofText(
+    'templates of rules',
+    TEMPLATE_CASES.map(([template]) => template),
+    (template) =>
+      renderTemplate(parseTemplate(template), alertData(TEMPLATE_LABELS, 1.5), {
+        nowMs: 0,
+        query: () => [sampleOf(TEMPLATE_LABELS, Number.NaN)],
+        spend() {},
+      }),
   ),
   ofText(
     'files of the kernel',

@@ -172,7 +172,7 @@ test('silences are listed and ended, and rules printed and deleted', async () =>
   assert.match(await run('silences'), /^all .* \* +all/m);
   assert.match(await run('unsilence', 'all'), 'the silence all has ended');
   assert.is(await run('silences'), 'Nothing is silenced.\n');
-  assert.equal(Object.keys(parseRuleFile(await run('rules'), 'rules.yml').rules), ['cpu-high', 'ta']);
+  assert.equal([...parseRuleFile(await run('rules'), 'rules.yml').rules.keys()], ['cpu-high', 'ta']);
   assert.match(await run('delete', 'ta'), 'ta is deleted');
   assert.match(await run('delete', 'ta'), 'there is no rule "ta"');
 });

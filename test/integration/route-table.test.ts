@@ -114,7 +114,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
     ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' } }, after: '5m', repeat: '1h' },
   };
-  const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'version'>> = {
+  const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'prometheus' | 'version'>> = {
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
     ...{ when: 'above', threshold: '0 %', recover: 0, for: '0s', ahead: '1h', message: '', why: '', to: [], off: true },
     ...{ severity: 'critical', each: 'series', related: { size: METRIC } },
@@ -123,13 +123,19 @@ async function manageAlerts({ call }: Client): Promise<void> {
     ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks' },
     ...{ from: '1h', labels: { a: 'b' }, weekly: { days: ['sat'], from: '02:00', to: '04:00', zone: 'Europe/Berlin' } },
   };
-  const recording: Required<Json<'NewRecordingRule'>> = { promql: 'vector(1)', every: '1h', labels: { a: 'b' } };
+  const prometheus = { name: 'own', file: 'a.yml', group: 'a', place: 1, interval: '1h', queryOffset: '1m', limit: 5 };
+  const recording: Required<Json<'NewRecordingRule'>> = {
+    promql: 'vector(1)',
+    every: '1h',
+    labels: { a: 'b' },
+    prometheus,
+  };
 
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: receiver });
   await call('PUT /api/v1/alerts/receivers/{name}', { params, body: { url } });
   await call('POST /api/v1/alerts/receivers/{name}/test', { params, body: {} });
   await call('PUT /api/v1/alerts/rules', { body: { ...rule, version: 0 } });
-  await call('PUT /api/v1/alerts/rules/{name}', { params, body: { promql: 'up == 0' } });
+  await call('PUT /api/v1/alerts/rules/{name}', { params, body: { promql: 'up == 0', prometheus } });
   await call('GET /api/v1/alerts/rules/{name}', { params });
   await call('POST /api/v1/alerts/test', { body: { metric: METRIC, threshold: 0, since: '5m' } });
   await call('POST /api/v1/silences', { body: silence });

@@ -2,7 +2,10 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import { parseStoredRule } from '../../src/core/alerts/rule.ts';
+import { createSchedule } from '../../src/core/alerts/schedule.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { allReady, answerOf, startAgent } from '../support/scenes.ts';
@@ -20,6 +23,9 @@ interface Sent {
   readonly id: string;
   readonly text: string;
   readonly state: string;
+  readonly severity: string;
+  readonly labels: object;
+  readonly annotations: object;
 }
 
 async function hostWithDisks() {
@@ -49,6 +55,17 @@ async function hostWithDisks() {
   return {
     ...{ used, sent, messageIds, alerts, cluster },
     put: (rule: object) => answerOf(cluster, 'the rule is stored', alerts().putRule('full', rule, undefined)),
+    /** Stores the rules of a group of Prometheus as r0, r1 and so on. */
+    async load(group: object) {
+      const { imported, problems } = parseRuleFile(JSON.stringify({ groups: [{ name: 'g', ...group }] }), 'a.yml');
+      assert.equal(problems, []);
+      for (const [at, { kind, body }] of imported.entries()) {
+        const { recordingRules } = cluster.broker(id);
+        const stored: Promise<unknown> =
+          kind === 'rules' ? alerts().putRule(`r${at}`, body, undefined) : recordingRules.put(`r${at}`, body);
+        await answerOf(cluster, 'the rule is stored', stored);
+      }
+    },
     async restart() {
       cluster.crash(id);
       await start();
@@ -130,6 +147,93 @@ test('an alert goes on for its disks when its rule changes to one alert for each
   Object.assign(used, { '/boot': 0.5, '/data': 0.5 });
   assert.is((await news(20_000)).length, 1);
   assert.equal([sent[2]?.id, sent[2]?.state], [sent[0]?.id, 'ended']);
+});
+
+const USED =
+  'label_replace(system_filesystem_inodes_utilization_ratio, "disk", "$1", "system_filesystem_mountpoint", "(.*)")';
+const EXPR = `max by (instance, disk) (${USED}) > 0.9`;
+
+test('a rule of Prometheus has an alert for each series, with its labels and annotations', async () => {
+  const { used, load, news, sent, alerts } = await hostWithDisks();
+  const labels = { severity: '{{ if gt $value 0.98 }}page{{ else }}ticket{{ end }}' };
+  const description =
+    '{{ $value | humanizePercentage }}, one of {{ printf `%s{instance="%s"}` "system_filesystem_inodes_utilization_ratio" $labels.instance | query | len }}';
+  await load({
+    labels: { team: 'db' },
+    rules: [{ alert: '磁盘 满', expr: EXPR, labels, annotations: { summary: 'A disk is full.', description } }],
+  });
+  used['/boot'] = 0.95;
+  assert.equal(await news(), ['firing: db-1: A disk is full. (disk=/boot, severity=ticket)']);
+  assert.equal(sent[0]?.labels, {
+    alertname: '磁盘 满',
+    disk: '/boot',
+    instance: 'db-1',
+    severity: 'ticket',
+    team: 'db',
+  });
+  assert.equal(
+    [sent[0]?.severity, sent[0]?.annotations],
+    ['ticket', { summary: 'A disk is full.', description: '95%, one of 3' }],
+  );
+  Object.assign(used, { '/boot': 0.96, '/data': 0.99 });
+  assert.equal(await news(60_000), ['firing: db-1: A disk is full. (disk=/data, severity=page)']);
+  assert.is(alerts().list().alerts.at(-1)?.annotations['description'], '96%, one of 3');
+});
+
+test('an alert of Prometheus ends as soon as its series is gone, or after keep_firing_for', async () => {
+  const { used, load, news, restart } = await hostWithDisks();
+  await load({
+    rules: [
+      { alert: 'Slow', expr: EXPR, for: '20s' },
+      { alert: 'Kept', expr: EXPR, keep_firing_for: '1m' },
+    ],
+  });
+  used['/boot'] = 0.95;
+  assert.equal(await news(), ['firing: Kept of db-1: 0.95 (disk=/boot)']);
+  await restart();
+  assert.equal(await news(30_000), ['firing: Slow of db-1: 0.95 (disk=/boot)']);
+  used['/boot'] = 0.5;
+  assert.equal(await news(12_000), ['ended: Slow of db-1: 0.95 (disk=/boot)']);
+  assert.equal(await news(45_000), []);
+  assert.equal(await news(), ['ended: Kept of db-1: 0.95 (disk=/boot)']);
+});
+
+test('NaN is an alert, and a failed template or a limit costs only its own rule', async () => {
+  const { load, news, alerts } = await hostWithDisks();
+  const annotations = { summary: '{{ query "none" | first }}' };
+  const same = {
+    alert: 'Same',
+    expr: 'system_filesystem_usage_bytes{system_filesystem_mountpoint!="/var"}',
+    labels: { system_filesystem_mountpoint: 'a' },
+  };
+  await load({
+    limit: 2,
+    rules: [{ alert: 'Odd', expr: 'vector(0) / 0', annotations }, { alert: 'Many', expr: USED }, same],
+  });
+  assert.equal(await news(), ['firing: Odd of cluster: NaN']);
+  assert.equal(alerts().list().alerts[0]?.annotations, {
+    summary: '<error expanding template: first() called on vector with no elements>',
+  });
+  assert.is(alerts().runs.get('r1')?.error, 'exceeded limit of 2 with 3 alerts');
+  assert.match(alerts().runs.get('r2')?.error ?? '', 'same labelset');
+});
+
+test('recording rules of a group run in their order, and may record one name', async () => {
+  const { load, news } = await hostWithDisks();
+  const parts = ['a', 'b'].map((part) => ({ record: 'base.time', expr: 'vector(time())', labels: { part } }));
+  const lag = { record: 'lag', expr: 'time() - {"base.time"}' };
+  await load({ interval: '5s', rules: [...parts, lag, { alert: 'InOrder', expr: 'count(lag == 0)', for: '10s' }] });
+  assert.equal(await news(40_000), ['firing: InOrder of cluster: 2']);
+});
+
+test('thousands of rules of Prometheus are spread over a minute', () => {
+  const rules = Array.from({ length: 2_000 }, (_, n) =>
+    parseStoredRule(`r${n}`, { promql: 'up', prometheus: { name: 'A' } }),
+  );
+  const schedule = createSchedule();
+  const rounds = Array.from({ length: 40 }, (_, round) => schedule.takeFromPrometheus(rules, 3_000 * round));
+  assert.ok(rounds.every(({ length }) => length <= 101));
+  for (const minute of [rounds.slice(0, 20), rounds.slice(20)]) assert.is(new Set(minute.flat()).size, 2_000);
 });
 
 test.run();

@@ -70,7 +70,7 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
   const evaluator = createEvaluator({
     self: B1,
     isLeading: () => true,
-    excuses: { refresh() {}, isExcused: () => false },
+    excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
       promql: { query: () => Promise.reject(new Error('no rule here is a query')) },
       pool,

@@ -1,7 +1,8 @@
 // The alert rules and receivers of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
 import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
-import { checkFields, checkName, parseRule } from '../../../src/core/alerts/rule.ts';
+import { checkFields } from '../../../src/core/alerts/fields.ts';
+import { checkName, parseRule } from '../../../src/core/alerts/rule.ts';
 import { describeError } from '../../../src/core/errors.ts';
 import { isObject } from '../../../src/core/is-object.ts';
 import { type Codec, FieldError } from '../fields.ts';

@@ -35,7 +35,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       escalations: dispatch.escalationsOf(alert),
       heldBy: holding === undefined ? '' : alertId(holding),
       silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),
-      why: rule?.why ?? '',
+      why: rule?.why || (annotations['description'] ?? ''),
       ruleNow: rule === undefined ? null : ruleJson(rule),
     };
   };

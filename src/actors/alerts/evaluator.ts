@@ -3,6 +3,9 @@
 //
 //   every 3 s:  rules that are due ─▶ readings ─▶ statecharts ─▶ those whose state differs from the recorded one ─▶ control group
 //
+// The rules of Prometheus are read beside the rounds, so that slow or many queries cannot delay the built-in rules. The end of the next
+// round records their results.
+//
 // Invariants
 //   1. The recorded state decides. Notifications follow from it (notifier.ts), never from a statechart.
 //   2. A new leader continues every alert where it was recorded.
@@ -10,16 +13,29 @@
 //      (excuses.ts).
 
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { type Alert, alertKey, type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
+import {
+  type Alert,
+  alertKey,
+  type AgreedAlert,
+  hostOrSubject,
+  isFromPrometheus,
+} from '../../core/alerts/alert-log.ts';
 import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
 import { findingsOf } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
+import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
+import { createSchedule } from '../../core/alerts/schedule.ts';
+import { cached } from '../../core/cached.ts';
+import { VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { sameLabels } from '../../core/names.ts';
+import { each, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { repeat } from '../../streams/repeat.ts';
+import { runWork } from '../../streams/run-work.ts';
 import { createRuleRunner, type RuleRuns } from '../promql/rule-runs.ts';
 import type { Excuses } from './excuses.ts';
 import type { Reading, Readings } from './readings.ts';
@@ -42,7 +58,12 @@ export interface EvaluatorPorts {
   readonly warn: (message: string) => void;
 }
 
-const { readConcurrency, everyMs, everyMaxMs, perWindow, activeMax, perEntryMax } = limits.alerts;
+const { readConcurrency, everyMs, activeMax, entryLengthMax, prometheus } = limits.alerts;
+/** Queries take varying times. Without this, `for: 1m` with an interval of 1m would often take two minutes. */
+const JITTER_MS: Millis = 500;
+
+/** The units of work (core/work.ts) for the text of an alert and a step of its statechart. */
+const ALERT_UNITS = 3_000;
 
 const differs = (before: Alert, now: Alert): boolean =>
   before.state !== now.state ||
@@ -50,25 +71,49 @@ const differs = (before: Alert, now: Alert): boolean =>
   !isRoutedAlike(before, now) ||
   (now.firedMs > 0 && before.series?.join() !== now.series?.join());
 
+const isOutdated = (before: Alert, now: Alert): boolean =>
+  isFromPrometheus(now) && !(Object.is(before.value, now.value) && sameLabels(before.annotations, now.annotations));
+
+/** Splits changes into log entries. An alert that is too large for one comes last, so that it holds up no other. */
+function entriesOf(changes: readonly Alert[]): Alert[][] {
+  const [entries, large]: [Alert[][], Alert[][]] = [[], []];
+  let room = 0;
+  for (const change of changes) {
+    const { length } = JSON.stringify(change);
+    if (length > entryLengthMax) large.push([change]);
+    else if (length <= room) {
+      entries.at(-1)?.push(change);
+      room -= length;
+    } else {
+      entries.push([change]);
+      room = entryLengthMax - length;
+    }
+  }
+  return [...entries, ...large];
+}
+
 export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRuns; stop(): void } {
   const { isLeading, readings, clock, recorded } = ports;
   const watched = new Map<string, WatchedAlert>();
-  /** The time at which each rule is evaluated next. */
-  const dueAt = new Map<string, Millis>();
+  const byRule = new Map<string, Set<WatchedAlert>>();
+  const schedule = createSchedule();
   const runner = createRuleRunner({ ...ports, kind: 'alert rule' });
   let isBusy = false;
   let wasLeading = false;
-  let isFull = false;
+  let isReadingPrometheus = false;
 
   function watch(rule: string, subject: string, before: AgreedAlert | null): WatchedAlert {
     const alert = watchAlert(ports, { rule, subject }, before);
     watched.set(alertKey(alert.facts), alert);
+    cached(byRule, rule, () => new Set()).add(alert);
     return alert;
   }
 
   function forget(alert: WatchedAlert): void {
     alert.machine.stop();
     watched.delete(alertKey(alert.facts));
+    const others = byRule.get(alert.facts.rule);
+    if (others?.delete(alert) === true && others.size === 0) byRule.delete(alert.facts.rule);
   }
 
   /** Call this when the problem seems to be over. Returns true once all rows up to the first such moment have arrived. */
@@ -88,32 +133,38 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const isRecoveryConfirmed = (alert: WatchedAlert, reading: Reading): boolean =>
     !hasFired(alert) || confirmOver(alert, reading);
 
-  /** Sends the values of a rule to the statecharts of its alerts. */
-  function applyReading(rule: Rule, reading: Reading, ruleAlerts: readonly WatchedAlert[]): void {
+  /** Sends the values of a rule to the statecharts of its alerts. Returns the number of alerts for which there is no room. */
+  function* applyReading(rule: Rule, reading: Reading): Work<number> {
     const { values, reasons, series, isGone } = reading;
-    const isExcused = ports.excuses.isExcused(rule, reading.isPartial === true);
+    const isPartial = reading.isPartial === true;
+    const isExcused = ports.excuses.isExcused(rule, isPartial);
     const at = clock.monotonic();
+    const forMs = rule.prometheus !== null && rule.forMs > everyMs ? rule.forMs - JITTER_MS : rule.forMs;
     const alertOf = (subject: string) => watched.get(alertKey({ rule: rule.name, subject }));
     const found = new Set<string>();
+    let refused = 0;
     for (const finding of findingsOf(rule, values, series, (subject) => alertOf(subject)?.failing.marks())) {
       const { subject } = finding;
       found.add(subject);
       const level = levelOf(rule, finding.value);
+      yield level === 'normal' ? 100 : ALERT_UNITS;
+      if (!wasLeading) return 0;
       let alert = alertOf(subject);
       if (alert === undefined && level !== 'breached') continue;
       if (isExcused && level === 'breached' && !hasFired(alert)) continue;
-      if (alert === undefined && watched.size >= activeMax) {
-        if (!isFull) ports.warn(`there are ${activeMax} alerts already, so no more are started`);
-        isFull = true;
+      if (alert === undefined && watched.size >= (rule.prometheus === null ? activeMax : prometheus.activeMax)) {
+        refused++;
         continue;
       }
       alert ??= watch(rule.name, subject, null);
       if (level !== 'normal') alert.seemsOverMs = null;
       else if (!isRecoveryConfirmed(alert, reading)) continue;
       updateAlert(alert, rule, finding, reasons?.get(subject) ?? '', at);
-      alert.machine.send({ type: level, at, forMs: rule.forMs });
+      alert.machine.send({ type: level, at, forMs: level === 'breached' ? forMs : recoveryMs(rule) });
     }
-    for (const alert of ruleAlerts) {
+    // The rules of Prometheus do not wait for the rows of a host, but they do wait for the brokers.
+    if (rule.prometheus !== null && ports.excuses.mayLackRows(rule, isPartial)) return refused;
+    for (const alert of byRule.get(rule.name) ?? []) {
       if (found.has(alert.facts.subject)) continue;
       const owner = hostOrSubject(alert.facts);
       // If the host has a value, only this series of it is gone.
@@ -121,24 +172,31 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
         if (confirmOver(alert, reading)) alert.machine.send({ type: 'gone', at });
       } else if (rule.promql !== '' && isRecoveryConfirmed(alert, reading))
         // A query leaves out the series that do not meet its condition.
-        alert.machine.send({ type: 'normal', at, forMs: rule.forMs });
+        alert.machine.send({ type: 'normal', at, forMs: recoveryMs(rule) });
     }
+    return refused;
   }
 
-  /** If the rule is due, this also schedules its next evaluation. */
-  function isDue({ name, windowMs, off }: Rule): boolean {
-    const now = clock.monotonic();
-    if (off || now < (dueAt.get(name) ?? 0)) return false;
-    dueAt.set(name, now + Math.min(everyMaxMs, Math.max(everyMs, windowMs / perWindow)) - everyMs / 2);
-    return true;
-  }
+  const isDue = (rule: Rule): boolean => rule.prometheus === null && schedule.take(rule, clock.monotonic());
 
   const evaluateRule = (rule: Rule): Promise<void> =>
     runner.run(rule.name, clock.now(), async () => {
       const reading = await readings.read(rule);
-      const ruleAlerts = [...watched.values()].filter(({ facts }) => facts.rule === rule.name);
-      if (isLeading()) applyReading(rule, reading, ruleAlerts);
+      const refused = isLeading() ? await runWork(applyReading(rule, reading), clock) : 0;
+      const problem = refused > 0 ? 'some of its alerts are not started, because too many are active' : reading.problem;
+      if (problem !== undefined) throw new VedetteError('RESOURCE_EXHAUSTED', problem);
     });
+
+  function readPrometheusRules(rules: ReadonlyMap<string, Rule>): void {
+    if (isReadingPrometheus) return;
+    isReadingPrometheus = true;
+    const due = schedule.takeFromPrometheus(rules.values(), clock.monotonic());
+    void forEachConcurrently(due, prometheus.atOnce, async (rule) => {
+      if (wasLeading) await evaluateRule(rule);
+    }).finally(() => {
+      isReadingPrometheus = false;
+    });
+  }
 
   async function evaluate(): Promise<void> {
     const rules = ports.rules();
@@ -149,6 +207,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       await evaluateRule(overloadRule);
       if (isLeading()) await finishRound(rules, ({ facts }) => facts.rule === OVERLOAD_RULE);
     }
+    readPrometheusRules(rules);
     await readings.refresh();
     const due = [...rules.values()].filter(isDue);
     for (let from = 0; from < due.length; from += readConcurrency) {
@@ -164,43 +223,42 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     isMeant: (alert: WatchedAlert) => boolean,
   ): Promise<void> {
     const router = ports.router();
-    const alerts = [...watched.values()].filter(isMeant);
-    for (const { facts, machine } of alerts) {
-      const at = clock.monotonic();
-      if (rules.get(facts.rule)?.off !== false) machine.send({ type: 'gone', at });
-      const before = recorded().get(alertKey(facts));
-      machine.send({ type: router.isSilenced(facts, before) ? 'silenced' : 'unsilenced', at });
-      if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
-    }
-    await save(alerts, router);
-  }
-
-  /** Records the differences. If that fails, the next round tries again. */
-  async function save(alerts: readonly WatchedAlert[], router: Router): Promise<void> {
     const changes: Alert[] = [];
-    for (const alert of alerts) {
+    let refreshes = 0;
+    function finish(alert: WatchedAlert): void {
+      const { machine } = alert;
+      const at = clock.monotonic();
+      if (watched.get(alertKey(alert.facts)) !== alert) return;
+      if (rules.get(alert.facts.rule)?.off !== false) machine.send({ type: 'gone', at });
+      const before = recorded().get(alertKey(alert.facts));
+      machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
       const { facts } = alert;
-      const before = recorded().get(alertKey(facts));
+      if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });
       const phase = phaseOfAlert(alert);
       const state = phase === 'inactive' ? 'ended' : phase;
+      if (state === 'ended' && before === undefined) return forget(alert);
       const change: Alert = {
         ...facts,
         ...router.fieldsOf(facts, state, before),
         state,
         series: alert.failing.marks(),
       };
-      if (state === 'ended' && before === undefined) forget(alert);
-      else if (before === undefined || differs(before, change)) changes.push(change);
+      if (before !== undefined && !differs(before, change)) {
+        const isRefreshed = at - alert.savedAt >= prometheus.refreshMs && isOutdated(before, change);
+        if (!isRefreshed || ++refreshes > prometheus.refreshesMax) return;
+      }
+      alert.savedAt = at;
+      changes.push(change);
     }
-    for (let from = 0; from < changes.length; from += perEntryMax)
-      if (!(await ports.record({ alertsChanged: { alerts: changes.slice(from, from + perEntryMax) } }))) return;
-    isFull &&= watched.size >= activeMax;
+    await runWork(each([...watched.values()].filter(isMeant), ALERT_UNITS, finish), clock);
+    // If this fails, the next round finds the same differences.
+    for (const alerts of entriesOf(changes))
+      if (!wasLeading || !(await ports.record({ alertsChanged: { alerts } }))) return;
   }
 
   function runRound(): void {
     if (!isLeading()) {
       if (wasLeading) stopAll();
-      wasLeading = false;
       return;
     }
     if (!wasLeading) for (const alert of recorded().values()) watch(alert.rule, alert.subject, alert);
@@ -214,7 +272,8 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   function stopAll(): void {
     for (const alert of [...watched.values()]) forget(alert);
-    dueAt.clear();
+    wasLeading = false;
+    schedule.clear();
     runner.clear();
   }
 

@@ -34,6 +34,8 @@ export interface Excuses {
   refresh(): void;
   /** @param isPartial true if some shards are missing from the values of the rule. */
   isExcused(rule: Rule, isPartial: boolean): boolean;
+  /** True if the brokers may be the reason why a series is missing from the result of this rule. */
+  mayLackRows(rule: Rule, isPartial: boolean): boolean;
 }
 
 export interface ExcusesPorts {
@@ -57,7 +59,15 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Excus
     return isDoubted && at - (doubtedSince.get(rule) ?? at) < excusedMaxMs;
   }
 
+  function mayLackRows(rule: Rule, isPartial: boolean): boolean {
+    const at = clock.monotonic();
+    const { delayedAt, deafAt } = trouble();
+    const mayRowsBeLate = isPartial || at - Math.max(delayedAt, leaderlessAt) < rowsLateMs;
+    return isWithinLimit(rule.name, mayRowsBeLate, at) || at - deafAt < rowsLateMs;
+  }
+
   return {
+    mayLackRows,
     refresh() {
       const at = clock.monotonic();
       // This broker has not evaluated rules for a while, so the cluster may have been without a leader.
@@ -69,14 +79,13 @@ export function createExcuses({ trouble, leaderlessShards, rules, clock }: Excus
     },
     isExcused(rule, isPartial) {
       const at = clock.monotonic();
-      const { isLagging, overloadedAt, delayedAt, deafAt } = trouble();
+      const { isLagging, overloadedAt } = trouble();
       const lingersMs = SYMPTOMS_OF_OVERLOAD.get(rule.name);
       if (lingersMs !== undefined && rules().get(OVERLOAD_RULE)?.off === false)
         return isWithinLimit(rule.name, isLagging, at) || at - overloadedAt < lingersMs;
       // Agents of version 0.1.0 do not help to tell the error of their clocks from waiting (ingest/report-session.ts).
       if (rule.metric !== 'vedette.host.clock_skew' && !firesOnMissingRows(rule)) return false;
-      const mayRowsBeLate = isPartial || at - Math.max(delayedAt, leaderlessAt) < rowsLateMs;
-      return isWithinLimit(rule.name, mayRowsBeLate, at) || at - deafAt < rowsLateMs;
+      return mayLackRows(rule, isPartial);
     },
   };
 }

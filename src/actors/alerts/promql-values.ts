@@ -1,7 +1,7 @@
 // Values for rules that are PromQL queries. A subject is usually a host. If it has several series, its value is that of the worst one.
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
 import { worseOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
+import { notVector, type Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -29,7 +29,7 @@ export function resultSeries(result: QueryValue): readonly Omit<StepSeries, 'dro
   if (result.type === 'vector') return result.series;
   if (result.type === 'scalar')
     return [{ labels: {}, values: result.values, has: new Uint8Array(result.values.length).fill(1) }];
-  throw invalidArgument('promql', `the query gives a ${result.type}; a rule needs one value for each series`);
+  throw invalidArgument('promql', notVector(result.type));
 }
 
 /** Returns the subject of a series, and the key that tells it from the other series of this subject. */
@@ -63,8 +63,10 @@ export function* promqlValues({ value: result, warnings }: PromqlAnswer<QueryVal
 export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Millis): Promise<string[]> {
   if (rule.promql === '') return [];
   const range = { startMs: now, endMs: now, stepMs: 1_000 };
-  return queries.query(rule.promql, range, { isRule: true }).then(
-    () => [],
-    (error: unknown) => [`the query fails: ${describeError(error)}`],
-  );
+  try {
+    resultSeries((await queries.query(rule.promql, range, { isRule: true })).value);
+    return [];
+  } catch (error) {
+    return [`the query fails: ${describeError(error)}`];
+  }
 }

@@ -19,6 +19,7 @@ import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import type { ClusterTrouble } from './excuses.ts';
+import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { isReadBySeries, ruleSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
 import { lastPoint, type SeriesByHost, seriesByHost, withRelated } from './series-values.ts';
@@ -32,6 +33,8 @@ export interface Reading {
   readonly series?: SeriesByHost;
   /** True if the rows of some shards are missing from the values. */
   readonly isPartial?: boolean;
+  /** The rule fails for this reason, but the values count. */
+  readonly problem?: string;
   /** True if the alert of a subject without a value is over: the host or the series no longer exists. */
   isGone(subject: string): boolean;
   /**
@@ -83,6 +86,7 @@ const NO_HOSTS: HostsAnswer = { hosts: [], complete: false, reason: '' };
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state, leaderlessShards } = ports;
   const fetchHosts = createFetchHosts(pool);
+  const prometheusReading = createPrometheusReading(ports.promql, clock);
   /** The hosts, as they were at the start of this round. Targets that Prometheus has removed count as deleted. */
   let hosts: ReadonlyMap<string, HostAnswer> = new Map();
   let hasAllHosts = false;
@@ -356,6 +360,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     },
     async read(rule) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule);
+      if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       return rule.promql === '' ? sampleReading(rule) : queryReading(rule);
     },
   };

@@ -1,7 +1,7 @@
 // Tests a rule: runs its statechart over the samples of the past, and returns when it would have fired.
 import { keyOf } from '../../core/alerts/findings.ts';
 import { levelOf, worseOf } from '../../core/alerts/level.ts';
-import type { Rule } from '../../core/alerts/rule.ts';
+import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -145,7 +145,11 @@ function firingsOf(rule: Rule, times: readonly Millis[], values: readonly (numbe
     const value = values[step];
     const type = value === undefined ? 'normal' : levelOf(rule, value);
     const before = snapshot.value;
-    snapshot = stepper.step(snapshot, { type, at, forMs: rule.forMs }).snapshot;
+    snapshot = stepper.step(snapshot, {
+      type,
+      at,
+      forMs: type === 'breached' ? rule.forMs : recoveryMs(rule),
+    }).snapshot;
     if (snapshot.value === 'firing' && before !== 'recovering' && before !== 'firing')
       firings.push({ firedMs: at, endedMs: null });
     const last = firings.at(-1);

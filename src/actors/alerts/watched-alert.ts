@@ -1,11 +1,12 @@
 // One alert at the broker that evaluates the rules: its statechart, and the facts that are recorded with its state.
-import type { AgreedAlert, Alert } from '../../core/alerts/alert-log.ts';
+import { type AgreedAlert, type Alert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { type Description, describe } from '../../core/alerts/describe.ts';
 import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
 import type { Finding } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
+import { sameLabels } from '../../core/names.ts';
 import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -19,6 +20,8 @@ export interface WatchedAlert {
   facts: Facts;
   /** The time at which the problem first seemed to be over; null while it persists. */
   seemsOverMs: Millis | null;
+  /** The monotonic time at which it was last sent to the control group. */
+  savedAt: Millis;
 }
 
 export interface WatchPorts {
@@ -63,12 +66,17 @@ export function watchAlert(
     failing: createFailingSeries(before?.series ?? []),
     facts: { rule, subject, beganMs, sinceMs, firedMs, value, text, labels, host, severity, annotations },
     seemsOverMs: null,
+    savedAt: clock.monotonic(),
   };
   return alert;
 }
 
 /** Brings the facts of an alert up to date. Call it before the statechart gets the value. @param at monotonic. */
 export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, reason: string, at: Millis): void {
+  // Prometheus knows an alert by its labels. If those of the rule have changed, this is another alert.
+  const [{ labels } = alert.facts] = finding.series;
+  if (rule.prometheus !== null && isFromPrometheus(alert.facts) && !sameLabels(labels, alert.facts.labels))
+    alert.machine.send({ type: 'gone', at });
   const mode = !hasFired(alert) ? 'quiet' : phaseOfAlert(alert) === 'silenced' ? 'held' : 'told';
   const isWhole = finding.subject === finding.owner;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;

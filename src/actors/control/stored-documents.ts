@@ -50,7 +50,7 @@ function parsedDocuments<T>(
   parse: (name: string, written: unknown) => T,
 ): () => ReadonlyMap<string, T> {
   const keyOf = ({ name, version }: Document): string => `${name} ${version}`;
-  let key = '';
+  let seen: readonly Document[] = [];
   let found: ReadonlyMap<string, T> = new Map();
   let byVersion = new Map<string, [string, T][]>();
 
@@ -69,9 +69,8 @@ function parsedDocuments<T>(
 
   return () => {
     const documents = state.documents.all(kind);
-    const currentKey = documents.map(keyOf).join();
-    if (currentKey === key) return found;
-    key = currentKey;
+    if (documents === seen) return found;
+    seen = documents;
     byVersion = new Map(documents.map((one) => [keyOf(one), cached(byVersion, keyOf(one), () => read(one))]));
     found = new Map([...byVersion.values()].flat());
     return found;

@@ -1,14 +1,20 @@
 // Alert rules, recording rules and alerts in the shapes of Prometheus's HTTP API. Grafana lists them under Alerting.
-import { type AgreedAlert, type AlertState, alertLabels } from '../../core/alerts/alert-log.ts';
-import { parseStoredRule, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
+import { type AgreedAlert, type AlertState, alertLabels, isFromPrometheus } from '../../core/alerts/alert-log.ts';
+import { groupKey, type PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
+import { parseStoredRule, recoveryMs, type Rule, type RuleJson } from '../../core/alerts/rule.ts';
 import { ruleQuery } from '../../core/alerts/rule-query.ts';
+import { defaultIntervalMs } from '../../core/alerts/schedule.ts';
+import { cached } from '../../core/cached.ts';
 import { invalidArgument } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { numberText } from '../../core/promql/literals.ts';
 import { durationText } from '../../core/units.ts';
 import type { RecordingRules } from './recording-rules.ts';
 import type { RuleRun, RuleRuns } from './rule-runs.ts';
 
-interface ActiveAlert extends Pick<AgreedAlert, 'rule' | 'labels' | 'text' | 'state' | 'beganMs' | 'value'> {
+interface ActiveAlert
+  extends Pick<AgreedAlert, 'rule' | 'labels' | 'annotations' | 'text' | 'state' | 'beganMs' | 'value'> {
   readonly hostId: string;
   readonly why: string;
 }
@@ -39,58 +45,73 @@ const STATES: Readonly<Record<AlertState, string>> = {
 /** The time that Prometheus reports for rules that have not been evaluated yet. */
 const NEVER = '0001-01-01T00:00:00Z';
 
-export function createPrometheusRules(sources: () => RuleSources): PrometheusRules {
-  function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns) {
-    const active = alerts.filter((alert) => alert.rule === rule.name).map(alertShape);
-    const states = active.map(({ state }) => state);
-    return {
-      state: ['firing', 'pending'].find((state) => states.includes(state)) ?? 'inactive',
-      name: rule.name,
-      query: ruleQuery(rule),
-      duration: rule.forMs / 1000,
-      keepFiringFor: rule.forMs / 1000,
-      labels: {},
-      annotations: annotationsOf(rule.message, rule.why),
-      alerts: active,
-      ...healthOf(runs.get(rule.name)),
-      type: 'alerting',
-    };
-  }
+interface Listed {
+  readonly prometheus: PrometheusFields | null;
+  /** The group, if the rule does not come from a file of Prometheus. */
+  readonly otherwise: Pick<PrometheusFields, 'file' | 'group'>;
+  readonly everyMs: Millis;
+  readonly shape: ReturnType<typeof healthOf> & { readonly name: string; readonly type: string };
+}
 
+function alertingRule(rule: Rule, alerts: readonly ActiveAlert[], runs: RuleRuns) {
+  const active = alerts.map(alertShape);
+  return {
+    state: ['firing', 'pending'].find((wanted) => active.some(({ state }) => state === wanted)) ?? 'inactive',
+    name: rule.prometheus?.name ?? rule.name,
+    query: ruleQuery(rule),
+    duration: rule.forMs / 1000,
+    keepFiringFor: recoveryMs(rule) / 1000,
+    labels: rule.prometheus?.labels ?? {},
+    annotations: rule.prometheus?.annotations ?? annotationsOf(rule.message, rule.why),
+    alerts: active,
+    ...healthOf(runs.get(rule.name)),
+    type: 'alerting',
+  };
+}
+
+function listedRules({ alerts, recordingRules }: RuleSources): Listed[] {
+  const active = new Map<string, ActiveAlert[]>();
+  for (const alert of alerts.list().alerts) cached(active, alert.rule, () => []).push(alert);
+  const rules = alerts
+    .rules()
+    .map(({ name, rule }) => parseStoredRule(name, rule))
+    .filter(({ off }) => !off);
+  const usualMs = defaultIntervalMs(rules.filter(({ prometheus }) => prometheus !== null).length);
+  const alerting = rules.map((rule) => ({
+    prometheus: rule.prometheus,
+    otherwise: { file: 'alert rules', group: 'alerts' },
+    everyMs: rule.prometheus === null ? limits.alerts.everyMs : rule.prometheus.intervalMs || usualMs,
+    shape: alertingRule(rule, active.get(rule.name) ?? [], alerts.runs),
+  }));
+  const recording = recordingRules.all().map(({ name, promql, labels, everyMs, prometheus }) => ({
+    ...{ prometheus, everyMs, otherwise: { file: 'recording rules', group: `every ${durationText(everyMs)}` } },
+    shape: {
+      name: prometheus?.name ?? name,
+      query: promql,
+      labels,
+      ...healthOf(recordingRules.runs.get(name)),
+      type: 'recording',
+    },
+  }));
+  return [...alerting, ...recording];
+}
+
+export function createPrometheusRules(sources: () => RuleSources): PrometheusRules {
   function groups() {
-    const { alerts, recordingRules } = sources();
-    const active = alerts.list().alerts;
-    const { everyMs } = limits.alerts;
-    const recorded = recordingRules.all();
-    const alerting = alerts.rules().map(({ name, rule }) => parseStoredRule(name, rule));
-    return [
-      {
-        name: 'alerts',
-        file: 'alert rules',
-        interval: everyMs / 1000,
-        limit: 0,
-        rules: alerting.filter(({ off }) => !off).map((rule) => alertingRule(rule, active, alerts.runs)),
-      },
-      ...[...new Set(recorded.map((rule) => rule.everyMs))].map((every) => ({
-        name: `every ${durationText(every)}`,
-        file: 'recording rules',
-        interval: every / 1000,
-        limit: 0,
-        rules: recorded
-          .filter((rule) => rule.everyMs === every)
-          .map(({ name, promql, labels }) => {
-            const health = healthOf(recordingRules.runs.get(name));
-            return { name, query: promql, labels, ...health, type: 'recording' };
-          }),
-      })),
-    ].map((group) => ({
-      ...group,
-      evaluationTime: group.rules.reduce((sum, rule) => sum + rule.evaluationTime, 0),
-      lastEvaluation: group.rules.reduce(
-        (last, rule) => (rule.lastEvaluation > last ? rule.lastEvaluation : last),
-        NEVER,
-      ),
-    }));
+    const byKey = new Map<string, { readonly first: Listed; readonly all: Listed[] }>();
+    for (const rule of listedRules(sources()))
+      cached(byKey, groupKey(rule.prometheus ?? rule.otherwise), () => ({ first: rule, all: [] })).all.push(rule);
+    return [...byKey.values()].map(({ first, all }) => {
+      const { file, group } = first.prometheus ?? first.otherwise;
+      const rules = all
+        .sort((a, b) => (a.prometheus?.place ?? 0) - (b.prometheus?.place ?? 0))
+        .map(({ shape }) => shape);
+      return {
+        ...{ name: group, file, interval: first.everyMs / 1000, limit: first.prometheus?.limit ?? 0, rules },
+        evaluationTime: rules.reduce((sum, rule) => sum + rule.evaluationTime, 0),
+        lastEvaluation: rules.reduce((last, rule) => (rule.lastEvaluation > last ? rule.lastEvaluation : last), NEVER),
+      };
+    });
   }
 
   return {
@@ -129,13 +150,13 @@ function healthOf(run: RuleRun | undefined) {
   };
 }
 
-function alertShape({ rule, hostId, labels, text, why, state, beganMs, value }: ActiveAlert) {
+function alertShape({ rule, hostId, labels, annotations, text, why, state, beganMs, value }: ActiveAlert) {
   return {
     labels: alertLabels({ rule, subject: hostId, labels }),
-    annotations: annotationsOf(text, why),
+    annotations: isFromPrometheus({ labels }) ? annotations : annotationsOf(text, why),
     state: STATES[state],
     activeAt: new Date(beganMs).toISOString(),
-    value: value.toExponential().replace(/([+-])(\d)$/, '$10$2'),
+    value: Number.isFinite(value) ? value.toExponential().replace(/([+-])(\d)$/, '$10$2') : numberText(value),
   };
 }
 

@@ -4,22 +4,34 @@
 //
 // The samples have the time at which the query was due. So a new leader that evaluates a rule again adds no second sample for that interval.
 // A series that leaves the result gets a stale marker. A new leader does not know the last result, so such a series then ends after five minutes.
+//
+// The rules of a group of Prometheus run in their order, so that each sees the results of those before it. Only a few groups run at a time,
+// and one that is still running skips its turn.
+import { groupKey } from '../../core/alerts/prometheus-fields.ts';
+import { notVector } from '../../core/alerts/rule.ts';
+import { cached } from '../../core/cached.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
+import { needsNewFormats } from '../../core/control/features.ts';
+import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import { parseRecordingRule, parseStoredRecordingRule, type RecordingRule } from '../../core/promql/recording-rule.ts';
+import {
+  parseRecordingRule,
+  parseStoredRecordingRule,
+  type RecordingRule,
+  recordingJson,
+} from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
-import { durationText } from '../../core/units.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
-import { mapped, type Work } from '../../core/work.ts';
+import { each, mapped, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
 import type { Route } from '../api/http-route.ts';
@@ -40,7 +52,7 @@ export interface RecordingRules {
 }
 
 export interface RecordingRulesPorts extends StoredDocumentsPorts {
-  readonly state: Pick<ControlState, 'documents'>;
+  readonly state: Pick<ControlState, 'documents' | 'features'>;
   /** True on the broker that evaluates the rules. */
   readonly isLeading: () => boolean;
   readonly promql: Pick<Promql, 'query'>;
@@ -61,6 +73,10 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   const lastResults = new Map<string, readonly ReportedSeries[]>();
   const runner = createRuleRunner({ ...ports, kind: 'recording rule' });
 
+  const enqueue = createQueryQueue({ atOnce: limits.alerts.prometheus.atOnce, waitingMax: Number.POSITIVE_INFINITY });
+  const runningGroups = new Set<string>();
+  let isStopped = false;
+
   const evaluate = (rule: RecordingRule, at: Millis): Promise<void> =>
     runner.run(rule.name, at, async () => {
       const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE);
@@ -70,7 +86,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
         throw unavailable(`the result is not stored, because data is missing: ${missing.message}`);
       const series = await runWork(seriesOf(rule, value, at), clock);
       const markers = await runWork(markersFor(lastResults.get(rule.name) ?? [], series, at), clock);
-      const { reason } = await samples.storeComputed(series.concat(markers));
+      const { reason } =
+        series.length + markers.length === 0 ? { reason: '' } : await samples.storeComputed(series.concat(markers));
       lastResults.set(rule.name, series);
       if (reason !== '') throw new VedetteError('INVALID_ARGUMENT', reason);
     });
@@ -89,21 +106,42 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
         .then((markers) => samples.storeComputed(markers))
         .catch(() => {});
     }
-    for (const rule of rules().values()) {
-      const due = Math.floor(clock.now() / rule.everyMs) * rule.everyMs;
-      const lastMs = evaluatedAt.get(rule.name) ?? 0;
-      if (lastMs >= due && !isAheadOf(lastMs, clock.now())) continue;
-      evaluatedAt.set(rule.name, due);
-      void evaluate(rule, due);
+    for (const [key, group] of dueGroups()) {
+      runningGroups.add(key);
+      void enqueue(() => evaluateGroup(group)).finally(() => runningGroups.delete(key));
     }
   });
+
+  const dueAt = ({ everyMs }: RecordingRule, now: Millis): Millis => Math.floor(now / everyMs) * everyMs;
+
+  function dueGroups(): Map<string, RecordingRule[]> {
+    const groups = new Map<string, RecordingRule[]>();
+    for (const rule of rules().values()) {
+      const lastMs = evaluatedAt.get(rule.name) ?? 0;
+      if (lastMs >= dueAt(rule, clock.now()) && !isAheadOf(lastMs, clock.now())) continue;
+      const key = rule.prometheus === null ? rule.name : groupKey(rule.prometheus);
+      if (!runningGroups.has(key)) cached(groups, key, () => []).push(rule);
+    }
+    return groups;
+  }
+
+  async function evaluateGroup(group: readonly RecordingRule[]): Promise<void> {
+    const now = clock.now();
+    for (const rule of group.toSorted((a, b) => (a.prometheus?.place ?? 0) - (b.prometheus?.place ?? 0))) {
+      if (isStopped || !isLeading() || !rules().has(rule.name)) continue;
+      evaluatedAt.set(rule.name, dueAt(rule, now));
+      await evaluate(rule, dueAt(rule, now) - (rule.prometheus?.queryOffsetMs ?? 0));
+    }
+  }
 
   return {
     all: () => [...rules().values()],
     runs: runner.runs,
     async put(name, body) {
       const rule = parseRecordingRule(name, body);
-      await documents.put('recording rule', name, ruleJson(rule));
+      if (rule.prometheus !== null && !ports.state.features.has('alerts'))
+        throw needsNewFormats('prometheus', 'a rule of Prometheus');
+      await documents.put('recording rule', name, recordingJson(rule));
       const at = clock.now();
       const warnings = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE).then(
         () => [],
@@ -112,23 +150,36 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       return { ...rule, warnings };
     },
     remove: (name) => documents.remove('recording rule', name),
-    stop: () => pollTimer.cancel(),
+    stop() {
+      isStopped = true;
+      pollTimer.cancel();
+    },
   };
 }
 
-function* seriesOf({ name, labels: added }: RecordingRule, value: QueryValue, at: Millis): Work<ReportedSeries[]> {
-  const found: readonly { readonly labels: Labels; readonly sample: number | undefined }[] =
-    value.type === 'vector'
-      ? value.series.map(({ labels, values }) => ({ labels, sample: values[0] }))
-      : value.type === 'scalar'
-        ? [{ labels: {}, sample: value.values[0] }]
-        : [];
-  const reported = yield* mapped(found, 1_000, ({ labels, sample = Number.NaN }) => {
-    if (Number.isNaN(sample)) return [];
-    const { host, series } = fromPromqlLabels({ ...labels, ...added, __name__: name });
-    return [{ host: hostIdFrom(host), definition: series, times: [at], values: [sample] }];
+const keyOf = ({ host, definition }: ReportedSeries): string => `${host} ${seriesKey(definition)}`;
+
+function* seriesOf(
+  { name, labels: added, prometheus }: RecordingRule,
+  value: QueryValue,
+  at: Millis,
+): Work<ReportedSeries[]> {
+  if (value.type !== 'vector' && value.type !== 'scalar') throw invalidArgument('promql', notVector(value.type));
+  const found: readonly { readonly labels: Labels; readonly values: Float64Array }[] =
+    value.type === 'vector' ? value.series : [{ labels: {}, values: value.values }];
+  const limit = prometheus?.limit ?? 0;
+  if (limit > 0 && found.length > limit)
+    throw invalidArgument('limit', `exceeded limit of ${limit} with ${found.length} series`);
+  const reported = new Map<string, ReportedSeries>();
+  yield* each(found, 1_200, ({ labels, values: [sample = Number.NaN] }) => {
+    if (Number.isNaN(sample) && prometheus === null) return;
+    const { host, series } = fromPromqlLabels({ ...labels, ...added, __name__: prometheus?.name ?? name });
+    const one = { host: hostIdFrom(host), definition: series, times: [at], values: [sample] };
+    if (reported.has(keyOf(one)))
+      throw invalidArgument('promql', 'vector contains metrics with the same labelset after applying rule labels');
+    reported.set(keyOf(one), one);
   });
-  return reported.flat();
+  return [...reported.values()];
 }
 
 /** Stale markers for the series that were in the last result, and are not in this one. */
@@ -137,7 +188,6 @@ function* markersFor(
   result: readonly ReportedSeries[],
   at: Millis,
 ): Work<ReportedSeries[]> {
-  const keyOf = ({ host, definition }: ReportedSeries) => `${host} ${seriesKey(definition)}`;
   const kept = new Set(yield* mapped(result, 200, keyOf));
   const markers = yield* mapped(last, 200, (one) =>
     kept.has(keyOf(one)) ? [] : [{ ...one, times: [at], values: [STALE] }],
@@ -145,14 +195,8 @@ function* markersFor(
   return markers.flat();
 }
 
-const ruleJson = ({ promql, everyMs, labels }: RecordingRule) => ({
-  promql,
-  every: durationText(everyMs),
-  ...(Object.keys(labels).length === 0 ? {} : { labels }),
-});
-
 export function recordingRoutes(rules: RecordingRules): Route[] {
-  const json = (rule: RecordingRule) => ({ name: rule.name, ...ruleJson(rule) });
+  const json = (rule: RecordingRule) => ({ name: rule.name, ...recordingJson(rule) });
   return [
     route('GET /api/v1/recording-rules', () => ({ rules: rules.all().map(json) })),
     route('GET /api/v1/recording-rules/{name}', ({ params }) => {

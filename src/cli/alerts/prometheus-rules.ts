@@ -1,4 +1,4 @@
-// Converts Prometheus's rule files to vedette's rules:
+// Converts the groups of Prometheus's rule files to rules of vedette:
 //
 //   groups:
 //     - name: hosts
@@ -6,128 +6,161 @@
 //         - { alert: HostDown, expr: up == 0, for: 5m, annotations: { summary: "{{ $labels.instance }} is down" } }
 //         - { record: "zone:load:avg", expr: avg by (zone) (load) }
 //
-// The labels of alert rules are dropped. So are the Go templates in their texts, apart from the value and the labels of the series.
-import { checkFields, checkPromql, parseRule } from '../../core/alerts/rule.ts';
+// Invariant: what `promtool check rules` accepts is no problem here. What cannot work gets a warning.
+import { checkFields, labelsOf, textOf } from '../../core/alerts/fields.ts';
+import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
+import { templateProblems } from '../../core/alerts/prometheus-templates.ts';
+import { checkPromql, parseStoredRule, type RuleJson, ruleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, renameField } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { isObject } from '../../core/is-object.ts';
 import { limits } from '../../core/limits.ts';
 import { promqlDuration } from '../../core/promql/literals.ts';
-import { parseRecordingRule } from '../../core/promql/recording-rule.ts';
+import { parseStoredRecordingRule, recordingJson } from '../../core/promql/recording-rule.ts';
 import { durationText } from '../../core/units.ts';
+import type { Path } from './yaml-documents.ts';
 
-export interface ConvertedRule {
-  /** The section of the HTTP API: `rules` for alerts, `recording` for recording rules. */
+/** A rule that has no name yet: names must be unique in the cluster (rule-names.ts). */
+export interface ImportedRule {
   readonly kind: 'rules' | 'recording';
-  readonly name: string;
-  readonly body: Readonly<Record<string, unknown>>;
-  /** The rule as it is in the file. */
-  readonly written: unknown;
-  /** Its position in the file, such as `groups 0 rules 2`. */
-  readonly path: readonly (string | number)[];
+  readonly body: RuleJson;
+  readonly prometheus: PrometheusFields;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+export interface Reporter {
+  /** Reports a VedetteError of `read` as a problem in the line of its field, and then returns undefined. */
+  attempt<T>(path: Path, name: string, read: () => T): T | undefined;
+  /** For what the brokers do not see. */
+  note(path: Path, name: string, text: string): void;
+  /** For what the brokers warn of, too. */
+  warn(path: Path, name: string, text: string): void;
+}
 
 const GROUP_FIELDS = ['name', 'interval', 'limit', 'query_offset', 'labels', 'rules'];
-const ALERT_FIELDS = ['alert', 'record', 'expr', 'for', 'keep_firing_for', 'labels', 'annotations'];
-const RECORD_FIELDS = ['record', 'expr', 'labels'];
-const UNSUPPORTED = ['limit', 'query_offset', 'keep_firing_for'];
+/** PrometheusRule allows this field of Thanos. */
+const FOREIGN_FIELD = 'partial_response_strategy';
+const RULE_FIELDS = ['alert', 'record', 'expr', 'for', 'keep_firing_for', 'labels', 'annotations'];
+const { recordEveryMinMs } = limits.promql;
 
-const fieldsOf = (value: unknown): Fields => (typeof value === 'object' && value !== null ? { ...value } : {});
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-const textOf = (value: unknown): string =>
-  typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? String(value) : '';
+export function itemsOf(json: RuleJson, field: string): readonly unknown[] {
+  const value = json[field] ?? [];
+  if (Array.isArray(value)) return value;
+  throw invalidArgument(field, `${field} must be a list: begin each of its items with "- "`);
+}
 
-export function fromPrometheus(groups: unknown): ConvertedRule[] {
-  const names = new Set<string>();
-  /** Prometheus allows several alerts with one name, such as one for each severity. */
-  function uniqueName(written: string, severity: string): string {
-    const base = written
-      .trim()
-      .replaceAll(/[^\w.-]+/g, '-')
-      .slice(0, 48);
-    if (base === '') return '';
-    const preferred = names.has(base) && severity !== '' ? `${base}-${severity}` : base;
-    let name = preferred;
-    for (let number = 2; names.has(name); number++) name = `${preferred}-${number}`;
-    names.add(name);
-    return name;
-  }
-  return listOf(groups).flatMap((group, at) => {
-    const { rules, interval, labels: shared } = fieldsOf(group);
-    return listOf(rules).map((rule, place): ConvertedRule => {
-      const { alert, record, expr, for: forDuration, labels, annotations } = fieldsOf(rule);
-      const path = ['groups', at, 'rules', place];
-      const promql = textOf(expr).trim();
-      if (record !== undefined) {
-        const everyMs = promqlDuration(textOf(interval));
-        const added = { ...fieldsOf(shared), ...fieldsOf(labels) };
-        const hasLabels = Object.keys(added).length > 0;
-        const every = everyMs === null ? textOf(interval) || '1m' : durationText(everyMs);
-        return {
-          kind: 'recording',
-          name: textOf(record),
-          body: { promql, every, ...(hasLabels ? { labels: added } : {}) },
-          written: rule,
-          path,
-        };
-      }
-      const { summary, message, description } = fieldsOf(annotations);
-      const texts = [summary, message, description].map(textOf).filter((text) => text !== '');
-      const plain = textOf(description)
-        .split('\n')
-        .filter((line) => !line.includes('{{'));
-      const why = plain.join(' ').trim();
-      const forMs = forDuration === undefined ? 0 : promqlDuration(textOf(forDuration));
-      const body = {
+function durationIn(json: RuleJson, field: string): Millis {
+  const text = textOf(json, field, '0');
+  const ms = text === '0' ? 0 : promqlDuration(text);
+  if (ms !== null && Number.isSafeInteger(ms)) return ms;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(text)}; it must be a duration such as 30s, 5m or 1h30m`);
+}
+
+/** A key without a value has the empty text. */
+function textsIn(json: RuleJson, field: string): Record<string, string> {
+  const value = json[field] ?? {};
+  return labelsOf(
+    isObject(value) ? Object.fromEntries(Object.entries(value).map(([name, text]) => [name, text ?? ''])) : value,
+    field,
+  );
+}
+
+function readGroup(written: unknown, file: string) {
+  const json = checkFields(
+    written,
+    isObject(written) && FOREIGN_FIELD in written ? [...GROUP_FIELDS, FOREIGN_FIELD] : GROUP_FIELDS,
+    'group',
+  );
+  const limit = Math.trunc(Number(textOf(json, 'limit', '0').replaceAll('_', '')));
+  if (!Number.isSafeInteger(limit))
+    throw invalidArgument('limit', `limit is ${JSON.stringify(json['limit'])}; it must be a whole number`);
+  const intervalMs = durationIn(json, 'interval');
+  const shared = {
+    ...{ file, group: textOf(json, 'name'), limit: Math.max(0, limit) },
+    ...{ interval: durationText(intervalMs), queryOffset: durationText(durationIn(json, 'query_offset')) },
+  };
+  return { shared, intervalMs, labels: textsIn(json, 'labels'), rules: itemsOf(json, 'rules') };
+}
+
+/** Prometheus 3 has renamed this function. The first alternative skips strings. */
+const OLD_FUNCTION = /("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|`[^`]*`|#.*)|(?<![\w:])holt_winters(?=\s*\()/g;
+
+function readRule(written: unknown, group: ReturnType<typeof readGroup>, place: number): ImportedRule {
+  const json = checkFields(written, RULE_FIELDS, 'rule');
+  const [alert, record] = [textOf(json, 'alert'), textOf(json, 'record')];
+  if (alert === '' && record === '') throw invalidArgument('alert', 'a rule needs a name: set "alert" or "record"');
+  if (alert !== '' && record !== '')
+    throw invalidArgument('record', 'a rule has either "alert" or "record"; begin the next rule with "- "');
+  const promql = textOf(json, 'expr')
+    .trim()
+    .replace(OLD_FUNCTION, (_, kept?: string) => kept ?? 'double_exponential_smoothing');
+  if (promql === '') throw invalidArgument('expr', 'expr is missing: for example up == 0');
+  const [labels, annotations] = [{ ...group.labels, ...textsIn(json, 'labels') }, textsIn(json, 'annotations')];
+  const [forMs, keepFiringMs] = [durationIn(json, 'for'), durationIn(json, 'keep_firing_for')];
+  const common = { name: alert || record, ...group.shared, place };
+  if (record === '') {
+    const { severity = '' } = labels;
+    const rule = parseStoredRule('rule', {
+      ...{
         promql,
-        for: forMs === null ? textOf(forDuration) : durationText(forMs),
-        message: messageOf(texts[0] ?? ''),
-        why: why === texts[0] ? '' : why.slice(0, limits.alerts.textMax),
-      };
-      const name = uniqueName(textOf(alert), textOf(fieldsOf(labels)['severity']));
-      return { kind: 'rules', name, body, written: rule, path };
+        for: durationText(forMs),
+        severity: severity.includes('{{') ? '' : severity.slice(0, limits.alerts.textMax),
+      },
+      prometheus: { ...common, keepFiringFor: durationText(keepFiringMs), labels, annotations },
     });
-  });
-}
-
-/** `{{ $labels.instance }}: {{ $labels.disk }} has {{ $value | humanize }}` → `{host}: {labels.disk} has {value}`. */
-function messageOf(template: string): string {
-  const parts = template.split(/\{\{(.*?)\}\}/s).map((part, at) => {
-    if (at % 2 === 0) return part.replaceAll(/[{}]/g, '');
-    if (/\$labels\.(?:instance|host|hostname|nodename)\b/.test(part)) return '{host}';
-    if (/\$value\b/.test(part)) return '{value}';
-    const label = /\$labels\.([A-Za-z_]\w*)/.exec(part)?.[1];
-    return label === undefined ? '' : `{labels.${label}}`;
-  });
-  const text = parts.join('').replaceAll(/\s+/g, ' ').trim();
-  return text.slice(0, limits.alerts.textMax).replace(/\{[^}]*$/, '');
-}
-
-/**
- * Returns the fields that have no effect here.
- * @throws VedetteError INVALID_ARGUMENT
- */
-export function checkGroup(written: unknown): string[] {
-  const fields = checkFields(written, GROUP_FIELDS, 'group');
-  return UNSUPPORTED.filter((field) => field in fields);
-}
-
-/**
- * Returns the fields that have no effect here.
- * @throws VedetteError INVALID_ARGUMENT naming a field of the file.
- */
-export function checkConverted({ kind, name, body, written }: ConvertedRule): string[] {
-  const isAlert = kind === 'rules';
-  const fields = checkFields(written, isAlert ? ALERT_FIELDS : RECORD_FIELDS, isAlert ? 'rule' : 'recording rule');
-  if (name === '') throw invalidArgument('alert', 'a rule needs a name: set "alert" or "record"');
-  const expr = textOf(fields['expr']).trim();
-  if (expr === '') throw invalidArgument('expr', 'expr is missing: for example up == 0');
-  try {
-    checkPromql(expr);
-    if (isAlert) parseRule(name, body);
-    else parseRecordingRule(name, body);
-  } catch (error) {
-    throw renameField(error, { promql: 'expr', message: 'annotations' });
+    const { name: _, ...body } = ruleJson(rule);
+    return { kind: 'rules', body, prometheus: rule.prometheus as PrometheusFields };
   }
-  return UNSUPPORTED.filter((field) => field in fields);
+  const [wrong] =
+    Object.entries({ for: forMs, keep_firing_for: keepFiringMs, annotations: Object.keys(annotations).length }).find(
+      ([, value]) => value > 0,
+    ) ?? [];
+  if (wrong !== undefined) throw invalidArgument(wrong, `a recording rule has no field "${wrong}"`);
+  const every = durationText(Math.max(recordEveryMinMs, group.intervalMs || 60_000));
+  const rule = parseStoredRecordingRule('rule', { promql, every, labels, prometheus: common });
+  return { kind: 'recording', body: recordingJson(rule), prometheus: rule.prometheus as PrometheusFields };
+}
+
+/** @param holder the object that has `groups`, at `base` in its document. @param file names the source in the stored rules. */
+export function fromPrometheus(
+  holder: RuleJson,
+  base: Path,
+  file: string,
+  { attempt, note, warn }: Reporter,
+): ImportedRule[] {
+  const imported: ImportedRule[] = [];
+  for (const [at, writtenGroup] of (attempt(base, 'groups', () => itemsOf(holder, 'groups')) ?? []).entries()) {
+    const groupPath = [...base, 'groups', at];
+    const group = writtenGroup === null ? undefined : attempt(groupPath, 'group', () => readGroup(writtenGroup, file));
+    if (group === undefined) continue;
+    if (group.intervalMs > 0 && group.intervalMs < recordEveryMinMs)
+      note(
+        [...groupPath, 'interval'],
+        'group',
+        `alert rules run at most every ${durationText(limits.alerts.everyMs)}, and recording rules every ${durationText(recordEveryMinMs)}`,
+      );
+    for (const [place, written] of group.rules.entries()) {
+      if (written === null) continue;
+      const path = [...groupPath, 'rules', place];
+      const name = [isObject(written) && written['alert'], isObject(written) && written['record']].find(
+        (text) => typeof text === 'string' && text !== '',
+      );
+      const shown = typeof name === 'string' ? name : 'rule';
+      attempt(path, shown, () => {
+        try {
+          const rule = readRule(written, group, place);
+          const problem = checkPromql(String(rule.body['promql']), true);
+          const { lengthMax } = limits.control.documents;
+          if (JSON.stringify(rule.body).length > lengthMax - 1_000)
+            throw invalidArgument('annotations', `the rule is too long: at most ${lengthMax - 1_000} characters`);
+          if (problem !== '') warn([...path, 'expr'], shown, `the rule cannot be evaluated: ${problem}`);
+          for (const { field, name: key, warning } of templateProblems(rule.prometheus))
+            warn([...path, field, key], shown, warning);
+          imported.push(rule);
+        } catch (error) {
+          throw renameField(error, { promql: 'expr', name: 'record' });
+        }
+      });
+    }
+  }
+  return imported;
 }

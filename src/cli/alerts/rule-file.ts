@@ -5,139 +5,141 @@
 //   receivers:
 //     ops: { url: https://hooks.slack.com/services/… }
 //
-// Rule files of Prometheus are read, too (prometheus-rules.ts).
-import { readFileSync } from 'node:fs';
-import { isMap, isPair, isSeq, LineCounter, parseDocument } from 'yaml';
+// A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), or a PrometheusRule or List of Kubernetes.
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { parseReceiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
-import { parseRule } from '../../core/alerts/rule.ts';
+import { checkName, parseRule, type RuleJson } from '../../core/alerts/rule.ts';
 import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
-import { checkConverted, checkGroup, fromPrometheus } from './prometheus-rules.ts';
+import { isObject } from '../../core/is-object.ts';
+import { parseRecordingRule } from '../../core/promql/recording-rule.ts';
+import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
+import { type Path, readDocuments, type YamlDocument } from './yaml-documents.ts';
 
-export interface RuleFile {
-  readonly rules: Readonly<Record<string, unknown>>;
-  readonly receivers: Readonly<Record<string, unknown>>;
-  /** Recording rules, which only files of Prometheus have. */
-  readonly recording: Readonly<Record<string, unknown>>;
+const SECTIONS = ['receivers', 'rules', 'recording'] as const;
+export type Section = (typeof SECTIONS)[number];
+
+/** The contents of one or more files. */
+export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
+  readonly imported: ImportedRule[];
+  /** The files and resources with groups of Prometheus, as the stored rules name them. */
+  readonly sources: Set<string>;
   /** `FILE:LINE: what is wrong`. */
-  readonly problems: readonly string[];
+  readonly problems: string[];
   /** Warnings that brokers would give, too. */
-  readonly warnings: readonly string[];
-  /** Warnings about fields of Prometheus that have no effect. Brokers do not see these fields. */
-  readonly ignored: readonly string[];
+  readonly warnings: string[];
+  /** Warnings about parts that brokers do not see. */
+  readonly ignored: string[];
 }
 
-const SECTIONS = ['rules', 'receivers'] as const;
 const MEASURED = { metrics: [...Object.keys(hostMetrics), ...BUILT_IN_METRICS] };
+const EXPECTED = 'a file has rules and receivers, the groups of a Prometheus rule file, or a PrometheusRule';
 
-export function readRuleFile(path: string): RuleFile {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    throw invalidArgument('words', describeError(error));
-  }
-  return parseRuleFile(text, path);
-}
+export const emptyRuleFile = (): RuleFile => ({
+  ...{ rules: new Map(), receivers: new Map(), recording: new Map(), imported: [], sources: new Set() },
+  ...{ problems: [], warnings: [], ignored: [] },
+});
 
-/** @param path the name of the file, used only in messages. */
-export function parseRuleFile(text: string, path: string): RuleFile {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, logLevel: 'error' });
-  // The first error usually causes the others.
-  const problems = document.errors
-    .slice(0, 1)
-    .map(({ pos, message }) => `${path}:${lines.linePos(pos[0]).line}: ${message}`);
-  const warnings: string[] = [];
-  let content: Record<string, unknown> | null = null;
-  try {
-    if (problems.length === 0) content = document.toJS() as typeof content;
-  } catch (error) {
-    // An alias that does not exist, or too many of them.
-    problems.push(`${path}: ${describeError(error)}`);
-  }
-  if (content !== null && (typeof content !== 'object' || Array.isArray(content))) {
-    problems.push(`${path}:1: a file has rules and receivers, or the groups of a Prometheus rule file`);
-    content = null;
-  }
-
-  /** The line of the deepest key or item on this path that exists. */
-  function lineOf(keys: readonly (string | number)[]): number {
-    let [node, offset]: [unknown, number] = [document.contents, 0];
-    for (const key of keys) {
-      const items: readonly unknown[] = isMap(node) || isSeq(node) ? node.items : [];
-      const item = isSeq(node) ? items[Number(key)] : items.find((pair) => isPair(pair) && String(pair.key) === key);
-      if (item === undefined) break;
-      const begin = (isPair(item) ? item.key : item) as { readonly range?: readonly number[] } | null;
-      offset = begin?.range?.[0] ?? offset;
-      node = isPair(item) ? item.value : item;
-    }
-    return lines.linePos(offset).line;
-  }
-
-  const sectionOf = (section: string) => (content?.[section] ?? {}) as Record<string, unknown>;
-
-  function check(section: string, name: string, written: unknown): void {
-    try {
-      if (section === 'receivers')
-        for (const warning of warningsAboutReceiver(parseReceiver(written)))
-          warnings.push(`${path}:${lineOf([section, name])}: ${name}: ${warning}`);
-      else {
-        const rule = parseRule(name, withBuiltIn(name, written));
-        const receivers = Object.keys(sectionOf('receivers'));
-        const unknown = receivers.length === 0 ? [] : receiverWarnings(rule, receivers, 'this file has no receiver');
-        for (const warning of [...ruleWarnings(rule, MEASURED), ...unknown])
-          warnings.push(`${path}:${lineOf([section, name])}: ${name}: ${warning}`);
-      }
-    } catch (error) {
-      if (!(error instanceof VedetteError)) throw error;
-      problems.push(`${path}:${lineOf([section, name, error.field ?? ''])}: ${name}: ${error.message}`);
-    }
-  }
-
-  if (content !== null && 'groups' in content) {
-    const groups: unknown = content['groups'];
-    const ignored: string[] = [];
-    function report(place: readonly (string | number)[], name: string, checkPart: () => readonly string[]): void {
+function reporterFor(file: RuleFile, shownPath: string, { lineOf }: YamlDocument): Reporter {
+  const add = (list: string[]) => (path: Path, name: string, text: string) =>
+    void list.push(`${shownPath}:${lineOf(path)}: ${name === '' ? '' : `${name}: `}${text}`);
+  return {
+    note: add(file.ignored),
+    warn: add(file.warnings),
+    attempt(path, name, read) {
       try {
-        for (const field of checkPart())
-          ignored.push(`${path}:${lineOf([...place, field])}: ${name}: ${field} is not supported, and has no effect`);
+        return read();
       } catch (error) {
         if (!(error instanceof VedetteError)) throw error;
-        problems.push(`${path}:${lineOf([...place, error.field ?? ''])}: ${name}: ${error.message}`);
+        return add(file.problems)([...path, error.field ?? ''], name, error.message);
       }
-    }
-    if (Array.isArray(groups))
-      for (const [at, group] of groups.entries()) report(['groups', at], 'group', () => checkGroup(group));
-    const converted = fromPrometheus(groups);
-    const recorded = new Set<string>();
-    for (const rule of converted)
-      report(rule.path, rule.name || 'rule', () => {
-        if (rule.kind === 'recording' && recorded.has(rule.name))
-          throw invalidArgument('record', 'another rule records this metric, too; join their queries with "or"');
-        if (rule.kind === 'recording') recorded.add(rule.name);
-        return checkConverted(rule);
-      });
-    const bodiesOf = (kind: string) =>
-      Object.fromEntries(converted.filter((rule) => rule.kind === kind).map(({ name, body }) => [name, body]));
-    return { rules: bodiesOf('rules'), recording: bodiesOf('recording'), receivers: {}, problems, warnings, ignored };
-  }
-
-  for (const section of Object.keys(content ?? {}))
-    if (!SECTIONS.some((known) => known === section))
-      problems.push(`${path}:${lineOf([section])}: ${section}: a file has rules and receivers`);
-  for (const section of SECTIONS)
-    for (const [name, written] of Object.entries(sectionOf(section))) check(section, name, written);
-  return {
-    rules: Object.fromEntries(
-      Object.entries(sectionOf('rules')).map(([name, rule]) => [name, withBuiltIn(name, rule)]),
-    ),
-    receivers: sectionOf('receivers'),
-    recording: {},
-    problems,
-    warnings,
-    ignored: [],
+    },
   };
+}
+
+/** Returns the warnings. @throws VedetteError */
+function checkEntry(file: RuleFile, section: Section, name: string, body: unknown): readonly string[] {
+  if (file[section].has(name))
+    throw invalidArgument('name', 'an earlier file or document has this name, too; rename one of them');
+  if (section === 'receivers') {
+    checkName(name);
+    return warningsAboutReceiver(parseReceiver(body));
+  }
+  if (section === 'recording') {
+    parseRecordingRule(name, body);
+    return [];
+  }
+  const rule = parseRule(name, body);
+  const receivers = [...file.receivers.keys()];
+  const unknown = receivers.length === 0 ? [] : receiverWarnings(rule, receivers, 'this file has no receiver');
+  return [...ruleWarnings(rule, MEASURED), ...unknown];
+}
+
+function addSections(file: RuleFile, content: RuleJson, { attempt, warn }: Reporter): void {
+  for (const section of SECTIONS) {
+    const entries = content[section] ?? {};
+    attempt([], section, () => {
+      if (isObject(entries) || (Array.isArray(entries) && entries.length === 0)) return;
+      throw invalidArgument(
+        section,
+        `it must have an entry for each name. The rules of Prometheus belong into "groups"`,
+      );
+    });
+    for (const [name, written] of isObject(entries) ? Object.entries(entries) : [])
+      attempt([section, name], name, () => {
+        const body = section === 'rules' ? withBuiltIn(name, written) : written;
+        for (const warning of checkEntry(file, section, name, body)) warn([section, name], name, warning);
+        file[section].set(name, body as RuleJson);
+      });
+  }
+}
+
+function addDocument(file: RuleFile, content: unknown, base: Path, source: string, reporter: Reporter): void {
+  const { attempt, note } = reporter;
+  function addGroups(holder: RuleJson, path: Path, name: string): void {
+    file.sources.add(name);
+    for (const rule of fromPrometheus(holder, path, name, reporter)) file.imported.push(rule);
+  }
+  if (content === null) return;
+  attempt(base, '', () => {
+    if (!isObject(content)) throw invalidArgument('', EXPECTED);
+    const { kind, metadata, spec } = content;
+    if (typeof kind !== 'string') {
+      const known: readonly string[] = [...SECTIONS, 'groups'];
+      // Grafana Mimir's files name a namespace.
+      const unknown = Object.keys(content).find(
+        (key) => !known.includes(key) && !(key === 'namespace' && 'groups' in content),
+      );
+      if (unknown !== undefined)
+        throw invalidArgument(unknown, `${unknown}: ${EXPECTED}${didYouMean(unknown, known, '')}`);
+      if ('groups' in content) addGroups(content, base, source);
+      return addSections(file, content, reporter);
+    }
+    if (kind.endsWith('List')) {
+      for (const [at, item] of itemsOf(content, 'items').entries())
+        addDocument(file, item, [...base, 'items', at], source, reporter);
+      return;
+    }
+    if (kind !== 'PrometheusRule') return note(base, kind, 'this document is skipped, because it is no PrometheusRule');
+    const { namespace, name } = isObject(metadata) ? metadata : {};
+    const resource = [namespace, name].filter((part) => typeof part === 'string').join('/');
+    if (!isObject(spec) || Object.keys(spec).some((key) => key !== 'groups'))
+      throw invalidArgument('spec', 'the spec of a PrometheusRule has only "groups"');
+    addGroups(spec, [...base, 'spec'], `${source}#${resource}`);
+  });
+}
+
+/**
+ * Adds the contents of a file to `file`.
+ * @param path the name of the file in messages. @param source its name in the stored rules.
+ */
+export function parseRuleFile(text: string, path: string, file = emptyRuleFile(), source = path): RuleFile {
+  const documents = readDocuments(text);
+  if (!Array.isArray(documents)) file.problems.push(`${path}:${documents.line}: ${documents.message}`);
+  else
+    for (const document of documents)
+      addDocument(file, document.content, [], source, reporterFor(file, path, document));
+  return file;
 }

@@ -96,8 +96,12 @@ export const alertKey = ({ rule, subject }: Pick<Alert, 'rule' | 'subject'>): st
 /** What the `hosts` of a silence match, and what the API calls the host of an alert. */
 export const hostOrSubject = ({ host, subject }: Pick<Alert, 'host' | 'subject'>): string => host || subject;
 
+/** Only the alerts of Prometheus's rules have the label `alertname` (describe.ts). */
+export const isFromPrometheus = ({ labels }: Pick<Alert, 'labels'>): boolean => 'alertname' in labels;
+
 /** The labels by which Prometheus and Alertmanager know an alert. An alert about the cluster has no `instance`. */
 export function alertLabels({ rule, subject, labels }: Pick<Alert, 'rule' | 'subject' | 'labels'>): Alert['labels'] {
+  if (isFromPrometheus({ labels })) return labels;
   const own = Object.entries(labels).map(([name, value]) => [promqlLabel(name), value] as const);
   const implied = own.length > 0 || subject === 'cluster' ? {} : { instance: instanceName(subject) };
   return { ...Object.fromEntries(own), ...implied, alertname: rule };
@@ -126,14 +130,13 @@ export function createAlertLog(
   savedPast: readonly AgreedAlert[] = [],
 ): AlertLog {
   const active = new Map(savedActive.map((alert) => [alertKey(alert), alert]));
-  let past = savedPast;
+  let past = [...savedPast];
 
   function end(alert: AgreedAlert, index: LogIndex, at: Millis, value: number): void {
     active.delete(alertKey(alert));
     // Those who knew of the alert before a further series failed get its end, too.
     const notified = [...new Set([...alert.notified, ...alert.deliveries.map(({ receiver }) => receiver)])];
-    if (alert.firedMs > 0)
-      past = [...past, { ...alert, value, notified, state: 'ended' as const, sinceMs: at, endedIndex: index }];
+    if (alert.firedMs > 0) past.push({ ...alert, value, notified, state: 'ended', sinceMs: at, endedIndex: index });
   }
 
   /** Removes old alerts, unless a receiver still has to be notified of the end. */
@@ -175,6 +178,8 @@ export function createAlertLog(
       return past;
     },
     change(index, alerts, hasNewFormats = false) {
+      // Readers may hold the old list.
+      past = [...past];
       for (const alert of alerts) changeOne(index, alert, hasNewFormats);
       trimPast();
     },

@@ -1,10 +1,14 @@
 // Says what an alert is about, in the fields that are recorded and sent.
 import { instanceName } from '../instances.ts';
+import { limits } from '../limits.ts';
 import { VERBATIM } from '../names.ts';
+import { shownName } from '../own-hosts.ts';
 import type { Alert } from './alert-log.ts';
 import { type Finding, hostOf, type SeriesValue } from './findings.ts';
+import { nameAt } from './notification.ts';
+import { isSetByRule, TEMPLATE_ERROR } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
-import { alertText } from './text.ts';
+import { alertText, cutText, inParentheses } from './text.ts';
 
 export type Description = Pick<Alert, 'host' | 'text' | 'labels' | 'annotations' | 'severity'>;
 
@@ -13,6 +17,11 @@ export function describe(rule: Rule, finding: Finding, failing: readonly SeriesV
   const [first, ...others] = failing;
   const [worst] = finding.series;
   const host = hostOf(rule, finding.owner);
+  if (rule.prometheus !== null && worst !== undefined) {
+    const { labels, annotations = {} } = worst;
+    const severity = labels['severity'] ?? rule.severity;
+    return { host, text: prometheusText(rule, finding.owner, worst), labels, annotations, severity };
+  }
   // A sum can be beyond the threshold while none of its series is. Then the text names one only if the message asks for it.
   const shown = first ?? (/\{(?:labels|related)\./.test(rule.message) ? worst : undefined);
   const value = first === undefined || first === worst ? finding.value : first.value;
@@ -20,9 +29,28 @@ export function describe(rule: Rule, finding: Finding, failing: readonly SeriesV
   return { host, text, labels: labelsOf(rule, host, worst), annotations: {}, severity: rule.severity };
 }
 
+/** The summary, with the host and the labels that it does not name: `db-7: An array has lost a disk. (device=md0)`. */
+function prometheusText(rule: Rule, owner: string, { labels: all, annotations = {}, value }: SeriesValue): string {
+  const labels = Object.entries(all).filter(([name]) => !isSetByRule(rule, name));
+  const written = [annotations['summary'], annotations['message'], annotations['description']]
+    .map((text = '') => text.replaceAll(/\s+/g, ' ').trim())
+    .find((text) => text !== '' && !text.startsWith(TEMPLATE_ERROR));
+  if (written === undefined || rule.message !== '')
+    return alertText(rule, owner, value, { labels: Object.fromEntries(labels) });
+  const summary = cutText(written, limits.alerts.textMax);
+  const host = shownName(hostOf(rule, owner));
+  const unnamed = labels.filter(([name, text]) => name !== 'instance' && nameAt(summary, text) < 0);
+  const details = inParentheses(unnamed.map(([name, text]) => `${name}=${text}`).join(', '));
+  return `${host === '' || nameAt(summary, host) >= 0 ? '' : `${host}: `}${summary}${details}`;
+}
+
 function labelsOf(rule: Rule, host: string, series: SeriesValue | undefined): Alert['labels'] {
-  if (series === undefined) return {};
-  if (rule.promql !== '') return series.labels;
-  const { [VERBATIM]: _, ...labels } = series.labels;
-  return rule.each === 'host' || series.key === '' ? {} : { ...labels, instance: instanceName(host) };
+  if (series === undefined || (rule.promql === '' && (rule.each === 'host' || series.key === ''))) return {};
+  // The label `alertname` marks the alerts of Prometheus's rules.
+  const { [VERBATIM]: _, alertname, ...labels } = series.labels;
+  return {
+    ...labels,
+    ...(alertname !== undefined && { exported_alertname: alertname }),
+    ...(rule.promql === '' && { instance: instanceName(host) }),
+  };
 }

@@ -10,6 +10,7 @@ import { hash32 } from '../hash.ts';
 import { seriesKey } from '../names.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
+import { cutText } from './text.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -20,6 +21,8 @@ export interface SeriesValue {
   readonly value: number;
   /** The values of the rule's `related`, by name. */
   readonly related?: Readonly<Record<string, number>>;
+  /** Only the rules of Prometheus have them. Then `labels` include those of the rule. */
+  readonly annotations?: Labels;
 }
 
 export interface Finding {
@@ -34,12 +37,12 @@ export interface Finding {
 /** A key is part of an alert's id, so a longer one is cut, and gets a hash. */
 const KEY_LENGTH_MAX = 300;
 
-/** `{device=sda1}`; '' for a series without labels. */
-export function keyOf(labels: Labels): string {
-  const key = seriesKey({ metric: '', labels });
-  if (key.length <= KEY_LENGTH_MAX) return key;
-  return `${key.slice(0, KEY_LENGTH_MAX).replace(/\p{Surrogate}$/u, '')}…${hash32(key).toString(16)}}`;
+export function shortKey(key: string): string {
+  return key.length <= KEY_LENGTH_MAX ? key : `${cutText(key, KEY_LENGTH_MAX)}#=${hash32(key).toString(16)}`;
 }
+
+/** `{device=sda1}`; '' for a series without labels. */
+export const keyOf = (labels: Labels): string => shortKey(seriesKey({ metric: '', labels }));
 
 /** The short form of a key in `Alert.series`. Stored data depends on it. */
 export const markOf = ({ key }: Pick<SeriesValue, 'key'>): string => (key === '' ? '' : hash32(key).toString(36));

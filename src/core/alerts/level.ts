@@ -5,6 +5,8 @@ import type { Rule } from './rule.ts';
 type Level = 'breached' | 'near' | 'normal';
 
 export function levelOf({ when, threshold, recover }: Rule, value: number): Level {
+  // Without a threshold, whatever a query returns is an alert, even NaN.
+  if (!Number.isFinite(threshold)) return 'breached';
   const isBeyond = (limit: number) => (when === 'above' ? value > limit : value < limit);
   if (isBeyond(threshold)) return 'breached';
   return isBeyond(recover) ? 'near' : 'normal';

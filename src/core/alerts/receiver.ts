@@ -11,7 +11,7 @@
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
-import { checkFields, textOf } from './rule.ts';
+import { checkFields, textOf } from './fields.ts';
 
 export const RECEIVER_KINDS = [
   'webhook',

@@ -7,7 +7,8 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText } from '../units.ts';
-import { checkFields, labelsOf, listOf, type RuleJson } from './rule.ts';
+import { checkFields, labelsOf, listOf } from './fields.ts';
+import { type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
 
 /** An alert must fit every field, and one item of each list. */

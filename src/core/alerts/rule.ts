@@ -5,15 +5,16 @@
 //
 //   { "promql": "sum by (instance) (rate(http_errors_total[5m]))", "threshold": 5 }
 //   { "promql": "up == 0", "for": "5m" }                 as in Prometheus: an alert for whatever the query returns
-import { didYouMean } from '../did-you-mean.ts';
-import { invalidArgument, renameField } from '../errors.ts';
+import { invalidArgument, renameField, VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { matchSeries } from '../names.ts';
 import { typeOf } from '../promql/check.ts';
 import { parsePromql } from '../promql/parse.ts';
-import { durationOf, durationText, sizeOf } from '../units.ts';
+import { durationText, sizeOf } from '../units.ts';
+import { checkFields, labelsOf, listOf, spanOf, textOf } from './fields.ts';
+import { type PrometheusFields, parsePrometheusFields, prometheusJson } from './prometheus-fields.ts';
 import { checkTemplate } from './text.ts';
 
 export interface Rule {
@@ -53,6 +54,8 @@ export interface Rule {
   readonly to: readonly string[];
   /** The rule is kept, but not evaluated. */
   readonly off: boolean;
+  /** Null unless the rule comes from a rule file of Prometheus. Then its alerts begin, read and end as they do there. */
+  readonly prometheus: PrometheusFields | null;
 }
 
 /** The threshold of a query without one: every value is above it. */
@@ -86,10 +89,12 @@ const FIELDS = [
   'severity',
   'to',
   'off',
+  'prometheus',
 ] as const;
 type Field = (typeof FIELDS)[number];
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+const RULE_NAME = /^[\p{L}\p{N}_:][\p{L}\p{N}\p{M}._:-]{0,199}$/u;
 /** Without `recover`, an alert ends when the value is this far below (or above) the threshold, as a share of the threshold. */
 const RECOVER_SHARE = 0.1;
 
@@ -102,10 +107,22 @@ export function checkName(name: string, field = 'name'): string {
   );
 }
 
+/** True if release 0.1.0 accepts this name for a rule. */
+export const isFormerName = (name: string): boolean => NAME.test(name);
+
+/** A rule may have a name in any script. @throws VedetteError INVALID_ARGUMENT naming `name`. */
+export function checkRuleName(name: string): void {
+  if (RULE_NAME.test(name)) return;
+  throw invalidArgument(
+    'name',
+    `name ${JSON.stringify(name)} must have 1 to 200 letters, digits, dots, colons, dashes or underscores, and not begin with a dot or dash`,
+  );
+}
+
 /** @throws VedetteError INVALID_ARGUMENT naming the field and what would be right. */
 export function parseRule(name: string, written: unknown): Rule {
   const rule = parseStoredRule(name, written);
-  if (rule.promql !== '') checkPromql(rule.promql);
+  if (rule.promql !== '') checkPromql(rule.promql, rule.prometheus !== null);
   return rule;
 }
 
@@ -114,7 +131,7 @@ export function parseRule(name: string, written: unknown): Rule {
  * the query is refused, its evaluation says so.
  */
 export function parseStoredRule(name: string, written: unknown): Rule {
-  checkName(name);
+  checkRuleName(name);
   const json = checkFields(written, FIELDS, 'rule');
   const promql = textOf(json, 'promql');
   if (promql !== '' && ![undefined, PROMQL_METRIC].some((metric) => metric === json['metric']))
@@ -151,7 +168,9 @@ export function parseStoredRule(name: string, written: unknown): Rule {
   const related = relatedOf(json['related']);
   checkTemplate(message, 'message', Object.keys(related));
   const together = switchOf(json, 'together');
-  const each = textOf(json, 'each', 'host');
+  const prometheus = parsePrometheusFields(json['prometheus'], 'alert');
+  if (prometheus !== null && promql === '') throw invalidArgument('promql', 'a rule with prometheus needs promql');
+  const each = prometheus === null ? textOf(json, 'each', 'host') : 'series';
   if (each !== 'host' && each !== 'series')
     throw invalidArgument('each', `each is ${JSON.stringify(each)}; it must be host or series`);
   if (each === 'series' && together && promql === '')
@@ -184,29 +203,45 @@ export function parseStoredRule(name: string, written: unknown): Rule {
     severity: shortTextOf(json, 'severity').trim() || DEFAULT_SEVERITY,
     to: listOf(json, 'to'),
     off: switchOf(json, 'off'),
+    prometheus,
   };
 }
 
-/** @throws VedetteError INVALID_ARGUMENT naming `promql`. */
-export function checkPromql(text: string): void {
+/**
+ * @param isLenient true to accept what Prometheus loads, even if it cannot be evaluated.
+ * @returns why such a query cannot be evaluated; '' if it can.
+ * @throws VedetteError naming `promql`.
+ */
+export function checkPromql(text: string, isLenient: boolean): string {
+  let problem: string;
   try {
     const type = typeOf(parsePromql(text));
-    if (type !== 'vector' && type !== 'scalar')
-      throw invalidArgument('promql', `the query gives a ${type}; a rule needs one value for each series`);
+    if (type === 'vector' || type === 'scalar') return '';
+    problem = notVector(type);
   } catch (error) {
+    if (isLenient && error instanceof VedetteError && error.code === 'UNIMPLEMENTED') return error.message;
     throw renameField(error, { query: 'promql' });
   }
+  if (isLenient) return problem;
+  throw invalidArgument('promql', problem);
 }
+
+export const notVector = (type: string): string => `the query gives a ${type}; a rule needs one value for each series`;
+
+/** The time for which the condition must be over before an alert ends. */
+export const recoveryMs = (rule: Rule): Millis => rule.prometheus?.keepFiringMs ?? rule.forMs;
 
 /** True if the alerts of a rule are sent to this receiver. @param rule undefined if it was deleted. */
 export const isSentTo = (rule: Rule | undefined, receiver: string): boolean =>
   rule !== undefined && (rule.to.length === 0 || rule.to.includes(receiver));
 
 /** Returns the rule with all fields, in the form that `parseRule` reads. */
-export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, recover, each, related, ...rule }: Rule) {
+export function ruleJson(whole: Rule) {
+  const { windowMs, forMs, aheadMs, promql, when, threshold, recover, each, related, prometheus, ...rule } = whole;
   return {
     ...rule,
-    ...(each === 'host' ? {} : { each }),
+    ...(each === 'host' || prometheus !== null ? {} : { each }),
+    ...(prometheus === null ? {} : { prometheus: prometheusJson(prometheus) }),
     ...(Object.keys(related).length === 0 ? {} : { related }),
     ...(threshold === THRESHOLD_NONE ? {} : { when, threshold, recover }),
     ...(promql === '' ? {} : { promql }),
@@ -214,23 +249,6 @@ export function ruleJson({ windowMs, forMs, aheadMs, promql, when, threshold, re
     for: durationText(forMs),
     ...(aheadMs === 0 ? {} : { ahead: durationText(aheadMs) }),
   };
-}
-
-/** @throws VedetteError INVALID_ARGUMENT naming an unknown field and the nearest right one. */
-export function checkFields(written: unknown, known: readonly string[], what: string): RuleJson {
-  if (!isObject(written)) throw invalidArgument('body', `a ${what} is an object with the fields ${known.join(', ')}`);
-  for (const field of Object.keys(written)) {
-    if (known.includes(field)) continue;
-    throw invalidArgument(field, `a ${what} has no field ${JSON.stringify(field)}${didYouMean(field, known)}`);
-  }
-  return written;
-}
-
-export function textOf(json: RuleJson, field: string, preset = ''): string {
-  const value = json[field] ?? preset;
-  if (typeof value !== 'string')
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a string`);
-  return value;
 }
 
 function switchOf(json: RuleJson, field: Field): boolean {
@@ -247,16 +265,6 @@ function shortTextOf(json: RuleJson, field: Field): string {
   throw invalidArgument(field, `${field} has ${text.length} characters; at most ${textMax} are allowed`);
 }
 
-/** A list of strings. A single string is accepted, too. */
-export function listOf(json: RuleJson, field: string): string[] {
-  const value = json[field] ?? [];
-  const list: unknown[] = Array.isArray(value) ? value : [value];
-  return list.map((item) => {
-    if (typeof item === 'string' && item !== '') return item;
-    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a list of names`);
-  });
-}
-
 function numberOf(json: RuleJson, field: Field): number {
   const value = json[field];
   const share = typeof value === 'string' ? /^(-?\d+(?:\.\d+)?)\s*%$/.exec(value.trim()) : null;
@@ -267,15 +275,6 @@ function numberOf(json: RuleJson, field: Field): number {
     field,
     `${field} is ${JSON.stringify(value)}; it must be a number, a share such as "90 %", or a size such as "4 GiB"`,
   );
-}
-
-function spanOf(json: RuleJson, field: Field, preset: Millis): Millis {
-  const value = json[field];
-  if (value === undefined || value === null) return preset;
-  // A plain number has no unit, so only 0 is accepted.
-  const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
-  if (ms !== null) return ms;
-  throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a duration such as 30s, 2m or 6h`);
 }
 
 function relatedOf(value: unknown): Record<string, string> {
@@ -291,16 +290,4 @@ function relatedOf(value: unknown): Record<string, string> {
   const related = labelsOf(value);
   matchSeries(Object.values(related), 'related');
   return related;
-}
-
-export function labelsOf(value: unknown): Record<string, string> {
-  if (value === undefined) return {};
-  if (!isObject(value))
-    throw invalidArgument('labels', `labels is ${JSON.stringify(value)}; it must be an object such as {"role": "web"}`);
-  return Object.fromEntries(
-    Object.entries(value).map(([name, text]: [string, unknown]) => {
-      if (['string', 'number', 'boolean'].includes(typeof text)) return [name, String(text)];
-      throw invalidArgument('labels', `the label ${name} is ${JSON.stringify(text)}; it must be a string`);
-    }),
-  );
 }

@@ -5,7 +5,8 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText, parseDate } from '../units.ts';
-import { checkFields, labelsOf, listOf, type RuleJson, textOf } from './rule.ts';
+import { checkFields, labelsOf, listOf, textOf } from './fields.ts';
+import { type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
 

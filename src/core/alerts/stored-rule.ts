@@ -1,7 +1,7 @@
 // The form in which an alert rule is stored. Release 0.1.0 ignores a rule that has a field or a placeholder that it does not know.
 import { needsNewFormats } from '../control/features.ts';
 import { builtInRules } from './built-in.ts';
-import { DEFAULT_SEVERITY, type Rule, type RuleJson, ruleJson } from './rule.ts';
+import { DEFAULT_SEVERITY, isFormerName, type Rule, type RuleJson, ruleJson } from './rule.ts';
 
 const NEW_FIELDS = ['severity', 'each', 'related'];
 const NEW_PLACEHOLDER = /\{(?:related\.|labels\.\w*[^\w}])/;
@@ -19,6 +19,8 @@ function withoutDefaults(rule: Rule): RuleJson {
 export function storedRule(rule: Rule, hasNewFormats: boolean): RuleJson {
   const json = withoutDefaults(rule);
   if (hasNewFormats) return json;
+  if (rule.prometheus !== null) throw needsNewFormats('prometheus', 'a rule of Prometheus');
+  if (!isFormerName(rule.name)) throw needsNewFormats('name', `the name ${JSON.stringify(rule.name)}`);
   const builtIn = builtInRules.get(rule.name);
   const inherited = builtIn === undefined ? {} : withoutDefaults(builtIn);
   const isNew = (field: string) =>

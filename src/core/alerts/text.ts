@@ -61,7 +61,7 @@ export function alertText(
 ): string {
   const { promql, metric, message, threshold, when, aheadMs, forMs, name } = rule;
   const [base = ''] = metric.split('{');
-  const title = promql === '' ? (TITLES[base] ?? metric) : name;
+  const title = promql === '' ? (TITLES[base] ?? metric) : (rule.prometheus?.name ?? name);
   const [verb, time] = aheadMs === 0 ? ['is', ''] : ['will be', ` in ${durationText(aheadMs)}`];
   const defaultMessage = !Number.isFinite(threshold)
     ? `${title} of {host}: {value}`
@@ -103,15 +103,15 @@ export function endText(rule: Rule, { subject, host, value, text, labels }: Agre
     return rule.promql === '' ? `${text} (it is no longer watched)` : text;
   // The text cannot be made again from what is recorded.
   const lacksLabels = Object.keys(labels).length === 0 && rule.message.includes('{labels.');
-  if (lacksLabels || /\{(?:reason\}|related\.)/.test(rule.message)) return text;
+  if (lacksLabels || rule.prometheus !== null || /\{(?:reason\}|related\.)/.test(rule.message)) return text;
   return alertText(rule, host || subject, value, { labels });
 }
 
+export const cutText = (text: string, lengthMax: number): string =>
+  text.length <= lengthMax ? text : `${text.slice(0, lengthMax).replace(/\p{Surrogate}$/u, '')}…`;
+
 /** ` (text)`, cut to a readable length; '' for ''. */
-function inParentheses(text: string): string {
-  if (text.length <= LABELS_LENGTH_MAX) return text === '' ? '' : ` (${text})`;
-  return ` (${text.slice(0, LABELS_LENGTH_MAX).replace(/\p{Surrogate}$/u, '')}…)`;
-}
+export const inParentheses = (text: string): string => (text === '' ? '' : ` (${cutText(text, LABELS_LENGTH_MAX)})`);
 
 /**
  * The labels that neither `host` nor the rule's selector names: `device=sda1, job=node`. A dotted name is shortened to its last part.

@@ -4,6 +4,7 @@ import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
 import { matchHosts } from '../own-hosts.ts';
+import { templateProblems } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
 import type { Silence } from './silence.ts';
 import { unitOf } from './text.ts';
@@ -46,7 +47,8 @@ export interface KnownNames {
 /** @param known null if nothing is known. */
 export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
   const { promql, metric, fn } = rule;
-  if (promql !== '') return unusedWarnings(rule);
+  const templates = rule.prometheus === null ? [] : templateProblems(rule.prometheus);
+  if (promql !== '') return [...unusedWarnings(rule), ...templates.map(({ warning }) => warning)];
   const warnings = [...unitWarnings(rule), ...reachWarnings(rule)];
   try {
     parseFunction(fn);

@@ -5,7 +5,7 @@ import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../units.ts';
-import { checkFields, listOf, textOf } from './rule.ts';
+import { checkFields, listOf, textOf } from './fields.ts';
 
 export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 type Day = (typeof DAYS)[number];

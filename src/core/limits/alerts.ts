@@ -22,14 +22,36 @@ export const alerts = {
   excusedMaxMs: 5 * 60 * 1000,
   /** The number of rules whose values are read at the same time. */
   readConcurrency: 10,
-  /** The maximum number of active alerts. No more are started then, and a warning is logged. */
-  activeMax: 10_000,
+  /** The maximum number of active alerts. No more are started then, and their rules report an error. */
+  activeMax: 30_000,
+  /** The rules of Prometheus. They may use only a part of `activeMax`, so that they cannot keep `host-offline` from firing. */
+  prometheus: {
+    activeMax: 20_000,
+    activePerRuleMax: 10_000,
+    /** Without an interval of their own, this many are evaluated in each round, but each at least every `everyMaxMs`. */
+    perRound: 100,
+    everyMaxMs: 60_000,
+    /** Alert rules, and groups of recording rules, that are evaluated at the same time. */
+    atOnce: 2,
+    /** The value and the annotations of an active alert are recorded again after this time, for at most so many alerts in a round. */
+    refreshMs: 60_000,
+    refreshesMax: 500,
+    /** Different queries in the templates of one evaluation, and the series of each. A template that needs more gives an error text. */
+    queriesMax: 200,
+    querySeriesMax: 1_000,
+    /** Characters in all annotations of an alert, and in all labels that its templates give. The rest is cut. */
+    textsLengthMax: 16_384,
+  },
+  /** Go templates: nesting, the width in `printf`, characters in a text, and units of work (core/work.ts). More gives an error text. */
+  templates: { depthMax: 50, widthMax: 1_000, lengthMax: 65_536, unitsMax: 2_000_000 },
   /** The failing series that an alert for a whole host remembers. Further ones are not announced. */
   seriesPerAlertMax: 1_000,
   /** Related values of a rule. Each takes a query while the rule has alerts. */
   relatedMax: 5,
-  /** The maximum number of changed alerts in one log entry. */
+  /** The maximum number of notified alerts in one log entry. */
   perEntryMax: 1_000,
+  /** Characters in the changed alerts of one log entry. Each takes up to three bytes. */
+  entryLengthMax: 300_000,
   /**
    * A message waits `groupMs` for a second alert. With several, it waits until none has been added for `groupQuietMs`, which is longer
    * than `everyMs`. It never waits longer than `groupMaxMs`.

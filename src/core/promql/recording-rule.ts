@@ -1,17 +1,26 @@
 // Recording rules as people write them: { "promql": "avg by (zone) (load)", "every": "1m" }
-import { checkFields, checkPromql, labelsOf, textOf } from '../alerts/rule.ts';
+import { checkFields, labelsOf, textOf } from '../alerts/fields.ts';
+import {
+  checkLabelNames,
+  type PrometheusFields,
+  parsePrometheusFields,
+  prometheusJson,
+} from '../alerts/prometheus-fields.ts';
+import { checkPromql, checkRuleName } from '../alerts/rule.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { durationOf, durationText } from '../units.ts';
 
 export interface RecordingRule {
-  /** The metric of the results. */
+  /** The metric of the results, unless `prometheus` names another one. */
   readonly name: string;
   readonly promql: string;
   readonly everyMs: Millis;
   /** Added to each result. They replace labels with the same names. */
   readonly labels: Readonly<Record<string, string>>;
+  /** Null unless the rule comes from a rule file of Prometheus. */
+  readonly prometheus: PrometheusFields | null;
 }
 
 const { recordEveryMinMs } = limits.promql;
@@ -19,15 +28,22 @@ const { recordEveryMinMs } = limits.promql;
 /** @throws VedetteError INVALID_ARGUMENT that names the field. */
 export function parseRecordingRule(name: string, written: unknown): RecordingRule {
   const rule = parseStoredRecordingRule(name, written);
-  checkPromql(rule.promql);
+  checkPromql(rule.promql, rule.prometheus !== null);
   return rule;
 }
 
 /** Does not look into the query, for the reasons given at `parseStoredRule`. */
 export function parseStoredRecordingRule(name: string, written: unknown): RecordingRule {
-  if (!/^[A-Za-z_:][\w:]*$/.test(name))
-    throw invalidArgument('name', `${JSON.stringify(name)} is not a name for a metric; write for example job:load:avg`);
-  const json = checkFields(written, ['promql', 'every', 'labels'], 'recording rule');
+  const json = checkFields(written, ['promql', 'every', 'labels', 'prometheus'], 'recording rule');
+  const prometheus = parsePrometheusFields(json['prometheus'], 'record');
+  if (prometheus !== null) checkRuleName(name);
+  const metric = prometheus?.name ?? name;
+  // Prometheus 3 allows any name, but takes braces for a query in the wrong place.
+  if (prometheus === null ? !/^[A-Za-z_:][\w:]*$/.test(metric) : /[{}]/.test(metric))
+    throw invalidArgument(
+      'name',
+      `${JSON.stringify(metric)} is not a name for a metric; write for example job:load:avg`,
+    );
   const promql = textOf(json, 'promql');
   const every = textOf(json, 'every', '1m');
   const everyMs = durationOf(every);
@@ -36,9 +52,17 @@ export function parseStoredRecordingRule(name: string, written: unknown): Record
       'every',
       `every is ${JSON.stringify(every)}; write at least ${durationText(recordEveryMinMs)}`,
     );
-  const labels = labelsOf(json['labels']);
+  const labels = checkLabelNames(labelsOf(json['labels']));
   const wrong = Object.keys(labels).find((label) => !/^(?!__)[A-Za-z_]\w*$/.test(label));
-  if (wrong !== undefined)
+  if (wrong !== undefined && prometheus === null)
     throw invalidArgument('labels', `${JSON.stringify(wrong)} is not a name for a label; write for example team`);
-  return { name, promql, everyMs, labels };
+  return { name, promql, everyMs, labels, prometheus };
 }
+
+/** The form that `parseRecordingRule` reads. */
+export const recordingJson = ({ promql, everyMs, labels, prometheus }: RecordingRule) => ({
+  promql,
+  every: durationText(everyMs),
+  ...(Object.keys(labels).length === 0 ? {} : { labels }),
+  ...(prometheus === null ? {} : { prometheus: prometheusJson(prometheus) }),
+});

@@ -7,6 +7,22 @@ import { count, labels, text, texts, time, value, version } from './common-schem
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const replaced = version.exactOptional().describe('The version to replace. Without it, any version is replaced.');
 
+const prometheus = z
+  .object({
+    name: text.describe('`alert` or `record`, as written.'),
+    file: text.exactOptional(),
+    group: text.exactOptional(),
+    place: count.exactOptional().describe('The position in the group, from 0.'),
+    interval: duration.exactOptional(),
+    queryOffset: duration.exactOptional(),
+    limit: count.exactOptional(),
+    keepFiringFor: duration.exactOptional(),
+    labels: labels.exactOptional().describe('Of an alert rule. The values are Go templates.'),
+    annotations: labels.exactOptional(),
+  })
+  .exactOptional()
+  .describe('Present if the rule comes from a rule file of Prometheus. Then it works as it does there.');
+
 const Rule = z.object({
   name: text,
   promql: text.exactOptional().describe('A query that takes the place of `metric` and `fn`.'),
@@ -33,6 +49,7 @@ const Rule = z.object({
   severity: text.describe('Any word; `warning` by default.'),
   to: texts.describe('The receivers to notify. Empty notifies all.'),
   off: z.boolean(),
+  prometheus,
 });
 
 const level = z.union([z.number(), text]).describe('A number, a share such as "90 %", or a size such as "4 GiB".');
@@ -177,7 +194,13 @@ const NewSilence = z
   })
   .partial();
 
-const RecordingRule = z.object({ name: text, promql: text, every: duration, labels: labels.exactOptional() });
+const RecordingRule = z.object({
+  name: text,
+  promql: text,
+  every: duration,
+  labels: labels.exactOptional(),
+  prometheus,
+});
 
 export const alertSchemas = {
   Rule,
@@ -198,7 +221,12 @@ export const alertSchemas = {
   SavedSilence: Silence.extend({ warnings: texts.describe('Points out hosts and rules that do not exist.') }),
   SilenceList: z.object({ silences: z.array(Silence) }),
   RecordingRule,
-  NewRecordingRule: z.strictObject({ promql: text, every: duration.exactOptional(), labels: labels.exactOptional() }),
+  NewRecordingRule: z.strictObject({
+    promql: text,
+    every: duration.exactOptional(),
+    labels: labels.exactOptional(),
+    prometheus,
+  }),
   SavedRecordingRule: RecordingRule.extend({ warnings: texts }),
   RecordingRuleList: z.object({ rules: z.array(RecordingRule) }),
   DeletedName: z.object({ name: text }),

@@ -7,7 +7,7 @@ const save = { ...change, isParsedByHandler: true } as const;
 const ofRule = { params: { name: 'The name of the rule.' } } as const;
 const ofReceiver = { params: { name: 'The name of the receiver.' } } as const;
 const ofSilence = { params: { id: 'The id of the silence.' } } as const;
-const ofRecording = { params: { name: 'The name of the metric that the rule records.' } } as const;
+const ofRecording = { params: { name: 'The name of the rule: usually the metric that it records.' } } as const;
 
 export const alerts = {
   'GET /api/v1/alerts': { summary: 'Lists the active and the latest past alerts.', ...read, answer: 'AlertList' },

@@ -5,7 +5,7 @@ import { limits } from '../../limits.ts';
 import { shownName } from '../../own-hosts.ts';
 import { promqlLabel } from '../../prometheus/names.ts';
 import { MINUTE_MS } from '../../units.ts';
-import { alertLabels, hostOrSubject } from '../alert-log.ts';
+import { alertLabels, hostOrSubject, isFromPrometheus } from '../alert-log.ts';
 import { type NotifiedAlert, oldestFirst, TEST_RULE } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
 import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, type Urgency, urgencyOf } from './facts.ts';
@@ -83,9 +83,12 @@ function alertmanagerAlert(receiver: Receiver, alert: NotifiedAlert, now: Millis
   // Before version 0.27, Alertmanager refuses names with dots.
   const labels = Object.entries(alertLabels(alert)).map(([name, text]) => [promqlLabel(name), text] as const);
   return {
-    labels: { ...(severityLabel !== undefined && { severity: severityLabel }), ...Object.fromEntries(labels) },
+    labels: {
+      ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
+      ...Object.fromEntries(labels),
+    },
     annotations:
-      Object.keys(annotations).length > 0
+      Object.keys(annotations).length > 0 || isFromPrometheus(alert)
         ? annotations
         : { summary: text, ...(why === '' ? {} : { description: why }) },
     startsAt: time(firedMs),

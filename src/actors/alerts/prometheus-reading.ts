@@ -1,0 +1,127 @@
+// Evaluates a rule of Prometheus: runs its query, and fills in its templates for each series.
+//
+// A template may have queries of its own. Filling in cannot wait for an answer, so it stops at an unknown query, and starts again with the
+// answer. Answers are kept as long as the recorded annotations, unless a new series appears.
+import { type SeriesValue, shortKey } from '../../core/alerts/findings.ts';
+import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
+import { fillIn, isSetByRule } from '../../core/alerts/prometheus-templates.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import { cached } from '../../core/cached.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
+import { isMissingData } from '../../core/promql/warnings.ts';
+import { sampleOf, templateError, type Value } from '../../core/templates/values.ts';
+import { mapped, type Work } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
+import { placeOf, resultSeries, type RuleQueries } from './promql-values.ts';
+import type { Reading } from './readings.ts';
+
+interface Sample {
+  readonly labels: Labels;
+  readonly value: number;
+}
+
+interface Answers {
+  readonly byQuery: Map<string, readonly Value[] | VedetteError>;
+  /** The series for which they were asked, and when (monotonic). */
+  readonly series: ReadonlySet<string>;
+  readonly at: Millis;
+}
+
+class UnknownQuery extends Error {}
+
+const { queriesMax, querySeriesMax, refreshMs, activePerRuleMax } = limits.alerts.prometheus;
+
+export function createPrometheusReading(
+  promql: RuleQueries,
+  clock: Clock,
+): (rule: Rule, fields: PrometheusFields) => Promise<Reading> {
+  const kept = new WeakMap<Rule, Answers>();
+
+  async function samplesOf(query: string, atMs: Millis) {
+    const { value, warnings } = await promql.query(query, { startMs: atMs, endMs: atMs, stepMs: 0 }, { isRule: true });
+    const present = resultSeries(value).filter(({ has }) => has[0] === 1);
+    const samples = present.map(({ labels, values }): Sample => ({ labels, value: values[0] ?? Number.NaN }));
+    return { samples, complete: !warnings.some(isMissingData) };
+  }
+
+  async function answerTo(query: string, atMs: Millis): Promise<readonly Value[] | VedetteError> {
+    try {
+      const { samples, complete } = await samplesOf(query, atMs);
+      if (!complete) return templateError('some shards cannot be read');
+      if (samples.length > querySeriesMax) return templateError(`a query gives more than ${querySeriesMax} series`);
+      return samples.map(({ labels, value }) => sampleOf(labels, value));
+    } catch (error) {
+      if (error instanceof VedetteError) return error;
+      throw error;
+    }
+  }
+
+  async function answersFor(rule: Rule, samples: readonly Sample[]): Promise<Answers['byQuery']> {
+    const keys = await runWork(
+      mapped(samples, labelUnits, ({ labels }) => labelKey(labels)),
+      clock,
+    );
+    const [before, at] = [kept.get(rule), clock.monotonic()];
+    if (before !== undefined && at - before.at < refreshMs && keys.every((key) => before.series.has(key)))
+      return before.byQuery;
+    const answers: Answers = { byQuery: new Map(), series: new Set(keys), at };
+    kept.set(rule, answers);
+    return answers.byQuery;
+  }
+
+  return async (rule, fields) => {
+    const nowMs = clock.now() - fields.queryOffsetMs;
+    const { samples, complete } = await samplesOf(rule.promql, nowMs);
+    const [values, series] = [new Map<string, number>(), new Map<string, SeriesValue[]>()];
+    const reading: Reading = {
+      ...{ values, series, isPartial: !complete, isGone: () => false },
+      arrivedUntil: () => (complete ? Number.POSITIVE_INFINITY : null),
+    };
+    if (fields.limit > 0 && samples.length > fields.limit)
+      return { ...reading, problem: `exceeded limit of ${fields.limit} with ${samples.length} alerts` };
+    if (samples.length > activePerRuleMax)
+      throw invalidArgument(
+        'promql',
+        `the query gives ${samples.length} series; a rule may have ${activePerRuleMax} alerts`,
+      );
+    const answers = await answersFor(rule, samples);
+    const subjects = new Set<string>();
+
+    function query(text: string): readonly Value[] {
+      const answer = answers.get(text);
+      if (answer instanceof VedetteError) throw answer;
+      if (answer !== undefined) return answer;
+      if (answers.size < queriesMax) throw new UnknownQuery(text);
+      throw templateError(`the templates of this rule need more than ${queriesMax} queries`);
+    }
+
+    /** Goes on with the first sample that is not done. */
+    function* addSamples(): Work<void> {
+      for (const sample of samples.slice(subjects.size)) {
+        let units = 10 * labelUnits(sample);
+        const { labels, annotations } = fillIn(fields, sample, { nowMs, query, spend: (more) => void (units += more) });
+        const place = placeOf(Object.fromEntries(Object.entries(labels).filter(([name]) => !isSetByRule(rule, name))));
+        const owner = 'instance' in labels ? place.owner : shortKey(place.owner);
+        if (subjects.has(owner + place.key))
+          throw invalidArgument('promql', 'vector contains metrics with the same labelset after applying alert labels');
+        subjects.add(owner + place.key);
+        values.set(owner, sample.value);
+        cached(series, owner, () => []).push({ key: place.key, labels, annotations, value: sample.value });
+        yield units;
+      }
+    }
+
+    while (subjects.size < samples.length)
+      try {
+        await runWork(addSamples(), clock);
+      } catch (error) {
+        if (!(error instanceof UnknownQuery)) throw error;
+        answers.set(error.message, await answerTo(error.message, nowMs));
+      }
+    return reading;
+  };
+}

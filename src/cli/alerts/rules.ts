@@ -1,0 +1,176 @@
+// The actions of `vedette alerts` that check, store, print, test and delete rules.
+import { existsSync, statSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { stringify } from 'yaml';
+import type { Body, Json } from '../../actors/api/table/json.ts';
+import type { RuleJson } from '../../core/alerts/rule.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { countText } from '../../core/units.ts';
+import { forEachConcurrently } from '../../streams/concurrency.ts';
+import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import type { Values } from '../common/flags.ts';
+import { jsonLine } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { print, timeText } from './output.ts';
+import type { RuleFile, Section } from './rule-file.ts';
+import { readRuleFiles } from './rule-files.ts';
+import { type Naming, nameRules } from './rule-names.ts';
+
+type Kind = Exclude<Section, 'receivers'>;
+type Stored = ReadonlyMap<string, RuleJson>;
+
+const PATHS = {
+  receivers: '/api/v1/alerts/receivers/{name}',
+  rules: '/api/v1/alerts/rules/{name}',
+  recording: '/api/v1/recording-rules/{name}',
+} as const;
+/** A broker runs the query of each rule that it stores. More at a time would only delay its own rules. */
+const STORED_AT_ONCE = 3;
+
+const byName = (rules: readonly (RuleJson & { readonly name: string })[]): Stored =>
+  new Map(rules.map(({ name, ...body }) => [name, body]));
+
+/** Prints the rules that people have stored, as a file for `apply`. */
+export async function printRules(values: Values): Promise<number> {
+  const ask = await findBrokers(values);
+  const answer = await ask('GET /api/v1/alerts/rules');
+  if (values.switch('json')) {
+    print(jsonLine(answer));
+    return 0;
+  }
+  const rules = byName(answer.rules.flatMap(({ builtIn, rule }) => (builtIn ? [] : [rule])));
+  const recording = byName((await ask('GET /api/v1/recording-rules')).rules);
+  print(stringify({ rules, ...(recording.size > 0 && { recording }) }));
+  return 0;
+}
+
+function filesOf(words: readonly string[], action: string): RuleFile {
+  if (words.length === 0) throw invalidArgument('words', `vedette alerts ${action} takes files or folders with rules`);
+  const file = readRuleFiles(words);
+  for (const problem of file.problems) hint(problem);
+  for (const warning of file.ignored) hint(`${warning} (warning)`);
+  return file;
+}
+
+/** All rules of a kind in the files, under the names that they get. */
+function planFor(file: RuleFile, kind: Kind, stored: Stored): Naming {
+  const imported = file.imported.filter((rule) => rule.kind === kind);
+  const naming = nameRules(imported, {
+    stored,
+    reserved: file[kind].keys(),
+    sources: file.sources,
+    exists: existsSync,
+  });
+  return { ...naming, named: new Map([...file[kind], ...naming.named]) };
+}
+
+function countsText(file: RuleFile): string {
+  const count = (kind: Kind) => file[kind].size + file.imported.filter((rule) => rule.kind === kind).length;
+  const recording = count('recording') === 0 ? '' : `, ${countText(count('recording'), 'recording rule')}`;
+  return `${countText(count('rules'), 'alert rule')}${recording}, ${countText(file.receivers.size, 'receiver')}`;
+}
+
+export async function check(_: Values, words: readonly string[]): Promise<number> {
+  const file = filesOf(words, 'check');
+  // The other actions print the warnings of the brokers, which know more.
+  for (const warning of file.warnings) hint(`${warning} (warning)`);
+  if (file.problems.length > 0) return 1;
+  print(`Valid: ${countsText(file)}.\n`);
+  return 0;
+}
+
+async function store(
+  ask: AskBrokers,
+  section: Section,
+  name: string,
+  body: RuleJson,
+  before?: RuleJson,
+): Promise<void> {
+  if (isDeepStrictEqual(body, before)) return void print(`${name} is stored already\n`);
+  const key = `PUT ${PATHS[section]}` as const;
+  const answer = await ask(key, { params: { name }, body: body as Body<typeof key> }).catch((error: unknown) => {
+    if (!(error instanceof VedetteError)) throw error;
+    throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
+  });
+  print(`${name} is stored\n`);
+  const watched = (rule: RuleJson) => rule['promql'] ?? rule['metric'];
+  // The name alone decides what a rule in vedette's own form replaces.
+  if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))
+    hint(`warning: ${name}: it replaces a rule with this name that watched ${String(watched(before))}`);
+  for (const warning of 'warnings' in answer ? answer.warnings : []) hint(`warning: ${name}: ${warning}`);
+}
+
+export async function apply(values: Values, words: readonly string[]): Promise<number> {
+  const file = filesOf(words, 'apply');
+  if (file.problems.length > 0) return 1;
+  const ask = await findBrokers(values);
+  const stored = {
+    recording: byName((await ask('GET /api/v1/recording-rules')).rules),
+    rules: byName((await ask('GET /api/v1/alerts/rules')).rules.map(({ rule }) => rule)),
+  };
+  for (const [name, body] of file.receivers) await store(ask, 'receivers', name, body);
+  for (const kind of ['recording', 'rules'] as const) {
+    const { named, leftOver, warnings } = planFor(file, kind, stored[kind]);
+    await forEachConcurrently([...named], STORED_AT_ONCE, ([name, body]) =>
+      store(ask, kind, name, body, stored[kind].get(name)),
+    );
+    for (const warning of warnings) hint(`warning: ${warning}`);
+    for (const name of leftOver)
+      if (values.switch('prune'))
+        await ask(`DELETE ${PATHS[kind]}`, { params: { name } }).then(() => print(`${name} is deleted\n`));
+      else hint(`warning: ${name} is no longer in its file, but is still evaluated; --prune deletes it`);
+  }
+  if (file.imported.length > 1) hint(`Applied: ${countsText(file)}.`);
+  return 0;
+}
+
+export async function test(values: Values, words: readonly string[]): Promise<number> {
+  const [name] = words;
+  if (name === undefined)
+    throw invalidArgument('words', 'vedette alerts test takes a file with rules, or the name of a rule');
+  // If a directory has this name, the rule is meant.
+  const isFile = statSync(name, { throwIfNoEntry: false })?.isDirectory() === false;
+  const file = isFile ? filesOf(words, 'test') : null;
+  if (file !== null && file.problems.length > 0) return 1;
+  const ask = await findBrokers(values);
+  const stored = async () => (await ask('GET /api/v1/alerts/rules/{name}', { params: { name } })).rule;
+  const rules = file === null ? new Map([[name, await stored()]]) : planFor(file, 'rules', new Map()).named;
+  const since = values.text('since');
+  const results: Record<string, Json<'RuleTest'>> = {};
+  for (const [rule, written] of rules) {
+    const body = { ...(written as object), since };
+    const result = await ask('POST /api/v1/alerts/test', { body });
+    results[rule] = result;
+    for (const warning of result.warnings) hint(`warning: ${rule}: ${warning}`);
+    if (values.switch('json')) continue;
+    const { fired, hosts } = result;
+    const tested = countText(hosts, 'host');
+    const isQuery = (written as { readonly promql?: unknown }).promql !== undefined;
+    const noData = isQuery ? 'Its query had no result in this time.' : 'No host reported its metric in this time.';
+    const times = fired.length === 1 ? 'once' : `${fired.length} times`;
+    const affected = new Set(fired.map(({ hostId }) => hostId)).size;
+    print(
+      fired.length === 0
+        ? `${rule} would not have fired in the last ${since}. ${hosts === 0 ? noData : `It was tested with ${tested}.`}\n`
+        : `${rule} would have fired ${times} in the last ${since}, for ${affected} of ${tested}:\n`,
+    );
+    for (const { hostId, firedMs } of result.fired) print(`  ${timeText(firedMs)}  ${hostId}\n`);
+  }
+  if (values.switch('json')) print(jsonLine(results));
+  return 0;
+}
+
+export async function deleteRule(values: Values, [name, extra]: readonly string[]): Promise<number> {
+  if (name === undefined || extra !== undefined)
+    throw invalidArgument('words', 'vedette alerts delete takes the name of a rule');
+  const ask = await findBrokers(values);
+  const isMissing = (error: unknown) => error instanceof VedetteError && error.code === 'NOT_FOUND';
+  const remove = (kind: Kind) => ask(`DELETE ${PATHS[kind]}`, { params: { name } });
+  const answer = await remove('rules').catch((error: unknown) =>
+    isMissing(error)
+      ? remove('recording').catch((other: unknown) => Promise.reject(isMissing(other) ? error : other))
+      : Promise.reject(error),
+  );
+  print(values.switch('json') ? jsonLine(answer) : `${name} is deleted\n`);
+  return 0;
+}

@@ -1,0 +1,56 @@
+// Reads the fields of rules, silences and receivers. Each function throws a VedetteError INVALID_ARGUMENT that names the field.
+import { didYouMean } from '../did-you-mean.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
+import { durationOf } from '../units.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The error for an unknown field names the nearest right one. */
+export function checkFields(written: unknown, known: readonly string[], what: string): Fields {
+  if (!isObject(written)) throw invalidArgument('body', `a ${what} is an object with the fields ${known.join(', ')}`);
+  for (const field of Object.keys(written)) {
+    if (known.includes(field)) continue;
+    throw invalidArgument(field, `a ${what} has no field ${JSON.stringify(field)}${didYouMean(field, known)}`);
+  }
+  return written;
+}
+
+export function textOf(json: Fields, field: string, preset = ''): string {
+  const value = json[field] ?? preset;
+  if (typeof value !== 'string')
+    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a string`);
+  return value;
+}
+
+/** A list of strings. A single string is accepted, too. */
+export function listOf(json: Fields, field: string): string[] {
+  const value = json[field] ?? [];
+  const list: unknown[] = Array.isArray(value) ? value : [value];
+  return list.map((item) => {
+    if (typeof item === 'string' && item !== '') return item;
+    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a list of names`);
+  });
+}
+
+export function spanOf(json: Fields, field: string, preset: Millis): Millis {
+  const value = json[field];
+  if (value === undefined || value === null) return preset;
+  // A plain number has no unit, so only 0 is accepted.
+  const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
+  if (ms !== null) return ms;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a duration such as 30s, 2m or 6h`);
+}
+
+export function labelsOf(value: unknown, field = 'labels'): Record<string, string> {
+  if (value === undefined) return {};
+  if (!isObject(value))
+    throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be an object such as {"role": "web"}`);
+  return Object.fromEntries(
+    Object.entries(value).map(([name, text]: [string, unknown]) => {
+      if (['string', 'number', 'boolean'].includes(typeof text)) return [name, String(text)];
+      throw invalidArgument(field, `the ${field.slice(0, -1)} ${name} is ${JSON.stringify(text)}; it must be a string`);
+    }),
+  );
+}

@@ -1,0 +1,47 @@
+// Decides which alert rules are evaluated in a round.
+//
+// The rules of Prometheus may be thousands. Each round takes only its share of them, those that have waited longest, so that they spread
+// over their intervals.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import type { Rule } from './rule.ts';
+
+export interface Schedule {
+  /** If the rule is due, this also schedules its next evaluation. Times are monotonic. */
+  take(rule: Rule, at: Millis): boolean;
+  takeFromPrometheus(rules: Iterable<Rule>, at: Millis): Rule[];
+  clear(): void;
+}
+
+const { everyMs, everyMaxMs, perWindow, prometheus } = limits.alerts;
+
+/** The interval of a group that has none, if there are so many rules of Prometheus. */
+export const defaultIntervalMs = (count: number): Millis =>
+  Math.min(prometheus.everyMaxMs, everyMs * Math.max(1, Math.ceil(count / prometheus.perRound)));
+
+export function createSchedule(): Schedule {
+  /** A changed rule is a new object, and so is due at once. */
+  let dueAt = new WeakMap<Rule, Millis>();
+  const dueOf = (rule: Rule): Millis => dueAt.get(rule) ?? 0;
+
+  return {
+    take(rule, at) {
+      if (rule.off || at < dueOf(rule)) return false;
+      dueAt.set(rule, at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow)) - everyMs / 2);
+      return true;
+    },
+    takeFromPrometheus(all, at) {
+      const rules = [...all].filter((rule) => rule.prometheus !== null && !rule.off);
+      const roundsOf = (rule: Rule) =>
+        Math.ceil((rule.prometheus?.intervalMs || defaultIntervalMs(rules.length)) / everyMs);
+      const share = Math.ceil(rules.reduce((sum, rule) => sum + 1 / roundsOf(rule), 0));
+      const due = rules.filter((rule) => dueOf(rule) <= at).sort((a, b) => dueOf(a) - dueOf(b));
+      const taken = due.slice(0, Math.max(share, prometheus.perRound));
+      for (const rule of taken) dueAt.set(rule, at + (roundsOf(rule) - 0.5) * everyMs);
+      return taken;
+    },
+    clear() {
+      dueAt = new WeakMap();
+    },
+  };
+}
