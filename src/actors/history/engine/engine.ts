@@ -15,6 +15,20 @@ import { writePart } from './write-part.ts';
 
 const { writeMemoryBytes, readMemoryBytes, readThreads } = limits.history;
 
+/**
+ * Our queries join files with small tables, and have conditions of their own. Left to itself, DuckDB may hash the rows of the files, and
+ * compares the texts of each row once more. That takes two to four times as long.
+ */
+async function openReader(temporary: string): Promise<DuckDBInstance> {
+  const database = await openDatabase(readThreads, readMemoryBytes, temporary);
+  const connection = await database.connect();
+  await connection.run(
+    `set global disabled_optimizers = 'join_filter_pushdown, join_order, build_side_probe_side'; set global parquet_metadata_cache = true`,
+  );
+  connection.closeSync();
+  return database;
+}
+
 /** @param temporary see `openDatabase`. */
 export function createEngine(temporary: string): HistoryEngine {
   const parts = new Map<string, PartChunk[]>();
@@ -39,7 +53,7 @@ export function createEngine(temporary: string): HistoryEngine {
   const withWriter = <T>(act: (connection: DuckDBConnection) => Promise<T>) =>
     withConnection((writer ??= openDatabase(1, writeMemoryBytes, temporary)), act);
   const withReader = <T>(act: (connection: DuckDBConnection) => Promise<T>, signal?: AbortSignal) =>
-    withConnection((reader ??= openDatabase(readThreads, readMemoryBytes, temporary)), act, signal);
+    withConnection((reader ??= openReader(temporary)), act, signal);
 
   return {
     async add(part, chunk, rows) {
