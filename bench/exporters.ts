@@ -5,6 +5,7 @@
 // the last sample. The processor time then includes the files of all samples, in their usual size.
 import { spawnSync } from 'node:child_process';
 import { HOUR_MS } from '../src/core/units.ts';
+import { limits } from '../src/core/limits.ts';
 import { benchFlags, median } from './flags.ts';
 import { startPeer, timeSeriesPeers, versionOf } from './peers/time-series.ts';
 import { program, startBrokers } from './support/brokers.ts';
@@ -13,7 +14,7 @@ import { createQueues, type Request, SCRAPE_MS, scrapeTemplates } from './suppor
 import { createReport, ms, now, perSecond } from './support/figures.ts';
 import { QUICK_HISTORY, whenWritten } from './support/history-files.ts';
 import { usageOf } from './support/process-usage.ts';
-import { type Store, whenStored } from './support/store.ts';
+import { readMetrics, type Store, whenStored } from './support/store.ts';
 
 const flags = benchFlags('exporters', { seconds: 5, hosts: 30, minutes: 120, churn: 0, shards: 16 });
 const PORT = 19_400;
@@ -34,6 +35,8 @@ const span = { start: `${startMs / 1000}`, end: `${endMs / 1000}` };
 const step = `${(SCRAPE_MS / 1000) * Math.ceil(flags.minutes / 120)}`;
 const range = (query: string) => `query_range?${new URLSearchParams({ query, ...span, step })}`;
 const instant = (query: string) => `query?${new URLSearchParams({ query, time: span.end })}`;
+/** The last 32 samples of a series never leave memory. So the instant queries from files ask for a time before them. */
+const earlier = (path: string) => path.replace(`time=${span.end}`, `time=${(endMs - 32 * SCRAPE_MS) / 1000}`);
 const QUERIES: Readonly<Record<string, string>> = {
   'one host, CPU by mode': range('sum by (mode) (rate(node_cpu_seconds_total{instance="host-1:9100"}[1m]))'),
   'all hosts, load': range('node_load1'),
@@ -69,6 +72,7 @@ const sent = await measure('vedette', brokers, `http://127.0.0.1:${PORT + 1}/pro
     await sleep(NOTICE_MS);
     await Promise.all(brokers.processes.map((_, n) => whenWritten(`127.0.0.1:${PORT + 2 * n + 1}`)));
   },
+  evict,
 });
 for (let n = 1; n <= brokers.copies; n++) checkFiles(`${flags.directory}/vedette/b${n}`, sent);
 const [victoria] = timeSeriesPeers;
@@ -93,6 +97,29 @@ interface FileWriting {
   endHour(): void;
   /** Resolves when all samples are in files. */
   flush(): Promise<unknown>;
+  /** Resolves when the samples have left memory. */
+  evict?(): Promise<void>;
+}
+
+async function evict(): Promise<void> {
+  const http = (n: number) => `http://127.0.0.1:${PORT + 2 * n + 1}`;
+  const bytesOf = async (n: number) => (await readMetrics(`${http(n)}/metrics`))('vedette_series_bytes');
+  const before = await Promise.all(brokers.processes.map((_, n) => bytesOf(n)));
+  const set = spawnSync(program, [
+    'cluster',
+    'config',
+    'set',
+    'memory.windowBytes=1',
+    '--brokers',
+    `127.0.0.1:${PORT}`,
+  ]);
+  if (set.status !== 0) throw new Error(`the memory of the brokers cannot be set: ${String(set.stderr)}`);
+  const until = now() + 2 * limits.series.sweepEveryMs;
+  for (const [n, bytes] of before.entries())
+    while ((await bytesOf(n)) >= bytes) {
+      if (now() > until) throw new Error('no samples have left memory: use more --hosts or --minutes');
+      await sleep(500);
+    }
 }
 
 function checkFiles(data: string, samples: number): void {
@@ -129,9 +156,18 @@ async function measure(name: string, store: Store, url: string, files: FileWriti
     const { tookMs, problem } = await timeQuery(`${url}/api/v1/${path}`);
     report.row(`${name}: ${title}`, `${ms(tookMs)} ${problem}`.trim(), { ms: tookMs, problem });
   }
-  clearInterval(watch);
   megabytes('its peak, with queries', peak.serverBytes);
   if (peak.childBytes > 0) megabytes('peak of the history process', peak.childBytes);
+  if (files.evict !== undefined) {
+    await files.evict();
+    for (const [title, path] of Object.entries(QUERIES)) {
+      const { tookMs, firstMs, problem } = await timeQuery(`${url}/api/v1/${earlier(path)}`);
+      const text = `${ms(tookMs)}, at first ${ms(firstMs)} ${problem}`.trim();
+      report.row(`${name}, from files: ${title}`, text, { ms: tookMs, firstMs, problem });
+    }
+    megabytes('peak of the history process, with queries', usageOf(store.processes).childPeakBytes);
+  }
+  clearInterval(watch);
   await store.stop();
   return samples;
 }
@@ -192,7 +228,7 @@ interface Answer {
 }
 
 /** The median time. An answer that failed, is empty or has a warning is no fair comparison, so the problem is shown beside it. */
-async function timeQuery(url: string): Promise<{ tookMs: number; problem: string }> {
+async function timeQuery(url: string): Promise<{ tookMs: number; firstMs: number; problem: string }> {
   const times: number[] = [];
   let problem = '';
   while (times.length < QUERY_RUNS && problem === '') {
@@ -203,5 +239,5 @@ async function timeQuery(url: string): Promise<{ tookMs: number; problem: string
     problem =
       error ?? warnings[0] ?? (('result' in data ? data.result : data).length === 0 ? 'the answer is empty' : '');
   }
-  return { tookMs: median(times), problem };
+  return { tookMs: median(times), firstMs: times[0] ?? 0, problem };
 }

@@ -487,6 +487,17 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     assert.is(refused.kind === 'tooMany' && refused.of, 'work');
   });
 
+  check('a late sample of a counter is no reset', async ({ store }) => {
+    const at = (...seconds: number[]) =>
+      recordOf('a', UP, ...seconds.map((second) => [second, 1_000 + second] as const));
+    await store.store(0, { first: 1, last: 1 }, oneChunk([at(0, 60, 80, 100, 120)]));
+    await store.store(0, { first: 2, last: 2 }, oneChunk([at(70, 180)]));
+    for (const endMs of [START + 600_000, START + 2 * HOUR]) {
+      const query = { ...queryFor({ fn: parseFunction('increase'), metrics: ['up'], endMs }), recent: [at(90, 240)] };
+      assert.is(finish(merge(query.request, [await store.reduce(query)])).groups[0]?.values[0], 240);
+    }
+  });
+
   check('a list of label values needs only one series for each value', async ({ store }) => {
     const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
     await store.store(0, { first: 1, last: 1 }, oneChunk(records));

@@ -168,19 +168,22 @@ export class SampleCollector {
   }
 
   finish(): FoundSamples | TooMany {
-    const { seriesMax, samplesMax, detail } = this.#query;
+    const { seriesMax, samplesMax } = this.#query;
     if (this.#all.length > seriesMax) return tooMany('series', this.#all.length);
     if (this.isFull) return this.#tooManySamples(this.#count);
-    const runs = this.#all.map(joined).filter(({ times }) => times.length > 0);
+    const all = this.#all.map(inOrder).filter(({ pieces }) => pieces.length > 0);
     let count = 0;
-    const ends = Uint32Array.from(runs, ({ times }) => (count += times.length));
+    const ends = Uint32Array.from(
+      all,
+      ({ pieces }) => (count = pieces.reduce((sum, { times }) => sum + times.length, count)),
+    );
     if (count > samplesMax) return this.#tooManySamples(count);
-    const hasCounts = detail?.keep === 'sum' && runs.some(({ counts }) => counts.length > 0);
-    const counts = hasCounts ? new Float64Array(count).fill(1) : null;
-    runs.forEach((run, at) => counts?.set(run.counts, ends[at - 1]));
+    const counts = all.some((one) => one.counts !== null) ? new Float64Array(count).fill(1) : null;
+    all.forEach((one, at) => counts?.set(one.counts ?? NONE, ends[at - 1]));
+    const runs = all.flatMap(({ pieces }) => pieces);
     return {
       kind: 'found',
-      series: runs.map(({ host, series }) => ({ host, definition: series })),
+      series: all.map(({ host, definition }) => ({ host, definition })),
       ends,
       times: concatenated(runs, 'times'),
       values: concatenated(runs, 'values'),
@@ -193,11 +196,9 @@ export class SampleCollector {
   #seriesOf(host: HostId, { series, labels }: RunDefinition): CollectedSeries {
     const ofHost = cached(this.#byHost, host, () => new Map());
     return cached(ofHost, identityOf(series), () => {
-      const sampled = this.#returned.get(host);
-      const added: CollectedSeries = {
-        ...{ host, series, labels, expected: 0, rows: [], others: [], summaries: null },
-        sampled: sampled === undefined ? null : new Set([sampled]),
-      };
+      const returnedMs = this.#returned.get(host);
+      const sampled = returnedMs === undefined ? null : new Set([returnedMs]);
+      const added = { host, series, labels, expected: 0, rows: [], others: [], sampled, summaries: null };
       this.#all.push(added);
       return added;
     });
@@ -220,27 +221,32 @@ export class SampleCollector {
   }
 }
 
-/** `counts` is empty unless the series has sums. */
-function joined({ host, series, labels, ...own }: CollectedSeries): SeriesRun & { readonly counts: Float64Array } {
-  const summaries = own.summaries?.finish() ?? { times: NONE, values: NONE, counts: NONE };
-  const named = { host, series, labels };
+/** The samples of a series, in pieces that ascend in time. */
+function inOrder({ host, series, labels, rows, others, summaries }: CollectedSeries) {
   // No two rows have the same time, so their order is free. In order of time, they usually need no sorting.
-  const rows = own.rows.sort((a, b) => (a.times[0] ?? 0) - (b.times[0] ?? 0));
-  const pieces = [{ ...named, ...summaries }, ...rows, ...own.others].filter(({ times }) => times.length > 0);
-  const run = ascending(
-    (pieces.length === 1 ? pieces[0] : undefined) ?? {
-      ...named,
-      times: concatenated(pieces, 'times'),
-      values: concatenated(pieces, 'values'),
-    },
-  );
-  const counts = countsAt(run.times, summaries.times, summaries.counts) ?? NONE;
-  return { ...named, times: run.times, values: run.values, counts };
+  let pieces = rows.sort((a, b) => (a.times[0] ?? 0) - (b.times[0] ?? 0));
+  const summed = summaries?.finish();
+  if (summed !== undefined) pieces = [{ host, series, labels, ...summed }, ...pieces];
+  pieces = pieces.concat(others).filter(({ times }) => times.length > 0);
+  let newest = Number.NEGATIVE_INFINITY;
+  const isAscending = pieces.every(({ times }) => {
+    for (let at = 0; at < times.length; newest = times[at++] ?? 0) if ((times[at] ?? 0) <= newest) return false;
+    return true;
+  });
+  const joined = () => ({
+    host,
+    series,
+    labels,
+    times: concatenated(pieces, 'times'),
+    values: concatenated(pieces, 'values'),
+  });
+  if (!isAscending) pieces = [ascending(joined())];
+  const counts = summed?.counts.length ? countsAt(concatenated(pieces, 'times'), summed.times, summed.counts) : null;
+  return { host, definition: series, pieces, counts };
 }
 
-/** The number of samples that each of the `times` stands for: 1, unless it is one of `counted`. Null if there are no `counts`. */
-export function countsAt(times: Float64Array, counted: Float64Array, counts: Float64Array): Float64Array | null {
-  if (counts.length === 0) return null;
+/** The number of samples that each of the `times` stands for: 1, unless it is one of `counted`. */
+export function countsAt(times: Float64Array, counted: Float64Array, counts: Float64Array): Float64Array {
   let at = 0;
   return times.map((time) => {
     while ((counted[at] ?? time) < time) at++;

@@ -31,6 +31,9 @@ const exactSum = (value: string, filter = ''): string =>
 /** `var_pop` fails the whole query if it overflows, so values that are too large are kept from it. */
 const SQUARES = `if(max(abs(value)) < 1e150, var_pop(value) filter (abs(value) < 1e150) * count(*), 'nan'::double)`;
 
+const growthFrom = (before: string, value: string): string =>
+  `if(${value} >= ${before}, ${value} - ${before}, ${value})`;
+
 /** Rollups of whole minutes. */
 export const minuteRollups = ({ paths, fromMs, beforeMs }: Source, where: string): string =>
   `select ${SERIES}, ${MEASURES} from ${exactRows('minute', paths)} where ${timeCondition(fromMs, beforeMs)} and ${where}`;
@@ -95,12 +98,16 @@ export function reduceSpans(kind: Kind, spans: string, step: string): string {
     }
     case 'rate':
     case 'increase': {
+      // A late sample makes a span begin within an earlier one. Its lower value is no reset.
       const growth = kind === 'rate' ? 'growth / seconds' : 'growth';
       return `select ${key}, fsum(${growth}) filter (seconds > 0), (count(*) filter (seconds > 0))::double from
         (select cell, sum(count) as count, (epoch_ms(max(last_time)) - epoch_ms(min(base))) / 1000 as seconds,
-           fsum(increase + case when earlier is null then 0 when first >= earlier then first - earlier else first end) as growth
-         from (select *, lag(last) over w as earlier, coalesce(lag(last_time) over w, first_time) as base
-               from (${joined}) window w as (partition by ${SERIES} order by first_time))
+           fsum(case when earlier is null then increase when last_time < base then 0
+             when first_time < base then increase - ${growthFrom('first', 'earlier')}
+             else increase + ${growthFrom('earlier', 'first')} end) as growth
+         from (select *, arg_max(last, last_time) over w as earlier, coalesce(max(last_time) over w, first_time) as base
+               from (${joined})
+               window w as (partition by ${SERIES} order by first_time rows between unbounded preceding and 1 preceding))
          ${group}, ${SERIES})
         ${group}`;
     }

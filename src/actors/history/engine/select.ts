@@ -60,7 +60,7 @@ export async function selectSamples(
   const refusal = collector.refusal(scanned.length / Math.max(1, raw.length));
   if (refusal !== null) return refusal;
 
-  const scan = { ...query, where: conditionOf(query) };
+  const scan = { ...query, where: labelCondition(query) };
   if (detail !== undefined && rollupsBeforeMs > startMs) {
     const paths = await checkedFiles(files.minute, startMs, rollupsBeforeMs);
     signal.throwIfAborted();
@@ -125,7 +125,8 @@ async function findWanted(
     const definition = cached(shared, found, () => cached(byText, textOf(found), () => found));
     const collected = collector.expect(host, definition, extent);
     const own = cached(wanted, collected, () => []);
-    if (!own.some(({ series }) => series === definition.series)) own.push({ ...definition, host, collected });
+    if (!own.some(({ series }) => series === definition.series))
+      own.push({ series: definition.series, labels: definition.labels, host, collected });
     return !collector.isFull;
   });
   return [...wanted.values()].flat();
@@ -154,7 +155,8 @@ async function visitMatching(
       endMs + 1,
     );
     signal.throwIfAborted();
-    const asked = { level, paths, where: conditionOf(query), hosts: [...hosts.keys()] };
+    const where = `${metricCondition(metricsOf(query.matchers))} and ${labelCondition(query)}`;
+    const asked = { level, paths, where, hosts: [...hosts.keys()] };
     await visitSeries(connection, asked, (host, definition, extent) => {
       const selected = hosts.get(host);
       if (selected === undefined || extent.newestMs < Math.max(startMs, selected.sinceMs) || extent.oldestMs > endMs)
@@ -178,15 +180,15 @@ async function minuteCondition(connection: DuckDBConnection, minutes: Minutes | 
   return 'epoch_ms(time) // 60000 in (select (minute / 60000)::bigint from minutes)';
 }
 
-/** A condition on the columns of a definition. It may select more than the matchers do. */
-function conditionOf({ matchers }: Selection): string {
+/** The condition may select more than the matchers do. */
+function labelCondition({ matchers }: Selection): string {
   // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
   const values = matchers
     .filter(
       ({ label, op, value }) => op === '=' && /^[^;]+$/.test(value) && label !== '__name__' && label !== 'instance',
     )
     .map(({ value }) => `contains(labels, ${quoted(`:${JSON.stringify(value)}`)})`);
-  return [metricCondition(metricsOf(matchers)), ...values.slice(0, 8)].join(' and ');
+  return ['true', ...values.slice(0, 8)].join(' and ');
 }
 
 /** Packed marks have their own checksums, so gigabytes of samples are checked only if one of those fails. */

@@ -38,7 +38,8 @@ export const DEFINITION = 'metric, labels, unit, kind';
 async function selectHosts(connection: DuckDBConnection, { hosts }: Scan, time: string): Promise<string> {
   const names = hosts.map(({ host }) => host);
   await loadTable(connection, 'hosts', { host: names }, { h: [...names.keys()], since: hosts.map((h) => h.sinceMs) });
-  return `${inCondition('host', names)} and epoch_ms(${time}) >= since`;
+  const since = hosts.some(({ sinceMs }) => sinceMs > 0) ? `epoch_ms(${time}) >= since` : 'true';
+  return `${inCondition('host', names)} and ${since}`;
 }
 
 /** Calls `visit` for the series that have samples in the range. */
