@@ -63,6 +63,7 @@ export class ShardReader {
   constructor(ports: ReaderPorts) {
     this.#ports = ports;
     this.shard = ports.tail.shard;
+    ports.tail.readers.add(this);
     const { from } = ports;
     if (from === 'now') this.#beginNow();
     else if ('sinceMs' in from) this.#beginAt(from.sinceMs);
@@ -143,6 +144,7 @@ export class ShardReader {
 
   close(): void {
     this.#closed = true;
+    this.#ports.tail.readers.delete(this);
     this.#chunk = [];
   }
 

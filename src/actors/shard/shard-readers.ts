@@ -30,6 +30,7 @@ export function createShardReaders(directory: Pick<Directory, 'shards'>, clock: 
       const shards = [...changedShards];
       changedShards.clear();
       for (const listener of [...listeners]) listener(shards);
+      for (const id of shards) tails.get(id)?.dropTaken();
     });
   }
 

@@ -19,7 +19,9 @@ export const engineProcesses: EngineProcesses = {
       // Sends typed arrays as binary data. JSON would be much slower.
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      execArgv: ['--expose-gc', ...(isSource ? ['--import', 'tsx'] : [])],
+      // Most objects of a file live until it is written, so a larger young generation would only take memory. So would a heap for each thread.
+      env: { MALLOC_ARENA_MAX: '1', ...process.env },
+      execArgv: ['--expose-gc', '--max-semi-space-size=4', ...(isSource ? ['--import', 'tsx'] : [])],
     });
     let errorOutput = '';
     child.stderr?.on('data', (chunk: Buffer) => {

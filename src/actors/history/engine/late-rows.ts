@@ -26,12 +26,14 @@ export async function rowsAndMarks(
   paths: readonly string[],
 ): Promise<{ readonly rows: readonly SeriesRun[]; readonly marks: readonly SeriesRun[] }> {
   const scan = await scanFor(runs, paths);
-  const rowAt = lookUp(runs, await rowsBeside(connection, runs, scan));
+  const rows = await rowsBeside(connection, runs, scan);
   const metrics = new Set(runs.map(({ series }) => series.metric));
   const marks = (await marksIn(connection, scan.paths))
     .filter(([metric]) => metrics.has(metric))
     .flatMap((packed) => unpackMarks(packed).filter(({ times }) => (times.at(-1) ?? 0) >= scan.startMs));
-  const markAt = lookUp(runs, marks);
+  const isAllNew = rows.length === 0 && marks.length === 0;
+  if (isAllNew && runs.every(({ values }) => values.every(isMeasured))) return { rows: runs, marks: [] };
+  const [rowAt, markAt] = [lookUp(runs, rows), lookUp(runs, marks)];
   return {
     rows: filterRuns(runs, (value, time, run) => isMeasured(value) && rowAt(run, time) === undefined),
     marks: filterRuns(runs, (value, time, run) => {

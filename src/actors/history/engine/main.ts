@@ -2,6 +2,7 @@
 // temporary names. The parent renames them when they are complete.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
 import { describeError } from '../../../core/errors.ts';
 import type { Timer } from '../../../streams/clock.ts';
 import { createRealClock } from '../../../streams/real-clock.ts';
@@ -20,6 +21,8 @@ const running = new Map<number, AbortController>();
 let collection: Timer | null = null;
 repeat(clock, CHECK_AGAIN_MS, forgetChecks);
 lowerPriority();
+// By default, the heap may grow to four times its live size before it is collected.
+setFlagsFromString('--heap-growing-percent=30');
 
 /**
  * Makes this process give way to the broker. On Linux each thread has its own priority, and DuckDB works in threads that Node.js has started

@@ -6,6 +6,8 @@
 //   1. All applied entries from `first` on are here, except for no-ops. Readers change from the log to the tail by index, so they neither
 //      miss an entry nor read one twice.
 //   2. The tail holds at most `tailBytes`, or one larger entry. The oldest entries are removed first.
+//   3. Entries that all readers have taken are removed soon. Otherwise they would outlive the young generation of the heap, and pile up as
+//      garbage until the next full collection.
 import type { Subscription } from 'rxjs';
 import type { AppliedEntry } from '../../../core/frame.ts';
 import type { LogIndex } from '../../../core/ids.ts';
@@ -22,6 +24,8 @@ const READINGS_KEPT = 2;
 
 export class Tail {
   readonly shard: Shard;
+  /** The open readers. Each adds and removes itself. */
+  readonly readers = new Set<{ readonly position: LogIndex }>();
   /** Oldest first, starting at `#head`. */
   #entries: AppliedEntry[] = [];
   #head = 0;
@@ -79,6 +83,15 @@ export class Tail {
       if (this.#readings.length > READINGS_KEPT) this.#readings.shift();
       for (const callback of all) callback(error, entries);
     });
+  }
+
+  dropTaken(): void {
+    let taken = Number.POSITIVE_INFINITY;
+    for (const { position } of this.readers) taken = Math.min(taken, position);
+    while (this.#head < this.#entries.length && (this.#entries[this.#head]?.index ?? 0) <= taken) this.#dropOldest();
+    if (this.#head < this.#entries.length) return;
+    this.#entries = [];
+    this.#head = 0;
   }
 
   close(): void {
