@@ -4,9 +4,11 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openDatabase } from '../../src/actors/history/engine/database.ts';
+import { ask, openDatabase } from '../../src/actors/history/engine/database.ts';
 import { createEngine } from '../../src/actors/history/engine/engine.ts';
+import { mergeFiles } from '../../src/actors/history/engine/merge.ts';
 import { exactRows } from '../../src/actors/history/engine/short-values.ts';
+import { copyTo } from '../../src/actors/history/engine/write-part.ts';
 import {
   createEngineClient,
   type EngineClient,
@@ -20,6 +22,7 @@ import { createParquetStore, type ParquetStorePorts } from '../../src/actors/his
 import type { Disk } from '../../src/actors/stores/disk.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { engineProcesses } from '../../src/actors/transports/engine-processes.ts';
+import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
 import { merge } from '../../src/core/compute/partial.ts';
@@ -27,11 +30,12 @@ import { describeError } from '../../src/core/errors.ts';
 import { historyFile, parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -371,6 +375,57 @@ test('a new replica copies the files; a flipped bit is found, said, and repaired
   assert.is(await count(damaged), parts * ROWS);
   damaged.stop();
   other.stop();
+});
+
+test('stale markers go with their file to another broker and into a backup, and expire with its samples', async () => {
+  const [here, there, restored] = [tempDirectory('marks'), tempDirectory('marks-copy'), tempDirectory('marks-backup')];
+  const [store, other] = [open(here), open(there)];
+  // The second file has no rows at all.
+  const parts = [[1, STALE], [STALE], [Number.NaN, 3, STALE]];
+  for (const [hour, values] of parts.entries()) {
+    const samples = values.map((value, at) => [0, START + hour * HOUR + at, value] as const);
+    const chunks = [[sampleRecord('a', [LOAD], samples)]];
+    await store.store(0, { first: hour + 1, last: hour + 1 }, async () => chunks.shift() ?? null);
+  }
+  async function valuesIn(one: HistoryStore) {
+    const found = await one.samples({
+      ...{ shards: [0], hosts: [{ host: 'a' as HostId, sinceMs: 0 }], matchers: [], recent: [] },
+      ...{ startMs: START, endMs: START + 3 * HOUR, seriesMax: 10, samplesMax: 10 },
+    });
+    return found.kind === 'found' ? [[...found.values], found.missingThroughMs] : null;
+  }
+  assert.ok(await pair(store, other).second.copyMissing(0, 0));
+  for (const file of openDataFiles(here)) await copyDataFile(file, `${restored}/${file.path}`);
+  const fromBackup = open(restored, { retention: { ...FOREVER, rawMs: 1.5 * HOUR } });
+  for (const one of [other, fromBackup]) assert.equal(await valuesIn(one), [parts.flat(), null]);
+  await fromBackup.tidy(START + 3 * HOUR);
+  assert.equal(await valuesIn(fromBackup), [parts[2], START + HOUR + 59_999]);
+});
+
+test('files with many series and few samples each are merged, although the sort needs all memory', async () => {
+  const directory = tempDirectory('history-wide');
+  const { writeMemoryBytes } = limits.history;
+  const connection = await (await openDatabase(1, writeMemoryBytes, `${directory}/temporary`)).connect();
+  const ROWS_EACH = 400_000;
+  const paths = [0, 1].map((file) => `${directory}/${file}.parquet`);
+  for (const [file, path] of paths.entries()) {
+    const rows = `select 'm' as metric, lpad((range // 40)::varchar, 100, '0') as labels, '' as unit, 'gauge' as kind, 'a' as host,
+      make_timestamp_ms(${START + file * HOUR} + range % 40) as time, 1::double as value from range(${ROWS_EACH})`;
+    await copyTo(connection, rows, path, { isQuick: true, marks: [] });
+  }
+  Object.assign(limits.history, { writeMemoryBytes: writeMemoryBytes / 2 });
+  try {
+    await mergeFiles(connection, paths, `${directory}/merged.parquet`);
+  } finally {
+    Object.assign(limits.history, { writeMemoryBytes });
+  }
+  const merged = await ask(
+    connection,
+    `select count(*)::double from read_parquet('${directory}/merged.parquet', file_row_number = true)
+    where labels::integer = file_row_number // 80`,
+  );
+  assert.is(merged.numbers(0)[0], 2 * ROWS_EACH, 'all rows, in order');
+  connection.closeSync();
 });
 
 test('files of earlier versions are read and merged together with new ones', async () => {
