@@ -4,8 +4,10 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { QueryPool } from '../../src/actors/api/query-client.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
 import { openRecovery } from '../../src/actors/control/recovery.ts';
 import { createBatchSplit } from '../../src/actors/ingest/batch-split.ts';
+import { hostMetricsRoutes } from '../../src/actors/queries/host-metrics.ts';
 import { nameWarnings } from '../../src/actors/queries/name-warnings.ts';
 import type { ProposalOutcome, RefusedSamples, RowProposal } from '../../src/actors/shard/row-proposal.ts';
 import { readIdentity } from '../../src/actors/stores/identity.ts';
@@ -13,6 +15,7 @@ import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { hostRows, sampleRecord } from '../support/rows.ts';
@@ -320,6 +323,49 @@ test('a host that has only such samples has a newest row, and wrong names get a 
     'h does not report "mm"; did you mean m?',
     'pod of m is one of a, b',
   ]);
+});
+
+test('the rows of a host whose labels exceed a gRPC message come in groups of series, which HTTP joins', async () => {
+  const cluster = await started(3, 1, 1);
+  const now = cluster.clock.now();
+  const PODS = 1_200;
+  for (let first = 0; first < PODS; first += 100) {
+    const pods = Array.from({ length: 100 }, (_, at) => pod(`${first + at}-`.padEnd(4_000, 'x')));
+    // Only the first pod has the oldest row, so most groups begin later.
+    const oldest = first === 0 ? [[0, now - 3, 0] as const] : [];
+    const newer = [2, 1].flatMap((ago) => pods.map((_, at) => [at, now - ago, ago * (first + at)] as const));
+    await commit(cluster, sampleRecord('h', pods, [...oldest, ...newer]));
+  }
+  const client = cluster.client(cluster.addresses[0] ?? '');
+  async function samplesOf(request: vedette.v1.IMetricsRequest): Promise<string[]> {
+    const samples: string[] = [];
+    let pageToken = '';
+    do {
+      const page = await answerOf(cluster, 'a page', client.getMetrics({ hostId: 'h', ...request, pageToken }));
+      assert.ok(vedette.v1.MetricsResponse.encode(page).finish().length < 2_000_000);
+      for (const { labels, values } of page.frame?.columns ?? [])
+        page.frame?.timestampsMs?.forEach((time, row) => {
+          if (!Number.isNaN(values?.[row]))
+            samples.push(`${labels?.['pod']?.split('-')[0]} ${now - time} ${values?.[row]}`);
+        });
+      pageToken = page.nextPageToken;
+    } while (pageToken !== '');
+    return samples.sort();
+  }
+  const rowOf = (ago: number) => Array.from({ length: PODS }, (_, at) => `${at} ${ago} ${ago * at}`);
+  assert.equal(await samplesOf({}), rowOf(1).sort());
+  const endTime = { seconds: Math.ceil(now / 1_000) };
+  assert.equal(await samplesOf({ endTime, maxRows: 1 }), ['0 3 0', ...rowOf(2), ...rowOf(1)].sort());
+
+  const [route] = hostMetricsRoutes({ call: (ask) => ask(client, 1_000) }, cluster.clock);
+  const asked = { params: { id: 'h' }, query: new URLSearchParams({ start: `${now - 3}` }) };
+  const answer = await answerOf(cluster, 'the table', Promise.resolve(route?.handle(asked as never)));
+  const { timestamps, columns } = answer as Json<'HostMetrics'>;
+  assert.equal([timestamps, columns.length], [[now - 3, now - 2, now - 1], PODS]);
+  for (const { labels, values } of columns) {
+    const at = Number.parseInt(labels['pod'] ?? '', 10);
+    assert.equal(values, [at === 0 ? 0 : Number.NaN, 2 * at, at]);
+  }
 });
 
 test.run();

@@ -9,6 +9,7 @@ import { SeriesStore } from '../../src/actors/shard/series/series-store.ts';
 import type { Schema } from '../../src/core/frame.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../src/core/series/column-codec.ts';
+import { limits } from '../../src/core/limits.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { fc } from '../support/fast-check.ts';
@@ -134,6 +135,17 @@ test('hosts share definitions, and a deleted host takes only its own series alon
   assert.equal([pods(), read('one', 'b'), read('two', 'b')], [['b'], [], [[START, 3]]]);
   store.clear();
   assert.equal([memory.heads, memory.otherBytes], [0, 0]);
+});
+
+test('the series of a large host that is deleted leave in several turns, and the host may come back meanwhile', () => {
+  const { memory, store, add, read, pods } = open();
+  const names = Array.from({ length: limits.series.sweepSeriesMax + 1 }, (_, pod) => `${pod}`);
+  add('h', schemaWith(...names), START, names.map(Number));
+  assert.ok(store.forget('h' as HostId));
+  assert.equal(read('h', '7'), []);
+  add('h', schemaWith('7'), START + 1, [1]);
+  assert.equal([store.sweep(0, NEVER), store.sweep(0, NEVER)], [true, false]);
+  assert.equal([pods(), read('h', '7'), memory.heads, memory.series], [['7'], [[START + 1, 1]], 1, 1]);
 });
 
 test('a sample that a wrong clock has put a year ahead stays, but does not end the other series of its host', () => {

@@ -150,30 +150,32 @@ function* tableOf(series: vedette.v1.AggregateResponse['series'], valuesMax: num
   return { timestamps, columns };
 }
 
-/** Joins pages. If a page lacks a series, its values are NaN. */
+/** Joins pages. If a page lacks a series, its values are NaN. The pages of a large host repeat the times for each group of series. */
 function createMerge(valuesMax: number) {
-  const timestamps: number[] = [];
+  const rowOf = new Map<number, number>();
   const columns = new Map<string, Column>();
   return {
     *add(frame: vedette.v1.IHostFrame): Work<void> {
-      const before = timestamps.length;
-      timestamps.push(...(frame.timestampsMs ?? []));
+      const rows = (frame.timestampsMs ?? []).map((time) => cached(rowOf, time, () => rowOf.size));
       for (const sent of frame.columns ?? []) {
         const series = seriesFromProto(sent);
         const key = JSON.stringify([series.metric, Object.entries(series.labels)]);
         const { values } = cached(columns, key, () => ({ ...series, values: [] }));
-        if (timestamps.length * columns.size > valuesMax) throw tooManyValues(valuesMax);
-        const added = timestamps.length - values.length;
-        while (values.length < before) values.push(Number.NaN);
-        values.push(...(sent.values ?? []));
-        yield 200 + 2 * added;
+        if (rowOf.size * columns.size > valuesMax) throw tooManyValues(valuesMax);
+        const added = rowOf.size - values.length;
+        while (values.length < rowOf.size) values.push(Number.NaN);
+        rows.forEach((row, at) => {
+          const value = sent.values?.[at] ?? Number.NaN;
+          if (!Number.isNaN(value)) values[row] = value;
+        });
+        yield 200 + 2 * (added + rows.length);
       }
     },
     *result(): Work<Table> {
-      yield* each(columns.values(), timestamps.length, ({ values }) => {
-        while (values.length < timestamps.length) values.push(Number.NaN);
-      });
-      return { timestamps, columns: [...columns.values()] };
+      const timestamps = [...rowOf.keys()].sort((a, b) => a - b);
+      const rows = timestamps.map((time) => rowOf.get(time) ?? 0);
+      const inOrder = (column: Column) => ({ ...column, values: rows.map((row) => column.values[row] ?? Number.NaN) });
+      return { timestamps, columns: yield* mapped(columns.values(), 20 + 2 * rows.length, inOrder) };
     },
   };
 }

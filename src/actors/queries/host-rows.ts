@@ -1,11 +1,12 @@
-// The rows of one host in a range of time, page by page.
+// The rows of one host in a range of time, page by page. If the labels of its series do not fit into one page, all pages of the first group of
+// series come first, then those of the second, and so on (reader/series-groups.ts).
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type HostId, type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Pace } from '../../streams/run-work.ts';
-import type { Reader } from '../reader/reader.ts';
+import type { Reader, SeriesGroup } from '../reader/reader.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import { checkPatterns, missingRows } from './check-request.ts';
 import { decodePageToken, encodePageToken } from './page-token.ts';
@@ -19,9 +20,19 @@ export interface RowsQuery {
   readonly isAllSeries: boolean;
   /** Both inclusive. Null: the newest row. */
   readonly range: { readonly startMs: Millis; readonly endMs: Millis } | null;
+  /** Null for the first page. */
+  readonly page: Page | null;
   readonly maxRows: number;
   /** The parts of the request that are the same for all pages. */
   readonly identity: string;
+}
+
+interface Page {
+  readonly startMs: Millis;
+  /** The end of the range is in the token, so that "now" is the same for all pages. */
+  readonly endMs: Millis;
+  /** `startMs` is the start of each group's first page. */
+  readonly group?: SeriesGroup & { readonly startMs: Millis };
 }
 
 const { rowsMax, valuesMax } = limits.queries;
@@ -44,7 +55,7 @@ export function parseRowsQuery(request: vedette.v1.MetricsRequest, now: Millis):
   if (request.maxRows > rowsMax)
     throw invalidArgument('max_rows', `max_rows is ${request.maxRows}; at most ${rowsMax}: use page_token for more`);
   const identity = JSON.stringify([host, request.metrics, start, end]);
-  const paged = request.pageToken === '' ? null : parseNext(decodePageToken(request.pageToken, identity));
+  const page = request.pageToken === '' ? null : parseNext(decodePageToken(request.pageToken, identity));
   const startMs = start === null ? Number.NEGATIVE_INFINITY : ceilMillis(start);
   const endMs = end === null ? now : floorMillis(end);
   return {
@@ -52,16 +63,36 @@ export function parseRowsQuery(request: vedette.v1.MetricsRequest, now: Millis):
     metrics: request.metrics,
     ownRows: request.ownRows,
     isAllSeries: request.metrics.length === 0,
-    range: paged ?? (start === null && end === null ? null : { startMs, endMs }),
+    range: page ?? (start === null && end === null ? null : { startMs, endMs }),
+    page,
     maxRows: request.maxRows === 0 ? rowsMax : request.maxRows,
     identity,
   };
 }
 
-/** The token includes the end of the range, so that "now" is the same for all pages. */
-function parseNext(next: string): { startMs: Millis; endMs: Millis } {
-  const [startMs = Number.NaN, endMs = Number.NaN] = next.split(' ').map(Number);
-  if (Number.isFinite(startMs) && Number.isFinite(endMs)) return { startMs, endMs };
+function nextAfter({ endMs, group }: Page, { more, timestamps }: WindowRead): string | null {
+  const last = more ? timestamps.at(-1) : undefined;
+  if (group === undefined) return last === undefined ? null : `${last + 1} ${endMs}`;
+  const [startMs, index] = last === undefined ? [group.startMs, group.index + 1] : [last + 1, group.index];
+  return index === group.count ? null : `${startMs} ${endMs} ${index} ${group.count} ${group.startMs}`;
+}
+
+function parseNext(next: string): Page {
+  const [startMs = Number.NaN, endMs = Number.NaN, index, count = 0, firstMs = Number.NaN] = next
+    .split(' ')
+    .map(Number);
+  // A range without a start begins at minus infinity.
+  const isRange = startMs < Number.POSITIVE_INFINITY && Number.isFinite(endMs);
+  if (isRange && index === undefined) return { startMs, endMs };
+  if (
+    isRange &&
+    index !== undefined &&
+    [index, count].every(Number.isSafeInteger) &&
+    index >= 0 &&
+    index < count &&
+    firstMs <= startMs
+  )
+    return { startMs, endMs, group: { index, count, startMs: firstMs } };
   throw invalidArgument('page_token', 'the page token is malformed');
 }
 
@@ -78,9 +109,13 @@ export async function readPage(
   const newest = query.range === null ? await reader.newestRow(shard, host, metrics, pace) : undefined;
   const range = query.range ?? (newest === undefined ? null : { startMs: newest, endMs: newest });
   if (range === null || range.startMs > range.endMs) return answer(query, NO_ROWS, null);
-  const read = limitValues(await reader.rows(shard, { host, ...range, metrics, maxRows, ownRows }, pace));
-  const last = read.timestamps.at(-1);
-  return answer(query, read, read.more && last !== undefined ? `${last + 1} ${range.endMs}` : null);
+  const rows = { host, ...range, metrics, maxRows, ownRows };
+  // A comparison with Redis needs whole rows.
+  const count = query.page !== null || ownRows ? 1 : await reader.groups(shard, rows, pace);
+  const page: Page = count === 1 ? range : { ...range, group: { index: 0, count, startMs: range.startMs } };
+  const read = limitValues(await reader.rows(shard, { ...rows, ...page }, pace));
+  const isAllSeries = query.isAllSeries && page.group === undefined;
+  return answer({ ...query, isAllSeries }, read, nextAfter(page, read));
 }
 
 const NO_ROWS: WindowRead = { timestamps: new Float64Array(0), columns: [], more: false, missingThroughMs: null };

@@ -15,6 +15,7 @@ import { readRows } from './read-rows.ts';
 import { readSamples } from './read-series.ts';
 import type { ReadableShard, Reader } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
+import { countGroups, onlyGroup } from './series-groups.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
@@ -45,8 +46,11 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   }
 
   return {
-    rows: (shard, query, pace = WITHOUT_PAUSES) =>
-      readRows({ ...sources, pace }, query.ownRows || isOwnHost(query.host) ? null : redis, shard, query),
+    async rows(shard, query, pace = WITHOUT_PAUSES) {
+      const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
+      return onlyGroup(await readRows({ ...sources, pace }, copy, shard, query), query.group);
+    },
+    groups: (shard, query, pace) => runPaced(countGroups(shard, query), pace),
     newestRow: (shard, host, metrics, pace) => runPaced(newestRowOf(shard, host, metrics), pace),
     newest({ window, series }, host) {
       const [rowMs, sampleMs = Number.NEGATIVE_INFINITY] = [window.newest(host), series.hosts.get(host)?.newest];

@@ -82,7 +82,12 @@ export function candidatesOf(hosts: readonly FoundHost[], { matchers }: SeriesSe
 }
 
 /** Adds their stored series to hosts of one shard. @param metrics series selectors (core/names.ts). */
-export function* addMetrics(hosts: readonly FoundHost[], metrics: readonly string[], range: TimeRange): Work<void> {
+export function* addMetrics(
+  hosts: readonly FoundHost[],
+  metrics: readonly string[],
+  range: TimeRange,
+  isAllowed: (candidate: Definition) => boolean = () => true,
+): Work<void> {
   const [first] = hosts;
   if (first === undefined) return;
   const byMetric = first.store.index.metrics;
@@ -98,7 +103,7 @@ export function* addMetrics(hosts: readonly FoundHost[], metrics: readonly strin
     if (own !== undefined && own.size < count) yield* own.keys();
     else for (const list of lists) yield* list;
   }
-  yield* addStored(hosts, candidates(), ({ definition }) => isWanted(definition), range, units);
+  yield* addStored(hosts, candidates(), (one) => isAllowed(one) && isWanted(one.definition), range, units);
 }
 
 /** @param units the work for a test that answers at once. */

@@ -7,6 +7,7 @@ import type { RedisReads } from '../redis/redis-reads.ts';
 import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
+import { onlyGroup } from './series-groups.ts';
 import { filesOrMemory, type Sources } from './sources.ts';
 import { readStoredRows } from './stored-rows.ts';
 
@@ -104,7 +105,7 @@ function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuer
         inMemory(floor + 1),
         files.read({ shard: shard.id, host, ...range, metrics, maxRows }),
       ]);
-      return join(older, newer, maxRows);
+      return join(onlyGroup(older, query.group), newer, maxRows);
     },
     () => inMemory(startMs),
   );

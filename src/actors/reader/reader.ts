@@ -26,6 +26,12 @@ export interface TimeRange {
   readonly endMs: Millis;
 }
 
+/** One of `count` groups of a host's series (series-groups.ts). */
+export interface SeriesGroup {
+  readonly index: number;
+  readonly count: number;
+}
+
 export interface RowQuery extends TimeRange {
   readonly host: HostId;
   /** Series selectors (core/names.ts). Empty selects all. */
@@ -33,6 +39,8 @@ export interface RowQuery extends TimeRange {
   readonly maxRows: number;
   /** True if Redis must not answer, because the caller compares the result with it. */
   readonly ownRows: boolean;
+  /** Selects only the series of this group. Rows may then be empty. */
+  readonly group?: SeriesGroup | undefined;
 }
 
 export interface SeriesQuery extends TimeRange {
@@ -81,6 +89,8 @@ export interface SampleSet extends SeriesSet<HostSamples> {
 export interface Reader {
   /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
   rows(shard: Shard, query: RowQuery, pace?: Pace): Promise<WindowRead>;
+  /** The number of groups in which the labels of the selected series fit into responses. */
+  groups(shard: ReadableShard, query: RowQuery, pace: Pace): Promise<number>;
   /** The time of the row that shows the host's current values. @param metrics as in `RowQuery`. */
   newestRow(shard: ReadableShard, host: HostId, metrics: readonly string[], pace: Pace): Promise<Millis | undefined>;
   /** The time of the host's newest row or sample. */

@@ -14,6 +14,7 @@ import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost
 import { missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard, RowQuery, TimeRange } from './reader.ts';
+import { isInGroup } from './series-groups.ts';
 
 const ALL_TIMES: TimeRange = { startMs: Number.NEGATIVE_INFINITY, endMs: Number.POSITIVE_INFINITY };
 
@@ -21,7 +22,8 @@ const ALL_TIMES: TimeRange = { startMs: Number.NEGATIVE_INFINITY, endMs: Number.
 export function* readStoredRows(shard: ReadableShard, query: RowQuery): Work<WindowRead> {
   const { startMs, endMs, metrics, maxRows } = query;
   const host = foundHost(shard, query.host);
-  yield* addMetrics([host], metrics, query);
+  const { group } = query;
+  yield* addMetrics([host], metrics, query, group && (({ hash }) => isInGroup(hash, group)));
   if (host.stored.length === 0) {
     const read = shard.window.read(host.id, startMs, endMs, matchSeries(metrics), maxRows);
     return { ...read, missingThroughMs: missingAt(host, query) };

@@ -66,7 +66,7 @@ export function createShard(ports: ShardPorts): Shard {
   let series = new SeriesStore(ports.seriesMemory);
   const hosts = createHostTable((host) => {
     window.forget(host);
-    series.forget(host);
+    if (series.forget(host)) sweepSoon();
   });
   const applied = new Subject<AppliedEntry>();
   const restored = new Subject<void>();
@@ -144,6 +144,11 @@ export function createShard(ports: ShardPorts): Shard {
     schemas.forgetUnused(appliedIndex, raft.status.firstIndex);
     const hasMore = series.sweep(now, storedBefore) || schemas.packIdle(now);
     sweepTimer = clock.after(hasMore ? sweepPauseMs : sweepEveryMs, sweep);
+  }
+
+  function sweepSoon(): void {
+    sweepTimer?.cancel();
+    sweepTimer = clock.after(sweepPauseMs, sweep);
   }
 
   function apply(entry: LogEntry): void {
@@ -232,8 +237,7 @@ export function createShard(ports: ShardPorts): Shard {
         ({ lastStamp, rowsApplied, samplesApplied } = parts.totals);
         appliedIndex = position;
         // Series that had ended in silence are active again, and would count against the limits.
-        sweepTimer?.cancel();
-        sweepTimer = clock.after(sweepPauseMs, sweep);
+        sweepSoon();
         restored.next();
       },
       abandon() {

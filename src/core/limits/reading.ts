@@ -55,6 +55,8 @@ export const queries = {
   rowsMax: 10_000,
   /** Values in one response. They take 2 MB, and gRPC clients accept 4 MB by default. The next page has the rest. */
   valuesMax: 250_000,
+  /** About the size of the names and labels in one response. If a host's series have more, they come in groups, each with pages of its own. */
+  labelBytesMax: 1_500_000,
   /** Hosts in one response. */
   hostsMax: 1_000,
   /** Names or globs in one request, counted separately for hosts and metrics. */

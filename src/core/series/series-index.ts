@@ -6,16 +6,25 @@
 // Invariant: a list is only appended to, or replaced. So a query may pause while it goes through one.
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
+import { hash32 } from '../hash.ts';
 import { identityOf, labelsOf } from '../prometheus/selector.ts';
 import type { Labels } from '../promql/samples.ts';
 import type { Matcher } from '../promql/syntax.ts';
+import { definitionBytes } from '../series-codec.ts';
 
 export interface Indexed<Series> {
   readonly definition: SeriesDefinition;
   /** As PromQL names them, without `instance`. */
   readonly labels: Labels;
+  /** The size of the definition in a message. */
+  readonly bytes: number;
+  /** `identityHash` of the definition. */
+  readonly hash: number;
   series: Series[];
 }
+
+/** The same on all brokers. It has 30 bits, which V8 keeps as a small integer. */
+export const identityHash = (definition: SeriesDefinition): number => hash32(identityOf(definition)) >>> 2;
 
 export class SeriesIndex<Series> {
   readonly #byIdentity = new Map<string, Indexed<Series>>();
@@ -33,7 +42,13 @@ export class SeriesIndex<Series> {
 
   /** Adds a definition that `find` does not know. */
   add(definition: SeriesDefinition): Indexed<Series> {
-    const indexed: Indexed<Series> = { definition, labels: labelsOf(definition), series: [] };
+    const indexed: Indexed<Series> = {
+      definition,
+      labels: labelsOf(definition),
+      bytes: definitionBytes(definition),
+      hash: identityHash(definition),
+      series: [],
+    };
     this.#byIdentity.set(identityOf(definition), indexed);
     cached(this.#byMetric, definition.metric, () => []).push(indexed);
     for (const [label, value] of Object.entries(indexed.labels)) {

@@ -10,7 +10,6 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
-import { definitionBytes } from '../../../core/series-codec.ts';
 import { isImpossible } from '../../../core/trusted-time.ts';
 import type { SeriesUse } from './series-limits.ts';
 import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
@@ -60,6 +59,8 @@ export class SeriesStore {
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */
   #bytes = 0;
+  /** Series of forgotten hosts that the next sweeps drop. Queries do not find them, because they begin with the hosts. */
+  #forgotten: StoredSeries[] = [];
 
   /** @param memory shared by all shards of the broker. */
   constructor(memory: SeriesMemory) {
@@ -117,7 +118,7 @@ export class SeriesStore {
     let indexed = this.index.find(definition);
     if (indexed === undefined) {
       indexed = this.index.add(definition);
-      this.#account(0, bytesOf(definition));
+      this.#account(0, bytesOf(indexed));
     }
     let series = host.series.get(indexed);
     if (series === undefined) {
@@ -155,7 +156,7 @@ export class SeriesStore {
    */
   sweep(now: Millis, inFilesBeforeMs: Millis): boolean {
     const isShort = !this.#memory.makeRoom();
-    const dropped: StoredSeries[] = [];
+    const dropped = this.#forgotten.splice(-sweepSeriesMax);
     let ended = 0;
     const isEnough = () => ended + dropped.length >= sweepSeriesMax;
     for (const host of this.#hosts.values()) {
@@ -194,15 +195,19 @@ export class SeriesStore {
     }
   }
 
-  /** Removes a host with all its samples. */
-  forget(id: HostId): void {
-    this.#drop([...(this.#hosts.get(id)?.series.values() ?? [])]);
+  /** Removes a host with all its samples. @returns true if its series are so many that sweeps must free their memory. */
+  forget(id: HostId): boolean {
+    const series = [...(this.#hosts.get(id)?.series.values() ?? [])];
     this.#hosts.delete(id);
+    if (series.length <= sweepSeriesMax) this.#drop(series);
+    else this.#forgotten = this.#forgotten.concat(series);
+    return series.length > sweepSeriesMax;
   }
 
   /** Gives all memory back. The store must not be used afterwards: the index is left to the garbage collector, which takes far less time. */
   clear(): void {
-    let count = 0;
+    let count = this.#forgotten.length;
+    for (const series of this.#forgotten.splice(0)) this.#memory.drop(series);
     for (const host of this.#hosts.values()) {
       for (const series of host.series.values()) this.#memory.drop(series);
       // A query or a snapshot may still be reading.
@@ -244,7 +249,7 @@ export class SeriesStore {
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
     this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
     this.#account(-dropped.length, -dropped.length * SERIES_BYTES);
-    for (const { definition, series } of definitions) if (series.length === 0) this.#account(0, -bytesOf(definition));
+    for (const indexed of definitions) if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed));
   }
 }
 
@@ -259,4 +264,4 @@ function definitionAt({ series }: Schema, column: number): SeriesDefinition {
 }
 
 /** The text of a definition is kept in its labels and in its key. */
-const bytesOf = (definition: SeriesDefinition): number => DEFINITION_BYTES + 2 * definitionBytes(definition);
+const bytesOf = ({ bytes }: Indexed<StoredSeries>): number => DEFINITION_BYTES + 2 * bytes;
