@@ -120,13 +120,14 @@ async function runAgent(values: Values): Promise<number> {
 }
 
 /** Any name works: one that cannot be an id as it is gets escapes (core/instances.ts). The id itself may be given, too. */
-const hostIdOf = (name: string): HostId => parseReportedHostId(isEscapedId(name) ? name : hostIdFrom(name), 'host-id');
+export const hostIdOf = (name: string): HostId =>
+  parseReportedHostId(isEscapedId(name) ? name : hostIdFrom(name), 'host-id');
 
 /** A label ends at a comma that another `name=` follows, unless that comma is in quotes or braces. */
 const LABEL = /[\s,]*([^=,]+)=\s*(?:"([^"]*,[^"]*)"|((?:\{[^{}]*\}|[^])*?))\s*(?:,(?=[\s,]*[^=,]+=)|,*$)/y;
 
 /** @throws VedetteError INVALID_ARGUMENT */
-function hostLabels(text: string): Record<string, string> {
+export function hostLabels(text: string): Record<string, string> {
   const labels = new Map<string, string>();
   for (let at = 0; /[^\s,]/.test(text.slice(at)); at = LABEL.lastIndex) {
     LABEL.lastIndex = at;

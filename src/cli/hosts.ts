@@ -1,12 +1,13 @@
 import type { HostsAnswer } from '../actors/queries/fetch-hosts.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
 import { invalidArgument } from '../core/errors.ts';
+import { instanceName } from '../core/instances.ts';
 import { ageText } from '../core/units.ts';
 import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from './common/connect.ts';
 import type { Command, Values } from './common/flags.ts';
 import { paintFor } from './common/paint.ts';
-import { jsonLine } from './common/printable.ts';
+import { jsonLine, printable } from './common/printable.ts';
 import { cell, table } from './common/table.ts';
 
 export const hostsCommand: Command = {
@@ -50,7 +51,14 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const rows = hosts.map(({ hostId, state, current, lastSeen, shard, owner }) => {
     const seen = `${ageText(now - lastSeen)} ago`;
     const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
-    return [cell(hostId), cell(current ? state : `was ${state}`, style), cell(seen), cell(shard), cell(owner)];
+    const name = instanceName(hostId);
+    return [
+      cell(name === hostId ? hostId : `${hostId} (${name})`),
+      cell(current ? state : `was ${state}`, style),
+      cell(seen),
+      cell(shard),
+      cell(owner),
+    ];
   });
   const clones = hosts
     .filter(({ duplicates }) => duplicates.length > 0)
@@ -58,9 +66,12 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
       const where = duplicates.map(({ address }) => address).join(' and ');
       return paint('yellow', `${duplicates.length} agents report as ${hostId}, from ${where}.\n`);
     });
+  const rejections = hosts.flatMap(({ hostId, rejection }) =>
+    rejection ? [paint('red', `Rows of ${hostId} are rejected: ${printable(rejection)}.\n`)] : [],
+  );
   const note = complete ? '' : paint('yellow', `${sentence(reason)} This is the last known state.\n`);
   if (hosts.length === 0) return complete ? 'No host has reported yet.\n' : `No host is known. ${sentence(reason)}\n`;
-  return `${table(['host', 'state', 'seen', 'shard', 'owner'], rows)}${clones.join('')}${note}`;
+  return `${table(['host', 'state', 'seen', 'shard', 'owner'], rows)}${[...rejections, ...clones].join('')}${note}`;
 }
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -66,6 +66,8 @@ export interface HostRecord {
   readonly clockSkewMs: Millis;
   /** Agents that report under this id at the same time: none, or at least two. */
   readonly duplicates?: readonly AgentAddress[];
+  /** The reason why its rows are rejected; missing or '' if they are not. */
+  readonly rejection?: string;
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;
   /** The time at which the state changed last. Set when the record is applied, like the next field. */

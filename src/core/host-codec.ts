@@ -30,6 +30,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     clockSkewMs: change.clockSkewMs ?? 0,
     ...(change.stateKept === true ? { stateKept: true } : {}),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
+    ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
     ...(change.stateSinceMs ? { stateSinceMs: change.stateSinceMs } : {}),
     ...(change.forgottenAt ? { forgottenIndex: change.forgottenAt } : {}),

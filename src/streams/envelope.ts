@@ -69,6 +69,8 @@ export interface HostHeartbeat {
   readonly clockSkewMs: Millis;
   /** The interval of rows, as reported by the agent; 0 if unknown. */
   readonly rowsEveryMs: Millis;
+  /** The reason why rows were rejected since its last heartbeat, if any were. */
+  readonly rejection?: string;
 }
 export interface HostHeartbeats {
   readonly kind: 'hostHeartbeats';

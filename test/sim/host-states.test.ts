@@ -207,4 +207,22 @@ test('an unknown host cannot be deleted', async () => {
   assert.match(String(refused), /there is no host "nobody"/);
 });
 
+test('a host whose rows are rejected is listed with the reason, until its rows are stored again', async () => {
+  const cluster = await started(6, 3, 1);
+  const mount = { metric: 'disk', labels: { at: '/mnt' }, unit: '', kind: 'gauge' } as const;
+  let series = [mount, mount];
+  const { agent } = startAgent(cluster, 'twice', 1, 1_000, {
+    collector: { collect: (timestamp) => ({ timestamp, series, values: new Float64Array(series.length) }) },
+  });
+  const reasons = async () => (await listHosts(cluster, 1, ['twice'])).map(({ rejection }) => rejection);
+  for (const ms of [8_000, 22_000]) {
+    await cluster.advance(ms);
+    assert.equal(await reasons(), ['the frame has disk{at=/mnt} twice']);
+  }
+  series = [mount];
+  await cluster.advance(26_000);
+  assert.equal(await reasons(), ['']);
+  agent.stop();
+});
+
 test.run();

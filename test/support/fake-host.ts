@@ -47,6 +47,7 @@ export function fakeHost() {
   write('proc/self/mounts', `/dev/vda1 ${root} ext4 rw 0 0\nproc /proc proc rw 0 0\n`);
   for (const pid of [1, 2, 30, 31, 32]) write(`proc/${pid}/comm`, 'x\n');
   for (const device of ['vda', 'loop0']) write(`sys/block/${device}/size`, '8\n');
+  for (const kind of ['block', 'net']) mkdirSync(prepared(`sys/devices/virtual/${kind}`));
   write('sys/class/hwmon/hwmon0/name', 'coretemp\n');
   write('sys/class/hwmon/hwmon0/temp1_input', '41500\n');
   write('sys/class/hwmon/hwmon0/temp1_label', 'Package id 0\n');

@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parse } from 'yaml';
+import { agentCommand, hostIdOf, hostLabels } from '../../src/cli/agent.ts';
 import { credentialFlags } from '../../src/cli/common/connect.ts';
 import { type Command, helpOf, parseFlags } from '../../src/cli/common/flags.ts';
 import { mapStackToSources } from '../../src/cli/common/source-maps.ts';
@@ -80,6 +81,28 @@ test('a flag overrides the value of one that it excludes, as when an installed b
 test('a repeatable flag has a list of values', () => {
   const labelled: Command = { ...command, flags: { label: { value: 'NAME=VALUE', repeats: true, help: '' } } };
   assert.is(parseFlags(labelled, ['--label', 'a=1', '--label=b=2'], {}).text('label'), 'a=1,b=2');
+});
+
+test("a label's value may have commas, on the command line and in a file", () => {
+  const labelsOf = (...args: string[]) =>
+    hostLabels(parseFlags(agentCommand, ['--brokers', 'b:1', ...args], {}).text('label'));
+  assert.equal(labelsOf('--label', 'teams=ops, dba', '--label', 'a=1, b=,'), { teams: 'ops, dba', a: '1', b: '' });
+  assert.equal(labelsOf('--label', 'dn="cn=web,ou=eu",q={a=1,b=2}'), { dn: 'cn=web,ou=eu', q: '{a=1,b=2}' });
+  const config = join(tempDirectory('labels'), 'agent.yaml');
+  writeFileSync(config, 'label:\n  teams: ops,dba\n  dn: cn=web,ou=eu\n');
+  assert.equal(labelsOf('--config', config), { teams: 'ops,dba', dn: 'cn=web,ou=eu' });
+  assert.throws(() => labelsOf('--label', 'dba,a=1'), usage(/"dba" should be name=value/));
+  assert.throws(() => labelsOf('--label', 'a=1', '--label', 'dba'), usage(/"dba" should be NAME=VALUE/));
+});
+
+test('a host may have any name, and may also be given by its id', () => {
+  assert.equal(['web-1', 'büro', 'b~C3~BCro', '(none)', '..'].map(hostIdOf), [
+    'web-1',
+    'b~C3~BCro',
+    'b~C3~BCro',
+    '~28none~29',
+    '.~2E',
+  ]);
 });
 
 test('errors name the wrong part and suggest a valid one', () => {

@@ -46,6 +46,14 @@ test('services on one host have different users, so that a dashboard cannot read
   }
 });
 
+test('only the agent may ask the kernel about the clock, and it cannot set it', () => {
+  const unitOf = (role: 'agent' | 'broker') =>
+    textOf(planInstall(role, new Map(), archive), `/etc/systemd/system/vedette-${role}.service`);
+  assert.match(unitOf('agent'), /\nCapabilityBoundingSet=\n.*\nSystemCallFilter=@system-service adjtimex/s);
+  assert.not.match(unitOf('agent'), 'ProtectClock');
+  assert.match(unitOf('broker'), '\nProtectClock=yes\n');
+});
+
 test('the unit may write to a data directory elsewhere, and may use a port below 1024', () => {
   const data = planInstall('broker', new Map([['data', '/srv/my disk']]), archive);
   assert.match(textOf(data, '/etc/systemd/system/vedette-broker.service'), 'ReadWritePaths="/srv/my disk"\n');

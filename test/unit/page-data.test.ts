@@ -139,6 +139,7 @@ const hostNamed = (hostId: string, labels: Record<string, string> = {}): Host =>
   clockSkewMs: 0,
   firstSeen: 0,
   duplicates: [],
+  rejection: '',
 });
 
 test('a search matches parts of names and labels, or key=value; all words must match', () => {

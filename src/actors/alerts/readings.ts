@@ -238,6 +238,13 @@ export function createReadings(ports: ReadingsPorts): Readings {
         return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
       case 'vedette.host.agents':
         return hostReading(rule, ({ duplicates }) => Math.max(1, duplicates.length));
+      case 'vedette.host.rejected':
+        return {
+          ...hostReading(rule, ({ rejection }) => Number(rejection !== '')),
+          reasons: new Map(
+            [...hosts.values()].flatMap(({ hostId, rejection }) => (rejection ? [[hostId, rejection]] : [])),
+          ),
+        };
       case 'vedette.broker.down':
         return brokerReading();
       case 'vedette.broker.clock_in_doubt':

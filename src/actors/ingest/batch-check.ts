@@ -48,7 +48,13 @@ export interface BatchCheck {
   check(batch: vedette.v1.IBatch, hello: vedette.v1.IHello): CheckedBatch;
 }
 
-const { schemasPerSessionMax, schemaBytesPerSessionMax } = limits.ingest;
+const { schemasPerSessionMax, schemaBytesPerSessionMax, reasonMax } = limits.ingest;
+
+/** A reason may quote a text of any length. */
+export function shortReason(reason: string): string {
+  const characters = Array.from(reason.slice(0, 2 * reasonMax + 1));
+  return characters.length > reasonMax ? `${characters.slice(0, reasonMax - 1).join('')}…` : reason;
+}
 
 /** Agents drop the rows that are rejected. So while the clock is in doubt, a row is accepted if its time may be right. */
 export function acceptedTimes(clock: Clock, config: ClusterConfig): AcceptedTimes {
@@ -65,6 +71,8 @@ export function acceptedTimes(clock: Clock, config: ClusterConfig): AcceptedTime
 
 export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): BatchCheck {
   const schemas = new Map<number, AnnouncedSchema>();
+  /** The reasons why schemas were rejected. They explain why the frames that use them are rejected, too. */
+  const badSchemas = new Map<number, string>();
   let schemaBytes = 0;
   let areLabelsAdded = false;
 
@@ -82,7 +90,11 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
     const id = schema.schemaId ?? 0;
     if (id === 0) throw invalidArgument('batch.schemas.schema_id', 'schema ids must start at 1');
     const checked = checkSchema(schema, ports.schemas.intern);
-    if ('verdict' in checked) return checked;
+    if ('verdict' in checked) {
+      if (badSchemas.size < schemasPerSessionMax) badSchemas.set(id, shortReason(checked.reason));
+      return checked;
+    }
+    badSchemas.delete(id);
     const existing = schemas.get(id);
     if (existing !== undefined) {
       if (existing.host === checked.host && existing.schema.hash === checked.schema.hash) return null;
@@ -128,7 +140,8 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
           ...times,
         });
         if (checked.verdict === 'rejected') {
-          reject(checked);
+          const cause = checked.code === 'unknown_schema' ? badSchemas.get(frame.schemaId ?? 0) : undefined;
+          reject({ ...checked, reason: cause ?? checked.reason });
           if (checked.code === 'unknown_schema') unknownSchemas.add(frame.schemaId ?? 0);
           continue;
         }

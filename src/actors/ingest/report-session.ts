@@ -25,7 +25,7 @@ import type { RowQueue } from './row-queue.ts';
 import type { RowProposal } from '../shard/row-proposal.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { createAgentQuestions } from './agent-questions.ts';
-import { type CheckedBatch, createBatchCheck } from './batch-check.ts';
+import { type CheckedBatch, createBatchCheck, shortReason } from './batch-check.ts';
 import type { Router } from './router.ts';
 import { SendWindow } from './send-window.ts';
 
@@ -86,6 +86,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const { call, clock, router } = ports;
   const pending: PendingBatch[] = [];
   const cancels = new Set<() => void>();
+  /** For each host with rejected rows: the last reason, until its next heartbeat takes it along. */
+  const rejected = new Map<string, string>();
   const sendWindow = new SendWindow();
   let hello: vedette.v1.IHello | null = null;
   let nextSequence = 1;
@@ -179,7 +181,10 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     // A session without a host id in its Hello forwards samples of other hosts. Its agent id is left out, so that it is not reported as a
     // duplicate of the host's own agent.
     const agent = hostId ? (agentId ?? '') : '';
-    ports.beat({ host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs: intervalMs ?? 0 });
+    const rejection = rejected.get(host);
+    rejected.delete(host);
+    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs: intervalMs ?? 0 };
+    ports.beat(rejection === undefined ? beat : { ...beat, rejection });
   }
 
   function receiveHeartbeat(heartbeat: vedette.v1.IHeartbeat, greeting: vedette.v1.IHello): void {
@@ -211,6 +216,10 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       throw invalidArgument('batch.sequence', `the next batch must have sequence ${nextSequence}, not ${sequence}`);
     nextSequence++;
     const { parts, ...checked } = batchCheck.check(batch, greeting);
+    for (const { hostId, code, reason } of checked.rejections) {
+      const host = greeting.hostId || (code === 'bad_host_id' ? '' : hostId);
+      if (host && rejected.size < hostsPerHeartbeatMax) rejected.set(host, shortReason(reason ?? ''));
+    }
     const received: PendingBatch = { ...checked, sequence, receivedAt: clock.monotonic(), partsLeft: parts.length };
     pending.push(received);
     waitingBytes += received.bytes;

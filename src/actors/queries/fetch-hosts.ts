@@ -24,6 +24,7 @@ function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
     shard: host.shard ?? 0,
     owner: host.owner ?? '',
     clockSkewMs: host.clockSkewMs ?? 0,
+    rejection: host.rejection ?? '',
     duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
       agentId: agentId ?? '',
       address: address ?? '',

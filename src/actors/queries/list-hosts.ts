@@ -198,6 +198,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       owner: owner ?? '',
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
+      rejection: record.rejection ?? '',
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }

@@ -161,7 +161,7 @@ function fieldsOf(record: HostRecord): string[] {
   return [
     ...['state', state, 'labels', JSON.stringify(sortedLabels(labels))],
     ...(stateSinceMs === undefined ? [] : ['state_since', `${Math.floor(stateSinceMs / 1000)}`]),
-    ...['duplicates', JSON.stringify(agentsToProto(duplicates))],
+    ...['duplicates', JSON.stringify(agentsToProto(duplicates)), 'rejection', record.rejection ?? ''],
     ...['first_seen', `${Math.floor(firstSeenMs / 1000)}`, 'clock_skew_ms', `${Math.round(clockSkewMs)}`],
   ];
 }

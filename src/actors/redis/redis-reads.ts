@@ -57,7 +57,16 @@ type HostFields = Readonly<Record<string, string>>;
 const { readMs, readSecondsMax, readValuesMax, readSeriesMax, readBytesMax, expiresSoonMs } = limits.redis;
 
 /** The fields that `recordOf` needs. The descriptions of the series may be megabytes. */
-const RECORD_FIELDS = ['state', 'state_since', 'labels', 'first_seen', 'last_seen', 'clock_skew_ms', 'duplicates'];
+const RECORD_FIELDS = [
+  'state',
+  'state_since',
+  'labels',
+  'first_seen',
+  'last_seen',
+  'clock_skew_ms',
+  'duplicates',
+  'rejection',
+];
 
 export function createRedisReads({ self, redis, writers, clock }: RedisReadsPorts): RedisReads {
   const { results, store, storage, primary } = redis;
@@ -171,6 +180,7 @@ function recordOf(host: HostId, fields: HostFields): HostRecord {
     lastSeenMs: ms('last_seen'),
     clockSkewMs: Number(fields['clock_skew_ms'] ?? 0),
     duplicates: agentsFromProto(JSON.parse(fields['duplicates'] ?? '[]') as vedette.v1.IHostAgent[]),
+    ...(fields['rejection'] ? { rejection: fields['rejection'] } : {}),
     ...('state_since' in fields ? { stateSinceMs: ms('state_since') } : {}),
   };
 }

@@ -216,6 +216,10 @@ function readConfig(path: string | undefined, flags: Flags): Map<string, string>
   return values;
 }
 
+/** Without quotes, `a,b=c` would look like the start of another pair. Braces protect a comma, too. */
+const quotedIfAmbiguous = (value: string): string =>
+  /,.*=/s.test(value.replace(/\{[^{}]*\}/g, '')) ? `"${value}"` : value;
+
 /** Converts lists and maps to the form of the command line: `a,b` and `id=address,…`. */
 function textOf(value: unknown, where: string): string {
   const isPlain = (item: unknown) => ['string', 'number', 'boolean'].includes(typeof item);
@@ -223,7 +227,7 @@ function textOf(value: unknown, where: string): string {
   if (Array.isArray(value) && value.every(isPlain)) return value.join(',');
   if (isObject(value) && Object.values(value).every(isPlain))
     return Object.entries(value)
-      .map(([key, item]) => (/,.*=/s.test(String(item)) ? `${key}="${item}"` : `${key}=${item}`))
+      .map(([key, item]) => `${key}=${quotedIfAmbiguous(String(item))}`)
       .join(',');
   throw invalidArgument('config', `${where} must be a value, a list or a map`);
 }

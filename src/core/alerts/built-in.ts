@@ -7,6 +7,7 @@ export const BUILT_IN_METRICS = [
   'vedette.host.offline',
   'vedette.host.clock_skew',
   'vedette.host.agents',
+  'vedette.host.rejected',
   'vedette.broker.down',
   'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
@@ -97,6 +98,13 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     for: '30s',
     message: 'Agents that report as {host}: {value}',
     why: 'Most likely a host was cloned. The charts mix the rows of all clones: give each its own --host-id.',
+  },
+  'rows-rejected': {
+    metric: 'vedette.host.rejected',
+    threshold: 0.5,
+    for: '30s',
+    message: 'The brokers reject rows of {host}: {reason}',
+    why: 'These rows are lost, so its charts have gaps, and its other alerts cannot fire.',
   },
   'broker-down': {
     metric: 'vedette.broker.down',

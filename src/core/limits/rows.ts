@@ -108,6 +108,8 @@ export const ingest = {
   proposalBytes: 256 * KIB,
   /** A stream is closed if its first message, the Hello, has not arrived by then. */
   helloTimeoutMs: 10_000,
+  /** The reason for a rejection is cut to this length in the host's record. */
+  reasonMax: 400,
   /** A Hello with a longer agent id is refused. */
   agentIdMax: 256,
   /** If a batch has not reached the leaders of its shards by then, the session ends with the last error, and the agent tries another broker. */

@@ -49,6 +49,9 @@ export function duplicatesText({ hostId, duplicates }: Pick<Host, 'hostId' | 'du
   return `${duplicates.length} agents report as ${hostId}, from ${addresses}: its charts mix their rows. Give each host its own --host-id.`;
 }
 
+export const rejectionText = (host: Pick<Host, 'rejection'> | null): string =>
+  host?.rejection ? `The brokers reject rows of this host: ${host.rejection}.` : '';
+
 const TONES: Readonly<Record<string, string>> = { online: 'ok', suspect: 'warn', stale: 'warn', offline: 'bad' };
 
 export const toneOf = (state: string): string => TONES[state] ?? '';
@@ -89,6 +92,13 @@ export const HostNotes = (props: { host: Host; newestRowMs: number }) => (
       )}
     </Show>
     <AlertNote hostId={props.host.hostId} />
+    <Show when={rejectionText(props.host)}>
+      {(text) => (
+        <span class="pill" data-tone="bad" title={text()}>
+          rows rejected
+        </span>
+      )}
+    </Show>
     <Show when={duplicatesText(props.host)}>
       {(text) => (
         <span class="pill" data-tone="warn" title={text()}>

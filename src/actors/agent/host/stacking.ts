@@ -1,6 +1,7 @@
 // Decides from /sys which devices count toward the traffic of the whole host: those at which a byte enters or leaves it. The devices that are
 // stacked on them see the same bytes again. Names say nothing, because users choose them.
 import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { namesIn, readNumber, readText, readWord, targetOf } from './files.ts';
 
 /** Returns the result of the first rule that finds something. */
@@ -12,11 +13,10 @@ function firstOf(...rules: readonly (() => readonly string[])[]): readonly strin
   return [];
 }
 
-/** The kernel puts devices without hardware below /sys/devices/virtual. */
-function isHardware(path: string): boolean {
-  const target = targetOf(path);
-  return (target !== '' && !target.includes('/virtual/')) || existsSync(`${path}/device`);
-}
+/** @param virtual the directory in which the kernel puts the devices of this class that have no hardware. */
+const isHardware = (path: string, virtual: string): boolean =>
+  existsSync(`${path}/device`) ||
+  (existsSync(path) && existsSync(virtual) && !existsSync(join(virtual, basename(path))));
 
 // Values of `type` and `flags`, from if_arp.h and if.h of Linux.
 const [ETHERNET, LOOPBACK, WIFI_MONITOR] = [1, 772, 803];
@@ -36,7 +36,7 @@ export function countedInterfaces(root: string, names: readonly string[]): reado
     typeOf(name) === WIFI_MONITOR;
 
   function cards(): readonly string[] {
-    const found = names.filter((name) => isHardware(path(name)) && !isMirror(name));
+    const found = names.filter((name) => isHardware(path(name), `${root}/sys/devices/virtual/net`) && !isMirror(name));
     // A card on top of another one includes its traffic: that of Hyper-V or virtio includes the SR-IOV function that speeds it up.
     const covered = new Set(found.flatMap(lowerOf));
     return found.filter((name) => !covered.has(name));
@@ -75,7 +75,11 @@ export function countedDisks(root: string, names: readonly string[]): readonly s
   const joinsPaths = (name: string) =>
     paths.length > 0 && (targetOf(path(name)).includes('/nvme-subsystem/') || existsSync(`${path(name)}/multipath`));
   return firstOf(
-    () => lowest.filter((name) => paths.includes(name) || (isHardware(path(name)) && !joinsPaths(name))),
+    () =>
+      lowest.filter(
+        (name) =>
+          paths.includes(name) || (isHardware(path(name), `${root}/sys/devices/virtual/block`) && !joinsPaths(name)),
+      ),
     // A host without disks may have network block devices.
     () => lowest,
   );

@@ -13,6 +13,7 @@ const Host = z.object({
   shard: count,
   owner: text.describe("The broker that leads the host's shard."),
   clockSkewMs: z.number().describe("Says how far the host's clock is ahead of the broker's."),
+  rejection: text.describe('The reason why the brokers reject rows of this host; empty if they do not.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),

@@ -15,6 +15,7 @@ export interface HostUpdate {
   readonly clockSkewMs?: Millis;
   readonly isForwarded?: boolean;
   readonly duplicates?: readonly AgentAddress[];
+  readonly rejection?: string;
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }
@@ -63,6 +64,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     a.lastSeenMs === b.lastSeenMs &&
     a.clockSkewMs === b.clockSkewMs &&
     (a.isForwarded ?? false) === (b.isForwarded ?? false) &&
+    (a.rejection ?? '') === (b.rejection ?? '') &&
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );

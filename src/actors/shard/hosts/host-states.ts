@@ -23,6 +23,7 @@ import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
 import { endsUp, hostsWithEndedUp, targetState } from './removed-targets.ts';
 import type { SeriesStore } from '../series/series-store.ts';
+import { createHostRejections } from './host-rejections.ts';
 import { type Running, runMachine } from '../../../streams/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
 
@@ -78,6 +79,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   /** The time at which rows of the host were last applied. */
   const storedAt = new Map<HostId, Millis>();
   const agents = createHostAgents();
+  const rejections = createHostRejections();
   /** Null unless this broker leads the shard. */
   let refresh: Timer | null = null;
 
@@ -99,7 +101,13 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       clock,
       inspector,
       timerFields: () => ({ lost: lostTime(host) }),
-      onEffect: ({ params }) => announce({ host, ...pendingChanges.get(host), state: params.state }),
+      onEffect: ({ params }) =>
+        announce({
+          host,
+          ...pendingChanges.get(host),
+          state: params.state,
+          ...(params.state === 'offline' && { rejection: '' }),
+        }),
     });
     charts.set(host, chart);
     return chart;
@@ -147,6 +155,13 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     open(host);
     const lost = lostTime(host);
     events.next({ type: 'beat', host, ageMs, intervalMs, withoutRowsMs, rowsTimeoutMs, isForwarded, lost, at });
+    const shown = hosts.get(host)?.rejection ?? '';
+    const rejection = rejections.after(beat, shown, {
+      at,
+      withoutRowsMs,
+      quietMs: Math.max(rowsTimeoutMs, 2 * intervalMs),
+    });
+    if (rejection !== shown) announce({ host, rejection });
     agents.receive(beat, at);
     return checkAgents(host);
   }
@@ -173,6 +188,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     byHost.close(host);
     storedAt.delete(host);
     agents.forget(host);
+    rejections.forget(host);
   }
 
   function end(): void {

@@ -32,15 +32,18 @@ export function encodePeerMessage(message: PeerMessage): Frame {
     case 'hostHeartbeats':
       return {
         hostHeartbeats: {
-          hosts: message.hosts.map(({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs }) => ({
-            hostId: host,
-            agentId: agent,
-            address,
-            ageMs: Math.round(ageMs),
-            intervalMs,
-            clockSkewMs: Math.round(clockSkewMs),
-            rowsEveryMs,
-          })),
+          hosts: message.hosts.map(
+            ({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection }) => ({
+              hostId: host,
+              agentId: agent,
+              address,
+              ageMs: Math.round(ageMs),
+              intervalMs,
+              clockSkewMs: Math.round(clockSkewMs),
+              rowsEveryMs,
+              rejection: rejection ?? null,
+            }),
+          ),
           relay: message.relay,
           load: message.load ?? null,
         },
@@ -124,7 +127,7 @@ export function decodePeerMessage(
     return {
       kind: 'hostHeartbeats',
       hosts: (hostHeartbeats.hosts ?? []).map(
-        ({ hostId, agentId, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs }) => ({
+        ({ hostId, agentId, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection }) => ({
           host: (hostId ?? '') as HostId,
           agent: agentId ?? '',
           address: address ?? '',
@@ -132,6 +135,7 @@ export function decodePeerMessage(
           intervalMs: intervalMs ?? 0,
           clockSkewMs: clockSkewMs ?? 0,
           rowsEveryMs: rowsEveryMs ?? 0,
+          ...(rejection ? { rejection } : {}),
         }),
       ),
       relay: hostHeartbeats.relay === true,

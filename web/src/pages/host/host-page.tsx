@@ -9,7 +9,15 @@ import { useKeys } from '../../frame/keyboard.ts';
 import { DayChooser } from '../../parts/day-chooser.tsx';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { bytes, count, duration, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
-import { AlertNote, duplicatesText, StateMark, stateOf, stateText, toneOf } from '../../parts/host-state.tsx';
+import {
+  AlertNote,
+  duplicatesText,
+  rejectionText,
+  StateMark,
+  stateOf,
+  stateText,
+  toneOf,
+} from '../../parts/host-state.tsx';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { type Retention, retention } from '../../store/cluster.ts';
@@ -186,7 +194,7 @@ function HostView(props: { id: string }) {
         </section>
       </Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
-      <Show when={duplicates()}>
+      <Show when={rejectionText(source.host()) || duplicates()}>
         {(text) => (
           <p class="notice" role="status">
             {text()}
