@@ -265,7 +265,7 @@ test('temperatures come from sensors, or from thermal zones if there are no sens
     let found: [string, number][] = [];
     await until('they are read', () => {
       found = [...valuesBySeries(collector.collect(NOW))].filter(([name]) => name.startsWith('hw.temperature'));
-      return found.length > 0;
+      return found.length === Object.keys(expected).length;
     });
     const named = Object.entries(expected).map(([id, value]) => [`hw.temperature{hw.id=${id}}`, value]);
     assert.equal(found, named);
