@@ -306,6 +306,36 @@ test('the remaining broker reports the loss of the quorum, and later its return'
   assert.is(messages.length, 2, 'the brokers that were down are not taken for brokers that only one cannot reach');
 });
 
+test('without a quorum, Alertmanager is told again every minute, and a receiver whose match does not fit is not told', async () => {
+  const sent: string[] = [];
+  const sendMessage: SendMessage = async ({ url }, { body }) =>
+    void (body.includes('no-quorum') && sent.push(new URL(url).host));
+  const { cluster, leader } = await withReceiver(13, { shards: 1, sendMessage });
+  const { alerts } = cluster.broker(leader());
+  await answerOf(cluster, 'it is stored', alerts.putReceiver('am', { url: 'http://am/api/v2/alerts' }));
+  await answerOf(cluster, 'it is stored', alerts.putReceiver('db', { url: 'http://db/', match: { hosts: ['db-*'] } }));
+  await cluster.advance(1_000);
+  for (const id of cluster.ids.slice(0, 2)) cluster.crash(id);
+  await cluster.advance(110_000);
+  assert.equal(sent.sort(), ['am', 'am', 'example.com']);
+});
+
+test('a proxy stays a secret, and it and the new kinds wait until every broker can read them', async () => {
+  const cluster = createWorld({ ...ALONE, seed: 1 });
+  const id = cluster.ids[0] as never;
+  const put = (fields: object) =>
+    answerOf(cluster, 'an answer', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://x/y', ...fields }));
+  const proxy = 'http://ops:hunter2@proxy:3128';
+  cluster.start(id, { holdsFormats: true });
+  await cluster.until('the broker is ready', allReady(cluster));
+  await rejects(put({ proxy }), /proxy needs the new formats/);
+  await rejects(put({ kind: 'ntfy' }), /the kind ntfy needs the new formats/);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.advance(5_000);
+  assert.is((await put({ proxy })).proxy, 'http://proxy:3128/…');
+});
+
 test('a receiver that was down is told later that the quorum was lost', async () => {
   const { cluster, messages, network } = await withReceiver(12, { shards: 1 });
   const dead = cluster.ids.slice(0, 2);
