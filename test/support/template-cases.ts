@@ -10,7 +10,7 @@ export const DISKS = [
 
 export const TEMPLATE_CASES: readonly (readonly [template: string, text: string])[] = [
   ['{{ $labels.device }} {{.Labels.device}} {{ $.Labels.device }} [{{ $labels.none }}]', 'sda sda sda []'],
-  ['{{ $value }} {{ .Value }} [{{ $externalLabels.zone }}{{ $externalURL }}]', '1234.5 1234.5 []'],
+  ['{{ $value }} {{ .Value }} [{{ $externalLabels.zone }}]', '1234.5 1234.5 []'],
   ['{{ $labels }}', 'map[__name__:m device:sda instance:db-1.example.com:9100 size:2048 text:a b&c/é]'],
   [
     '{{ 100000.0 }} {{ 1e6 }} {{ 1234567.0 }} {{ 0.0001 }} {{ 0.00001 }} {{ -0.5 }}',

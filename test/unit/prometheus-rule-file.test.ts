@@ -54,7 +54,8 @@ test('each problem is reported with its line number', () => {
   ]);
   assert.match(problems('groups:\n  name: a\n').join(), /^rules.yml:1: .*must be a list/);
   assert.match(problems('rules:\n- alert: A\n  expr: up\n').join(), /^rules.yml:1: .*belong into "groups"/);
-  assert.match(problems(`${FILE}rule: {}\n`).join(), /^rules.yml:14: .*did you mean rules/);
+  assert.match(problems('group: []\n').join(), /^rules.yml:1: .*did you mean groups/);
+  assert.match(valid(`${FILE}rule: {}\n`).ignored.join(), /^rules.yml:14: rule: this is skipped/);
   assert.match(problems(FILE.replace('is down"', 'is down')).join(), /^rules.yml:1[01]: /);
 });
 

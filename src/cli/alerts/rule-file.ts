@@ -108,12 +108,10 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
     const { kind, metadata, spec } = content;
     if (typeof kind !== 'string') {
       const known: readonly string[] = [...SECTIONS, 'groups'];
-      // Grafana Mimir's files name a namespace.
-      const unknown = Object.keys(content).find(
-        (key) => !known.includes(key) && !(key === 'namespace' && 'groups' in content),
-      );
-      if (unknown !== undefined)
-        throw invalidArgument(unknown, `${unknown}: ${EXPECTED}${didYouMean(unknown, known, '')}`);
+      // Beside `groups`, people keep anchors, and Grafana Mimir a namespace.
+      for (const key of Object.keys(content).filter((name) => !known.includes(name)))
+        if ('groups' in content) note([...base, key], key, `this is skipped${didYouMean(key, known, '')}`);
+        else throw invalidArgument(key, `${key}: ${EXPECTED}${didYouMean(key, known, '')}`);
       if ('groups' in content) addGroups(content, base, source);
       return addSections(file, content, reporter);
     }

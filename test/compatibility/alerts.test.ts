@@ -1,0 +1,62 @@
+// Upgrades a broker while its alerts fire. Release 0.1.0 wrote its files (record-alerts.ts).
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { allReady } from '../support/scenes.ts';
+import { HERE } from './program.ts';
+import { type FiringState, listed, startHost } from './stored/firing-hosts.ts';
+
+const test = suite('alerts in an upgrade');
+
+test('alerts keep their ids and silences, are not sent again, and tell of a further disk', async () => {
+  const before = JSON.parse(gunzipSync(readFileSync(join(HERE, '0.1.0/firing.json.gz'))).toString()) as FiringState;
+  const rules = new Set(before.alerts.map((alert) => alert.replace(/\/.*/, '')));
+  assert.equal([...rules], ['disk-full-soon', 'own-metric', 'own-query', 'unit-failed']);
+  const sent: { id: string; text: string }[] = [];
+  const sendMessage: SendMessage = async (_, { body }) =>
+    void sent.push(...(JSON.parse(body) as { alerts: typeof sent }).alerts);
+  const world = createWorld({
+    brokers: 1,
+    shards: 1,
+    replicas: 1,
+    seed: 2,
+    startMs: before.nowMs + 1_000,
+    sendMessage,
+  });
+  const id = world.ids[0] as BrokerId;
+  const disk = createMemoryDisk(world.clock);
+  for (const [path, bytes] of Object.entries(before.files)) {
+    const file = disk.open(path, 'create');
+    file.writeSync(Buffer.from(bytes, 'base64'), 0);
+    file.syncSync();
+  }
+  let dataUsed = 0.1;
+  world.start(id, { disk, holdsFormats: true });
+  for (const host of ['db-1', 'db-2']) await startHost(join(HERE, '../..'), world, host, () => dataUsed);
+  await world.until('the broker is ready', allReady(world));
+  await world.advance(30_000);
+  world.crash(id);
+  world.start(id, { disk });
+  // A rule with a window of an hour is evaluated every three minutes.
+  await world.advance(200_000);
+  const { alerts, view } = world.broker(id);
+  assert.ok(view.status().formats?.enabled.includes('alerts'));
+  assert.equal(listed(alerts.list().alerts), before.alerts);
+  assert.equal(sent, []);
+
+  dataUsed = 0.52;
+  await world.advance(25_000);
+  assert.equal(
+    sent.map((alert) => `${alert.id} firing`).sort(),
+    before.alerts.filter((alert) => /^own-.*db-1/.test(alert)),
+  );
+  for (const { text } of sent) assert.match(text, /db-1.*\/data/);
+});
+
+test.run();
