@@ -82,7 +82,7 @@ function indented(text: string, document: Document, { message, pos: [at] }: YAML
 function keepTexts(document: Document): void {
   visit(document, {
     Scalar(key, node, ancestors) {
-      if (typeof node.value !== 'number' && typeof node.value !== 'boolean') return;
+      if (!['number', 'boolean'].includes(typeof node.value) && !(node.value instanceof Date)) return;
       const names = ancestors.filter(isPair).map((pair) => String(isScalar(pair.key) ? pair.key.source : ''));
       const isOwnField =
         ['rules', 'receivers', 'recording'].includes(names[0] ?? '') &&
