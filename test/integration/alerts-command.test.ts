@@ -2,7 +2,7 @@
 // Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { userInfo } from 'node:os';
@@ -201,6 +201,27 @@ test('an alert is acknowledged by its id, and programs still see it as firing', 
   assert.match(output, `acknowledged by ${userInfo().username} at`);
   const { state, acknowledged } = (await listed()) ?? {};
   assert.equal([state, acknowledged?.by], ['firing', userInfo().username]);
+});
+
+test('a folder of Prometheus is applied, printed as a file that changes nothing, and pruned', async () => {
+  const run = async (...args: string[]) => (await alerts(...args, '--brokers', grpc)).output;
+  const folder = join(directory, 'prometheus');
+  mkdirSync(folder);
+  const write = (name: string, ...rules: object[]) =>
+    writeFileSync(join(folder, `${name}.yml`), JSON.stringify({ groups: [{ name, rules }] }));
+  write('db', { alert: '停止', expr: 'db == 0' }, { record: 'a:b', expr: 'a' }, { record: 'a:b', expr: 'b' });
+  write('web', { alert: '停止', expr: 'web == 0', annotations: { summary: '{{ $value }}\n' } });
+  assert.match(await run('apply', folder), 'Applied: 2 alert rules, 2 recording rules');
+  const printed = join(directory, 'printed.yml');
+  writeFileSync(printed, await run('rules'));
+  const again = await run('apply', printed);
+  assert.is(again.replaceAll(/.* is stored already\n/g, ''), '');
+  for (const name of ['a:b', 'a:b-2', '停止', '停止-web']) assert.match(again, `${name} is stored already`);
+  write('db', { record: 'a:b', expr: 'a' });
+  assert.equal((await run('apply', folder, '--prune')).match(/.* is deleted/g), [
+    'a:b-2 is deleted',
+    '停止 is deleted',
+  ]);
 });
 
 test('`alerts notify-test` tries every receiver, and exits with 1 if one fails', async () => {
