@@ -132,6 +132,7 @@ export function querySeries(
 ): string[] {
   const { columns, complete, incompleteReason = '' } = answer;
   const notes = [...(complete ? [] : [`Incomplete: ${incompleteReason}`]), ...(answer.warnings ?? [])];
+  if (answer.estimateReason !== undefined) notes.push(`Estimate: ${answer.estimateReason}`);
   const note = notes.map((text) => paint('yellow', text));
   if (columns.length === 0) return [`${title}: no samples`, ...note];
   const named = columns.map((column) => ({ ...column, name: nameOf(column) }));

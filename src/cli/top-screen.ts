@@ -50,7 +50,7 @@ export function topLines(
   width: number,
   paint: Paint,
 ): string[] {
-  const { rows, hostsConsidered, complete, incompleteReason = '' } = answer;
+  const { rows, hostsConsidered, complete, estimateReason, incompleteReason = '' } = answer;
   const values = new Map(rows.map(({ hostId, value }) => [hostId, value]));
   const fullBar = isShare(unit, metric) ? 1 : Math.max(...rows.map(({ value }) => Math.abs(value)));
   const nameWidth = Math.min(Math.max(4, ...places.map((host) => host.length)), Math.floor(width / 3));
@@ -75,5 +75,6 @@ export function topLines(
     '',
     ...(lines.length === 0 ? ['no samples'] : lines),
     ...(complete ? [] : [paint('yellow', `Incomplete: ${incompleteReason}`)]),
+    ...(estimateReason === undefined ? [] : [paint('yellow', `Estimate: ${estimateReason}`)]),
   ];
 }

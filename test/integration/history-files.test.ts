@@ -270,6 +270,7 @@ test('old samples go before their rollups, and answers say what is missing', asy
   const [startMs, endMs] = [START + 2 * HOUR + 10_000, START + 2 * HOUR + 50_000];
   const minute = await store.reduce({ ...seconds, request: { ...seconds.request, startMs, endMs } });
   assert.is(finish(merge(seconds.request, [minute])).groups[0]?.values[0], 6);
+  assert.equal([minute.isWidened, result.isWidened], [true, undefined]);
   const refused = await store.reduce(queryFor('p95')).then(() => '', describeError);
   assert.match(refused, /p95 needs all samples, and they are complete only since 2026-12-10T10:00:00/);
   store.stop();

@@ -152,6 +152,21 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     ];
     assert.is(await problemsOf(estimates, { tolerance: 0.05, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
     assert.is(await problemsOf([range('irate(jobs_total[1m])', step, 0.75)]), '');
+
+    const put = { method: 'PUT', headers: { 'Content-Type': 'application/json' } };
+    const body = JSON.stringify({ promql: `sum(increase(jobs_total[${long}]))` });
+    const saved = await fetch(new URL('/api/v1/recording-rules/jobs:increase', url), { ...put, body });
+    assert.match(await saved.text(), /is an estimate/);
+    await until('the log names the rule', () => /the rule with the query .* is an estimate/.test(broker.output()));
+    const tenSeconds = new URLSearchParams({
+      metric: 'queue_length',
+      start: String(startMs + 610_000),
+      end: String(startMs + 620_000),
+    });
+    assert.match(
+      await (await fetch(new URL(`/api/v1/aggregate?${tenSeconds}`, url))).text(),
+      /"estimateReason":"the samples/,
+    );
   });
 
   test('the old samples did come from the files', async () => {

@@ -9,7 +9,7 @@ import { hostIdFrom } from '../../core/instances.ts';
 import { sortedLabels } from '../../core/names.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { type Labels, labelUnits, type StepSeries } from '../../core/promql/samples.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
+import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
 import type { Work } from '../../core/work.ts';
 import { checkAnswerValues } from '../promql/encode-result.ts';
 import type { Promql, PromqlAnswer } from '../promql/promql.ts';
@@ -64,8 +64,9 @@ export async function queryWarnings(queries: RuleQueries, rule: Rule, now: Milli
   if (rule.promql === '') return [];
   const range = { startMs: now, endMs: now, stepMs: 1_000 };
   try {
-    resultSeries((await queries.query(rule.promql, range, { isRule: true })).value);
-    return [];
+    const { value, warnings } = await queries.query(rule.promql, range, { isRule: true });
+    resultSeries(value);
+    return estimatesIn(warnings);
   } catch (error) {
     return [`the query fails: ${describeError(error)}`];
   }

@@ -97,7 +97,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   });
   const aggregates = createAggregates({ directory, clock, reach, reader, hasSamples: ports.takesRecords });
   const queries = createQueries({ directory, clock, reach, reader });
-  const promql = createPromql({ directory, clock, reach, reader, alerts: ports.alerts });
+  const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({

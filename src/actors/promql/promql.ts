@@ -16,7 +16,7 @@ import {
 import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
 import { parseQuery } from '../../core/promql/parse.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
-import type { Warning } from '../../core/promql/warnings.ts';
+import { estimatesIn, type Warning } from '../../core/promql/warnings.ts';
 import { durationText } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import { runWork, withDeadline } from '../../streams/run-work.ts';
@@ -47,6 +47,9 @@ export interface PromqlAnswer<Value> {
 
 const THINNED =
   'the result is an estimate: it uses the rollups of minutes, because the samples on disk have expired or are too many; add matchers, or query a shorter or more recent time';
+
+/** The log names no more rules than this. */
+const ESTIMATED_RULES_MAX = 1_000;
 
 export interface QueryOptions {
   /** Aborted when the caller has left. */
@@ -91,6 +94,7 @@ export interface PromqlPorts {
   readonly clock: Clock;
   readonly reach: ReachShard;
   readonly reader: Reader;
+  readonly warn: (message: string) => void;
   readonly alerts: () => Pick<AlertLog, 'active' | 'past'>;
 }
 
@@ -106,6 +110,7 @@ export function createPromql(ports: PromqlPorts): Promql {
     ask: async (client, shardRequest, options) =>
       runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
   });
+  const estimatedRules = new Set<string>();
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
   async function select(selection: Selection, signal: AbortSignal): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
@@ -117,7 +122,7 @@ export function createPromql(ports: PromqlPorts): Promql {
       ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
     ];
     const warnings = gaps.map((message): Warning => ({ kind: 'missing', message }));
-    if (partials.some(({ isThinned }) => isThinned)) warnings.unshift({ kind: 'warning', message: THINNED });
+    if (partials.some(({ isThinned }) => isThinned)) warnings.unshift({ kind: 'estimate', message: THINNED });
     return { value: partials.flatMap(({ series }) => series), warnings };
   }
 
@@ -150,6 +155,14 @@ export function createPromql(ports: PromqlPorts): Promql {
     }
   }
 
+  /** Alerts and recorded samples cannot carry a warning, so the log has it, once for each query. */
+  function warnOfEstimate(text: string, warnings: readonly Warning[]): void {
+    const [estimate] = estimatesIn(warnings);
+    if (estimate === undefined || estimatedRules.has(text) || estimatedRules.size >= ESTIMATED_RULES_MAX) return;
+    estimatedRules.add(text);
+    ports.warn(`the rule with the query ${JSON.stringify(text)}: ${estimate}`);
+  }
+
   const run: Promql['run'] = (job, options = {}) =>
     limited(options, (signal) => (options.isRule === true ? rules : viewers)(() => complete(job, signal), signal));
 
@@ -157,7 +170,9 @@ export function createPromql(ports: PromqlPorts): Promql {
     run,
     query: (text, range, options) =>
       run(function* (warnings) {
-        return { value: yield* evaluateText(text, range, warnings), warnings };
+        const value = yield* evaluateText(text, range, warnings);
+        if (options?.isRule === true) warnOfEstimate(text, warnings);
+        return { value, warnings };
       }, options),
     // These need no queue: each running query of another broker has one selection at a time.
     answer: (request, callerSignal) =>

@@ -25,7 +25,7 @@ import {
   recordingJson,
 } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
-import { isMissingData } from '../../core/promql/warnings.ts';
+import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
@@ -144,7 +144,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       await documents.put('recording rule', name, recordingJson(rule));
       const at = clock.now();
       const warnings = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE).then(
-        () => [],
+        (answer) => estimatesIn(answer.warnings),
         (error: unknown) => [`the query fails: ${describeError(error)}`],
       );
       return { ...rule, warnings };

@@ -61,13 +61,20 @@ export interface Gaps {
   readonly unconfirmed: readonly ShardId[];
 }
 
-function completeness({ missingThroughMs }: ReduceResult, { missing, unconfirmed }: Gaps) {
+const WIDENED =
+  'the samples at an end of the range have expired, so the whole minute there counts; start on a whole minute, and end just before one';
+
+function completeness({ missingThroughMs, isWidened }: ReduceResult, { missing, unconfirmed }: Gaps) {
   const reasons = [
     ...(missing.length === 0 ? [] : [missingReason(missing)]),
     ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
     ...(missingThroughMs === null ? [] : [missingRows(missingThroughMs)]),
   ];
-  return { complete: reasons.length === 0, incompleteReason: reasons.join('; ') };
+  return {
+    complete: reasons.length === 0,
+    incompleteReason: reasons.join('; '),
+    ...(isWidened ? { estimateReason: WIDENED } : {}),
+  };
 }
 
 /** Steps without a value are left out, and so are groups without any values. */

@@ -149,6 +149,9 @@ function countOf(text: string): number {
 export const completeJson = ({ complete, incompleteReason }: { complete: boolean; incompleteReason: string }) =>
   complete ? { complete } : { complete, incompleteReason };
 
+export const estimateJson = ({ estimateReason }: { estimateReason: string }) =>
+  estimateReason ? { estimateReason } : {};
+
 export const aggregateJson = (response: vedette.v1.AggregateResponse) => ({
   series: response.series.map(({ group, timestampsMs, values, counts }) => ({
     group: group ?? {},
@@ -157,6 +160,7 @@ export const aggregateJson = (response: vedette.v1.AggregateResponse) => ({
     counts: counts ?? [],
   })),
   ...completeJson(response),
+  ...estimateJson(response),
 });
 
 export const topKJson = (response: vedette.v1.TopKResponse) => ({
@@ -168,4 +172,5 @@ export const topKJson = (response: vedette.v1.TopKResponse) => ({
   })),
   hostsConsidered: response.hostsConsidered,
   ...completeJson(response),
+  ...estimateJson(response),
 });

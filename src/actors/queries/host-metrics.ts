@@ -11,7 +11,7 @@ import type { Clock } from '../../streams/clock.ts';
 import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import { runBatch } from './many-metrics.ts';
 import type { Route } from '../api/http-route.ts';
-import { askAggregate, completeJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
+import { askAggregate, completeJson, estimateJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, listOf, stepOf } from '../api/query-parameters.ts';
@@ -124,7 +124,12 @@ async function readAggregated(
   // An empty aggregate may mean an unknown host. This call throws if so.
   if (answer.series.length === 0)
     await pool.call((client, deadlineMs) => client.getMetrics({ hostId }, { deadlineMs }), 1, { signal });
-  return { hostId, ...completeJson(answer), ...(await runPaced(tableOf(answer.series, valuesMax), pace)) };
+  return {
+    hostId,
+    ...completeJson(answer),
+    ...estimateJson(answer),
+    ...(await runPaced(tableOf(answer.series, valuesMax), pace)),
+  };
 }
 
 /** Makes one column for each series. Steps without any value are left out. */

@@ -3,7 +3,13 @@
 import { cached } from '../../core/cached.ts';
 import { CELL, mergeCell, momentOf, valueOf } from '../../core/compute/cells.ts';
 import { parseFunction } from '../../core/compute/functions.ts';
-import { groupsByKey, mergeGroups, type PartialGroup, type PartialResult } from '../../core/compute/partial.ts';
+import {
+  groupsByKey,
+  mergeGroups,
+  type PartialGroup,
+  type PartialResult,
+  widened,
+} from '../../core/compute/partial.ts';
 import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import { groupIdentity } from '../../core/compute/series-group.ts';
 import type { HostRows } from '../../core/frame.ts';
@@ -36,7 +42,7 @@ export interface LongReduction extends Pick<Sources, 'budget' | 'pool'> {
 
 /** The result has each group once, and all hosts of a top k. @throws VedetteError like `BrokerHistory.reduce` and `reduceMemory`. */
 export async function reduceWithFiles(reduction: LongReduction, request: ReduceRequest): Promise<PartialResult> {
-  const { groups, missingThroughMs } = await reduceSteps(reduction, request);
+  const { groups, missingThroughMs, isWidened } = await reduceSteps(reduction, request);
   const merged: PartialGroup[] = [];
   function* mergeAll(): Work<void> {
     for (const parts of yield* groupsByKey(request, groups)) {
@@ -50,11 +56,12 @@ export async function reduceWithFiles(reduction: LongReduction, request: ReduceR
     groups: merged,
     groupsWithValue: request.top === null ? 0 : merged.filter(hasValue).length,
     missingThroughMs,
+    ...widened(isWidened),
   };
 }
 
 /** A group may be in the result several times. */
-type Unmerged = Pick<PartialResult, 'groups' | 'missingThroughMs'>;
+type Unmerged = Pick<PartialResult, 'groups' | 'missingThroughMs' | 'isWidened'>;
 
 /** The rate of a step begins at the last sample before the step. So the rates of the two sides of the cut cannot be added up. */
 function reduceSteps(reduction: LongReduction, request: ReduceRequest): Promise<Unmerged> {
@@ -96,7 +103,11 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
     const wait = pace(CELL * stepsOf(request));
     if (wait !== null) await wait;
   }
-  return { groups, missingThroughMs: inMemory?.missingThroughMs ?? stored.missingThroughMs };
+  return {
+    groups,
+    missingThroughMs: inMemory?.missingThroughMs ?? stored.missingThroughMs,
+    ...widened(stored.isWidened),
+  };
 }
 
 /** Moves the cells of a group to a later step, with empty steps around them. */
@@ -150,6 +161,7 @@ async function ratesFromIncreases(reduction: LongReduction, request: ReduceReque
   return {
     groups: [...(others?.groups ?? []), ...rates.values()],
     missingThroughMs: (others ?? increases).missingThroughMs,
+    ...widened((others ?? increases).isWidened),
   };
 }
 

@@ -7,7 +7,7 @@ import { pack, unpack } from '../series-codec.ts';
 import type { Work } from '../work.ts';
 import { CELL } from './cells.ts';
 import { parseFunction } from './functions.ts';
-import type { PartialGroup, PartialResult } from './partial.ts';
+import { type PartialGroup, type PartialResult, widened } from './partial.ts';
 import { type ReduceRequest, stepsOf } from './request.ts';
 import type { Sketch } from './sketch.ts';
 
@@ -87,6 +87,7 @@ export function encodePart({ partial, missing }: Part): Work<Uint8Array> {
     hasLeft: missingThroughMs !== null,
     missingThroughMs: missingThroughMs ?? 0,
     missingShards: [...missing],
+    ...widened(partial.isWidened),
   });
 }
 
@@ -100,13 +101,18 @@ export function* decodePart(request: ReduceRequest, bytes: Uint8Array): Work<Par
     return { key: rest === true ? null : (key ?? []), cells: unpack(cells), sketches: sketches.map(sketchFrom) };
   };
   const decoded: PartialGroup[] = [];
-  const { groupsWithValue, hasLeft, missingThroughMs, missingShards } = yield* decodeInParts(
+  const { groupsWithValue, hasLeft, missingThroughMs, missingShards, isWidened } = yield* decodeInParts(
     vedette.v1.ReducedPart,
     bytes,
     ({ groups }) => decoded.push(...groups.map(groupFrom)),
   );
   return {
-    partial: { groups: decoded, groupsWithValue, missingThroughMs: hasLeft ? missingThroughMs : null },
+    partial: {
+      groups: decoded,
+      groupsWithValue,
+      missingThroughMs: hasLeft ? missingThroughMs : null,
+      ...widened(isWidened),
+    },
     missing: missingShards,
   };
 }

@@ -25,6 +25,8 @@ export interface PartialResult {
   readonly groupsWithValue: number;
   /** Rows up to this time may be missing: they have left memory, or their history files are gone or damaged. Null if none are. */
   readonly missingThroughMs: Millis | null;
+  /** Set if a whole minute was counted at an end of the range, because only its rollup is left. */
+  readonly isWidened?: true;
 }
 
 export interface ReducedGroup {
@@ -44,7 +46,10 @@ export interface ReduceResult {
   /** For a top k: the number of hosts that have a value. */
   readonly groupsWithValue: number;
   readonly missingThroughMs: Millis | null;
+  readonly isWidened?: true;
 }
+
+export const widened = (isWidened = false): Pick<PartialResult, 'isWidened'> => (isWidened ? { isWidened } : {});
 
 /** @param partials must cover different shards. */
 export function* merge(request: ReduceRequest, partials: readonly PartialResult[]): Work<ReduceResult> {
@@ -76,6 +81,7 @@ export function* merge(request: ReduceRequest, partials: readonly PartialResult[
     rest: rest.length === 0 ? null : yield* valuesOf(request, rest),
     groupsWithValue: partials.reduce((sum, { groupsWithValue }) => sum + groupsWithValue, 0),
     missingThroughMs: floors.length === 0 ? null : Math.max(...floors),
+    ...widened(partials.some(({ isWidened }) => isWidened)),
   };
 }
 

@@ -3,16 +3,26 @@
 export interface Warning {
   /**
    * - `missing`: the result lacks data, so rules must not take it for the truth.
+   * - `estimate`: rollups have replaced samples that have expired or are too many.
    * - `warning`: the query probably does not do what was meant.
    * - `info`: the input was repaired.
    */
-  readonly kind: 'missing' | 'warning' | 'info';
+  readonly kind: 'missing' | 'estimate' | 'warning' | 'info';
   readonly message: string;
 }
 
 export const isMissingData = ({ kind }: Warning): boolean => kind === 'missing';
 
+/** The messages that say that a result is an estimate, each once. */
+export const estimatesIn = (warnings: readonly Warning[]): string[] => [
+  ...new Set(warnings.flatMap(({ kind, message }) => (kind === 'estimate' ? message : []))),
+];
+
 /** The texts for Prometheus's HTTP API, each once. */
 export const warningTexts = (warnings: readonly Warning[]): string[] => [
-  ...new Set(warnings.map(({ kind, message }) => (kind === 'missing' ? message : `PromQL ${kind}: ${message}`))),
+  ...new Set(
+    warnings.map(({ kind, message }) =>
+      kind === 'missing' ? message : `PromQL ${kind === 'info' ? kind : 'warning'}: ${message}`,
+    ),
+  ),
 ];

@@ -26,6 +26,9 @@ const HostList = z.object({
 });
 
 const warnings = texts.exactOptional().describe('Points out names in the query that nobody reports.');
+const estimateReason = text
+  .exactOptional()
+  .describe('Set if rollups have replaced expired samples, and that may change the result.');
 
 const Column = z.object({
   metric: text,
@@ -41,6 +44,7 @@ const HostMetrics = z.object({
   timestamps: z.array(time),
   columns: z.array(Column),
   warnings,
+  estimateReason,
 });
 
 const textOrMs = z.union([text, z.number()]).exactOptional();
@@ -77,6 +81,7 @@ const Aggregate = z.object({
   ),
   ...completeness,
   warnings,
+  estimateReason,
 });
 
 const TopK = z.object({
@@ -91,6 +96,7 @@ const TopK = z.object({
   hostsConsidered: count,
   ...completeness,
   warnings,
+  estimateReason,
 });
 
 const DeletedHost = z.object({ hostId: text, state: z.literal('retired') });

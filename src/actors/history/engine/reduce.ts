@@ -2,7 +2,7 @@
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { CELL, momentsOf } from '../../../core/compute/cells.ts';
 import type { ReduceFunction } from '../../../core/compute/functions.ts';
-import type { PartialResult } from '../../../core/compute/partial.ts';
+import { type PartialResult, widened } from '../../../core/compute/partial.ts';
 import { firstStepOf, type ReduceRequest, stepsOf } from '../../../core/compute/request.ts';
 import { invalidArgument } from '../../../core/errors.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
@@ -30,10 +30,12 @@ export async function reduceFiles(connection: DuckDBConnection, query: ReduceFil
   const { groups } = await reduceGroups(connection, { ...query, request: selection?.request ?? query.request });
   const selected = selection === null ? groups : finish(selection.select(groups)).groups;
   const keptFromMs = query.keptFromMs[usesMinutes(query) ? 'minute' : 'raw'];
+  const isCut = (time: Millis) => time % MINUTE_MS !== 0 && time > keptFromMs && time < query.keptFromMs.raw;
   return {
     groups: selected,
     groupsWithValue: selected.length,
     missingThroughMs: query.request.startMs < keptFromMs ? Math.min(keptFromMs - 1, query.request.endMs) : null,
+    ...widened(selected.length > 0 && usesMinutes(query) && (isCut(query.request.startMs) || isCut(endOf(query)))),
   };
 }
 
