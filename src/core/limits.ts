@@ -128,8 +128,8 @@ export const limits = {
      * reads slices of a quarter of this, but a series always as a whole.
      */
     samplesMax: 4_000_000,
-    /** The samples that one selector reads from files, in about half the time that a query has. Beyond this, rollups give an estimate. */
-    exactSamplesMax: 50_000_000,
+    /** The samples that one selector reads from files, in about 12 processor seconds. Beyond this, rollups give an estimate. */
+    exactSamplesMax: 30_000_000,
     /** The lists of the series in files that the history process keeps (engine/catalog.ts). */
     catalogBytes: 48 * MIB,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { promqlValues } from '../../src/actors/alerts/promql-values.ts';
+import { createMemoryHistory } from '../../scenarios/engine/world/memory-history.ts';
 import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';
 import { createReadShards } from '../../src/actors/promql/read-shards.ts';
 import { createReader } from '../../src/actors/reader/create-reader.ts';
@@ -25,7 +26,7 @@ import { parsePromql } from '../../src/core/promql/parse.ts';
 import { finish } from '../../src/core/work.ts';
 import { runPromqlScript } from '../support/promql-script.ts';
 import { createPromqlStore } from '../support/promql-store.ts';
-import { emptyStore } from '../support/rows.ts';
+import { emptyStore, hostRows } from '../support/rows.ts';
 
 const test = suite('PromQL');
 const OWN = fileURLToPath(new URL('../promql/', import.meta.url));
@@ -164,6 +165,22 @@ test('a range that is too long even for rollups is refused, and series can be li
   assert.equal((await read('series')).series, []);
   const error: unknown = await read('max_over_time').catch((reason: unknown) => reason);
   assert.match(describeError(error), /use a shorter one/);
+});
+
+test("an agent's series in files ends 15 seconds after its last row, and does not come back", async () => {
+  const last = Date.UTC(2026);
+  const load = { metric: 'x', labels: {}, unit: '', kind: 'gauge' } as const;
+  const recent = [hostRows('web-1', [load], [last - 2_000, last - 1_000, last], [1, 2, 3])];
+  const read = readShardsWith((query) => createMemoryHistory().samples({ ...query, recent }));
+  const found: number[] = [];
+  for (const afterMs of [14_000, 16_000, 299_500]) {
+    const { series } = await read([evictedShard(last + 3_600_000)], {
+      ...{ matchers: [{ label: '__name__', op: '=', value: 'x' }], fn: 'value', parameters: [], rangeMs: 300_000 },
+      ...{ offsetMs: 0, atMs: null, steps: { startMs: last + afterMs, stepMs: 1, count: 1 } },
+    });
+    found.push(series.length);
+  }
+  assert.equal(found, [1, 0, 0]);
 });
 
 test('an alert rule sees a value of minus infinity', () => {

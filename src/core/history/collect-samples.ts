@@ -35,7 +35,7 @@ export interface CollectedSeries extends RunDefinition {
 }
 
 /** Passing over a sample in a file takes about this share of the time that reading it does. */
-const SKIP_COST = 0.1;
+const SKIP_COST = 0.3;
 const NONE = new Float64Array(0);
 
 export class SampleCollector {

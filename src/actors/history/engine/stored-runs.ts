@@ -11,7 +11,7 @@ import { exactRows } from './short-values.ts';
 export interface Scan extends Omit<Selection, 'matchers' | 'seriesMax'> {
   /** Files that were checked. */
   readonly paths: readonly string[];
-  /** A condition on the columns that identify a series. It only saves work. */
+  /** A condition on the columns of the files. It comes before all joins. */
   readonly where: string;
 }
 
@@ -96,8 +96,8 @@ export async function scanRows<Wanted extends RunDefinition & { readonly host: H
   await loadTable(connection, 'wanted', texts, { d: [...offsets.values()] });
   const byKey = new Map(wanted.map((one) => [(offsets.get(one.series) ?? 0) + (hostNumbers.get(one.host) ?? 0), one]));
   const sql = `select d + h, ${columns.join(', ')}
-    from ${exactRows(level, paths)} join hosts using (host) join wanted using (${DEFINITION})
-    where ${timeCondition(startMs, endMs + 1)} and ${inCondition('metric', texts.metric)} and ${scan.where}
+    from (from ${exactRows(level, paths)} where ${scan.where}) join hosts using (host) join wanted using (${DEFINITION})
+    where ${timeCondition(startMs, endMs + 1)} and ${inCondition('metric', texts.metric)}
       and ${await selectHosts(connection, scan, level === 'raw' ? 'time' : 'first_time')}`;
   for await (const rows of askInChunks(connection, sql)) {
     const [keys = new Float64Array(0), ...own] = rows.columns();
