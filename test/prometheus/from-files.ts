@@ -148,7 +148,7 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
     const estimates = [
       instant(`sum(count_over_time(queue_length[${long}]))`),
       instant(`sum(increase(jobs_total[${long}]))`),
-      range('count(wait_seconds)', 1_800, 0.4),
+      range('avg(avg_over_time(queue_length[1h]))', 1_800, 0.4),
     ];
     assert.is(await problemsOf(estimates, { tolerance: 0.05, warning: /^[^,]* is an estimate: .*recent time$/ }), '');
     assert.is(await problemsOf([range('irate(jobs_total[1m])', step, 0.75)]), '');
