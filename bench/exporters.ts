@@ -4,6 +4,7 @@
 // Brokers write a file when an hour ends. So their clocks begin some hours behind, and advance by one after each hour of samples, and after
 // the last sample. The processor time then includes the files of all samples, in their usual size.
 import { spawnSync } from 'node:child_process';
+import { DERIVED_FROM } from '../src/core/host-figures/derived.ts';
 import { HOUR_MS } from '../src/core/units.ts';
 import { limits } from '../src/core/limits.ts';
 import { benchFlags, median } from './flags.ts';
@@ -122,8 +123,9 @@ async function evict(): Promise<void> {
     }
 }
 
+/** Brokers derive further samples from those that were sent. These do not count. */
 function checkFiles(data: string, samples: number): void {
-  const sql = `select count(*)::double as found from samples where host like 'host-%'`;
+  const sql = `select count(*)::double as found from samples where host like 'host-%' and labels not like '%${DERIVED_FROM}%'`;
   const { stdout, stderr } = spawnSync(program, ['sql', '--json', '--data', data, sql], { encoding: 'utf8' });
   if (stdout.trim() !== JSON.stringify({ found: samples }))
     throw new Error(`the files in ${data} should have ${samples} samples: ${stdout}${stderr}`);

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { setFlagsFromString } from 'node:v8';
 import { firstValueFrom } from 'rxjs';
 import { createBroker } from '../actors/broker/create-broker.ts';
 import { createThreadPool } from '../actors/compute/thread-pool.ts';
@@ -105,6 +106,8 @@ export const brokerCommand: Command = {
 };
 
 async function runBroker(values: Values): Promise<number> {
+  // By default, the heap may grow to four times its live size before it is collected, and the buffers of old log entries stay with it.
+  setFlagsFromString('--heap-growing-percent=40');
   const id = parseBrokerId(values.text('id'), 'id');
   const grpcAddress = parseAddress(values.text('grpc'), 'grpc');
   const httpAddress = parseAddress(values.text('http'), 'http');

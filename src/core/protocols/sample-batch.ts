@@ -178,7 +178,7 @@ export class SampleBatch {
     }
   }
 
-  /** If a series has a time twice, the later value counts, as it would in a later request. */
+  /** Call it once. If a series has a time twice, the later value counts, as it would in a later request. */
   *records(intern: InternSchema): Work<SampleRecord[]> {
     const records: SampleRecord[] = [];
     let units = 0;
@@ -195,6 +195,8 @@ export class SampleBatch {
         yield units;
         units = 0;
       }
+      // The batch lives until the brokers answer. Its arrays would reach the old generation of the heap, and pile up there.
+      arrived.times.length = arrived.columns.length = arrived.values.length = 0;
     }
     return records;
   }
