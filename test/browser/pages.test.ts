@@ -400,14 +400,21 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
 
 test('an alert is acknowledged on its card, and a host is silenced on its page', async ({ page, url }) => {
   const headers = { 'Content-Type': 'application/json' };
-  const rule = { metric: 'system.memory.usage', hosts: ['web-2'], threshold: 1, message: '{host} <b>is alive</b>' };
+  const annotations = {
+    ...{ summary: '{{ $labels.instance }} <b>is alive</b>', description: 'It <i>reports</i>.' },
+    ...{ runbook_url: 'https://example.com/alive', dashboard_url: 'javascript:alert(1)' },
+  };
+  const rule = { promql: 'up{instance="web-2"}', prometheus: { name: 'alive', annotations } };
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'PUT', headers, body: JSON.stringify(rule) });
   const card = page.getByRole('article').filter({ hasText: 'web-2 <b>is alive</b>' });
+  await card.getByText('It <i>reports</i>.').waitFor();
+  const links = await card.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
+  assert.equal(links, ['/hosts/web-2', 'https://example.com/alive']);
   await card.getByRole('button', { name: 'Acknowledge' }).click();
   await card.getByText('acknowledged by this host').waitFor();
+  await card.getByRole('link').first().click();
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'DELETE', headers });
 
-  await card.getByRole('link').first().click();
   await page.getByRole('button', { name: 'Silence', exact: true }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
   await page.getByText(/^silenced until/).waitFor();

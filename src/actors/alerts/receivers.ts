@@ -27,7 +27,10 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
 
   function warningsAbout({ match }: Receiver): string[] {
     if (match?.severity === undefined) return [];
-    const known = [...new Set([...documents.rules().values()].map(({ severity }) => severity.toLowerCase()))];
+    const rules = [...documents.rules().values()];
+    // A template can give any severity.
+    if (rules.some(({ prometheus }) => prometheus?.labels['severity']?.includes('{{'))) return [];
+    const known = [...new Set(rules.map(({ severity }) => severity.toLowerCase()))];
     return match.severity
       .filter((word) => !known.some(matchNames([word.toLowerCase()])))
       .map((word) => `no rule has the severity ${JSON.stringify(word)}${didYouMean(word, known, '')}`);

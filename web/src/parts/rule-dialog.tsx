@@ -273,20 +273,28 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
               />
             </p>
           </Show>
-          <p class="sentence">
-            Its severity is{' '}
-            <input
-              type="text"
-              required
-              list="severities"
-              aria-label="Severity"
-              value={severity()}
-              onInput={(event) => setSeverity(event.currentTarget.value)}
-            />
-            <datalist id="severities">
-              <For each={SEVERITIES}>{(word) => <option value={word} />}</For>
-            </datalist>
-          </p>
+          {/* The label of a rule of Prometheus comes before the field. */}
+          <Show when={before?.prometheus?.labels?.['severity'] === undefined}>
+            <p class="sentence">
+              Its severity is{' '}
+              <input
+                type="text"
+                required
+                list="severities"
+                aria-label="Severity"
+                value={severity()}
+                onInput={(event) => setSeverity(event.currentTarget.value)}
+              />
+              <datalist id="severities">
+                <For each={SEVERITIES}>{(word) => <option value={word} />}</For>
+              </datalist>
+            </p>
+          </Show>
+          <Show when={before?.prometheus?.file}>
+            {(file) => (
+              <p class="muted small">It comes from {file()}. Applying that file again replaces your changes.</p>
+            )}
+          </Show>
           <p class="muted small guess">{testSummary()}</p>
           <For each={tested()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
           <Show when={inputError() ?? problem()}>

@@ -12,7 +12,7 @@ export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => 
   const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
   const list = createLongList(
     () => props.data.rules().toSorted((a, b) => Number(a.builtIn) - Number(b.builtIn)),
-    ({ name, rule }) => `${name} ${rule.severity} ${conditionText(rule)}`,
+    ({ name, rule }) => `${name} ${rule.severity} ${rule.prometheus?.group ?? ''} ${conditionText(rule)}`,
     SHOWN,
   );
   return (
