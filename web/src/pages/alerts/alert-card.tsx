@@ -31,7 +31,7 @@ function notificationText(alert: Alert, silencedUntil: number): string {
   const { state, notified, refusedBy, ruleNow, heldBy, host } = alert;
   if (silencedUntil > 0) return `no notifications ${untilText(silencedUntil)}`;
   if (state === 'silenced') return 'see “Silences” below';
-  if (state === 'pending') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
+  if (state === 'pending' && heldBy === '') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
   const sent = notified.filter((name) => !refusedBy.includes(name));
   const parts = [
     sent.length > 0 && `sent to ${LIST.format(sent)}`,
