@@ -14,7 +14,7 @@ export const ofCluster = (rule: string, severity: string): Selectable => ({
 });
 
 /** The labels of the alert come before those of its host. */
-export function selectableLabel(alert: Selectable, name: string): string {
+function selectableLabel(alert: Selectable, name: string): string {
   if (name === 'severity') return alert.severity;
   const implied = { alertname: alert.rule, instance: instanceName(alert.host) };
   return labelOf(alert.labels, name) ?? labelOf(alert.hostLabels, name) ?? labelOf(implied, name) ?? '';
