@@ -37,7 +37,17 @@ export default ({ production = false }) => ({
     'lab/*.{ts,tsx}!',
   ],
   ignoreDependencies: ['node-api-headers'],
-  ignoreBinaries: ['cc', 'ip', 'journalctl', 'timedatectl', 'etcd', 'setpriv', 'openssl', 'prometheus-node-exporter'],
+  ignoreBinaries: [
+    'cc',
+    'ip',
+    'journalctl',
+    'mkfifo',
+    'timedatectl',
+    'etcd',
+    'setpriv',
+    'openssl',
+    'prometheus-node-exporter',
+  ],
   // A test may import what its own file also uses.
   ignoreExportsUsedInFile: production,
   exclude: ['types'],
