@@ -116,7 +116,7 @@ export interface ShardLead {
   readonly configuration: PlacedConfiguration;
   /** True if this configuration is committed, so a broker that it does not name is not a member. */
   readonly settled: boolean;
-  /** The last entry that was committed when this was sent. */
+  /** No later entry was committed when this was sent. */
   readonly commit: LogIndex;
   /** The recent rate of samples per second. */
   readonly load: number;

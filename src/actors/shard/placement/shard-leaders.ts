@@ -81,10 +81,12 @@ export function createShardLeaders(ports: ShardLeadersPorts): ShardLeaders {
 
   function ownClaim(shard: Shard | undefined): ShardLead | null {
     if (shard === undefined) return null;
-    const { leader, term, commit, configuration } = shard.raft.status;
+    const { leader, term, serving, commit, lastIndex, configuration } = shard.raft.status;
     if (leader !== self) return null;
     const load = Math.round(shard.load());
-    return { shard: shard.id, term, configuration, settled: commit >= configuration.index, commit, load };
+    const settled = commit >= configuration.index;
+    // A new leader does not know yet which of its entries are committed. After a restart, its commit index may lack hours.
+    return { shard: shard.id, term, configuration, settled, commit: serving ? commit : lastIndex, load };
   }
 
   const ownLeads = (): ShardLeads => ({
