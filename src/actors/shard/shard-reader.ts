@@ -54,6 +54,7 @@ export class ShardReader {
   #next: { readonly reading: Reading; readonly index: LogIndex; readonly stampMs: Millis } | null = null;
   /** Entries with earlier timestamps are skipped, up to the first one that is not. */
   #skipBefore: Millis = 0;
+  #hasBegun = true;
   /** The start of a possible gap. If it is not `certain`, the timestamp of the next entry decides whether there is one. */
   #gap: { readonly fromMs: Millis; readonly certain: boolean } | null = null;
   /** The log has no entries with rows or hosts from the position up to this one. */
@@ -73,6 +74,11 @@ export class ShardReader {
   /** The last entry that was taken or skipped. */
   get position(): LogIndex {
     return this.#position;
+  }
+
+  /** False while a reader that starts now may still skip old entries. Then not everything after its position will be returned. */
+  get hasBegun(): boolean {
+    return this.#hasBegun;
   }
 
   /** All entries with earlier timestamps were taken. */
@@ -167,7 +173,7 @@ export class ShardReader {
     const { appliedIndex } = this.shard;
     const recently = this.#ports.clock.now() - limits.subscriptions.skewMs;
     // After a restart, a replica applies entries that were committed long ago. Only their timestamps tell them from new ones.
-    if (leader === null || appliedIndex < commit) this.#skipBefore = recently;
+    if (leader === null || appliedIndex < commit) [this.#skipBefore, this.#hasBegun] = [recently, false];
     this.#moveTo(Math.max(appliedIndex, commit), recently);
   }
 
@@ -184,8 +190,12 @@ export class ShardReader {
 
   #isShown({ stampMs, rows, samples, hosts, isMove }: AppliedEntry): boolean {
     if (stampMs < this.#skipBefore) return false;
-    if (stampMs > 0) this.#skipBefore = 0;
+    if (stampMs > 0) this.#stopSkipping();
     return rows.length + samples.length + hosts.length > 0 || (isMove === true && this.#ports.showsMoves === true);
+  }
+
+  #stopSkipping(): void {
+    [this.#skipBefore, this.#hasBegun] = [0, true];
   }
 
   /** Called when nothing is left to take. Reports a pending gap, or moves past the remaining entries, which have no rows or hosts. */
@@ -202,6 +212,9 @@ export class ShardReader {
       return;
     }
     if (appliedIndex >= this.#position) this.#moveTo(appliedIndex, this.#coveredNow());
+    if (this.#hasBegun) return;
+    const { leader, commit, lastIndex } = this.shard.raft.status;
+    if (leader !== null && appliedIndex >= Math.max(commit, lastIndex)) this.#stopSkipping();
   }
 
   /** While this replica hears its leader, new entries can be older than now only by the clock difference between brokers. */

@@ -106,8 +106,9 @@ export class LocalFeed implements Feed {
 
   #notePosition(): void {
     const { indexes, stamps } = this.#ports.positions;
-    const { position, coveredMs, shard } = this.#reader;
-    indexes[shard.id] = position;
+    const { position, hasBegun, coveredMs, shard } = this.#reader;
+    // A dashboard joins two streams at a cursor, so a stream must have everything after the positions that it gives.
+    indexes[shard.id] = hasBegun ? position : NOT_BEGUN;
     stamps[shard.id] = Math.max(stamps[shard.id] ?? 0, coveredMs);
   }
 
