@@ -50,7 +50,7 @@ const series = (
   labels = {},
 ): SeriesDefinition => ({ metric, labels, unit, kind });
 
-/** Series begin and end, change their columns, and get another kind or unit. Host c has a unit of its own. */
+/** Series begin, pause and end, change their columns, and get another kind or unit. Host c has a unit of its own. */
 function schemaAt(host: string, time: number): SeriesDefinition[] {
   const isNew = time >= STORED;
   const all = [
@@ -58,6 +58,7 @@ function schemaAt(host: string, time: number): SeriesDefinition[] {
     series('job.time', isNew || host === 'c' ? 's' : 'ms'),
     ...(time < START + 10 * MINUTE ? [series('early')] : []),
     ...(time > START + 50 * MINUTE ? [series('late')] : []),
+    ...(time < START + 12 * MINUTE || time > START + (host === 'b' ? 47 : 36) * MINUTE ? [series('paused')] : []),
   ];
   return isNew ? all.reverse() : all;
 }
@@ -198,7 +199,7 @@ test('PromQL gets each series once, under the name that it had at the time', asy
   );
   assert.deepEqual(
     lines.flatMap((line) => /^a (\w+)/.exec(line)?.[1] ?? []),
-    ['early', 'job_time_milliseconds', 'job_time_seconds', 'jobs_count', 'late'],
+    ['early', 'job_time_milliseconds', 'job_time_seconds', 'jobs_count', 'late', 'paused'],
   );
 });
 
@@ -206,7 +207,7 @@ test('a list has the series of files and of memory, each once', async () => {
   const lines = await assertSame('series', async (reader, shard) =>
     linesOf(await reader.series([shard], EVERYTHING, GO_ON), (one) => JSON.stringify(one)),
   );
-  assert.equal(lines.length, 14);
+  assert.equal(lines.length, 17);
   const labels = (name: string | null) =>
     assertSame('labels', async (reader, shard) =>
       linesOf(await reader.labels([shard], EVERYTHING, name, GO_ON), String),
@@ -219,6 +220,7 @@ test('a list has the series of files and of memory, each once', async () => {
     'job_time_seconds',
     'jobs_count',
     'late',
+    'paused',
   ]);
 });
 

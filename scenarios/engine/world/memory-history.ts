@@ -16,11 +16,12 @@ import { SeriesStore } from '../../../src/actors/shard/series/series-store.ts';
 import { createHotWindow, type WritableWindow } from '../../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../../src/actors/shard/window/window-budget.ts';
 import { cached } from '../../../src/core/cached.ts';
+import { CELL } from '../../../src/core/compute/cells.ts';
 import { reduce } from '../../../src/core/compute/reduce.ts';
 import { stepsOf } from '../../../src/core/compute/request.ts';
 import { type HistoryFile, historyFile, parseHistoryFile } from '../../../src/core/history/files.ts';
 import type { HostRecord, HostRows, SampleRecord } from '../../../src/core/frame.ts';
-import { type Block, isRecord, timesOf } from '../../../src/core/history/blocks.ts';
+import { type Block, isRecord, temporarySchema, timesOf } from '../../../src/core/history/blocks.ts';
 import { SampleCollector } from '../../../src/core/history/collect-samples.ts';
 import { touches } from '../../../src/core/history/detail.ts';
 import {
@@ -30,7 +31,14 @@ import {
   selectRuns,
   type TooMany,
 } from '../../../src/core/history/found-series.ts';
-import { clipRun, filterRuns, joinRuns, type SeriesRun, seriesRuns } from '../../../src/core/history/series-runs.ts';
+import {
+  clipRun,
+  filterRuns,
+  joinRuns,
+  measuredRuns,
+  type SeriesRun,
+  seriesRuns,
+} from '../../../src/core/history/series-runs.ts';
 import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
 import { pack } from '../../../src/core/series-codec.ts';
 import type { HostId, Millis, ShardId } from '../../../src/core/ids.ts';
@@ -139,18 +147,25 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       const rows = blocks.flatMap((block) => (isRecord(block) ? [] : block));
       parts.push({ shard, ...part, rows, samples: blocks.filter(isRecord) });
     },
-    reduce: ({ shards, request, beforeMs, hosts, recent }) =>
-      withWindow(shards, recent, async (window) => {
-        const endMs = Math.min(request.endMs, beforeMs - 1);
-        const clipped = { ...request, endMs, top: null };
-        const all = await reduceMemory(
+    async reduce({ shards, request, beforeMs, hosts, recent, next }) {
+      const endMs = Math.min(request.endMs, beforeMs - 1);
+      const upTo = (untilMs: Millis) => (window: WritableWindow) =>
+        reduceMemory(
           memory,
           [{ id: 0, window, series, hosts: recordsOf(hosts) }],
-          clipped,
+          { ...request, endMs: untilMs, top: null },
           () => null,
         );
-        return { ...all, groups: all.groups.map((group) => placeSteps(group, 0, stepsOf(request))) };
-      }),
+      const all = await withWindow(shards, recent, upTo(endMs));
+      const groups = all.groups.map((group) => placeSteps(group, 0, stepsOf(request)));
+      if (next.length === 0) return { ...all, groups };
+      // The growth from the last sample of each series to its next one. Other cells count these samples.
+      const runs = measuredRuns([...partsOf(shards).flatMap(blocksOf), ...recent]);
+      const lasts = runs.flatMap((run) => lastRowOf(clipRun(run, request.startMs, endMs)));
+      const across = await withWindow([], [...lasts, ...next], upTo(request.endMs));
+      for (const { cells } of across.groups) for (let at = 0; at < cells.length; at += CELL) cells[at] = 0;
+      return { ...all, groups: [...groups, ...across.groups] };
+    },
     read: ({ shard, host, startMs, endMs, metrics, maxRows, recent }) =>
       withWindow([shard], recent, (window) => window.read(host, startMs, endMs, matchSeries(metrics), maxRows)),
     samples: (query, signal) => select(query, signal, (stored, recent) => samplesOf(query, stored, recent)),
@@ -201,6 +216,11 @@ const recordsOf = (hosts: readonly StoredHost[]): Map<HostId, HostRecord> =>
       { host, state: 'online', labels, firstSeenMs: 0, lastSeenMs: 0, clockSkewMs: 0 },
     ]),
   );
+
+const lastRowOf = ({ host, series, times, values }: SeriesRun): HostRows[] =>
+  times.length === 0
+    ? []
+    : [{ host, schema: temporarySchema([series]), timestamps: [...times.slice(-1)], packed: pack(values.slice(-1)) }];
 
 /** The measured samples as rows of the whole schema, one block for each time. */
 function* rowsOfRecord(record: SampleRecord): Iterable<HostRows> {

@@ -41,7 +41,7 @@ export interface HistoryReduce {
   readonly hosts: readonly StoredHost[];
   /** Rows that may not be stored yet. If some of them are stored after all, they count only once. */
   readonly recent: readonly Block[];
-  /** For `increase`, the first rows of each host from `beforeMs` on. The result includes each counter's growth up to its first sample there. */
+  /** For `increase`, the first sample of each series from `beforeMs` on. The result includes each counter's growth up to that sample. */
   readonly next: readonly Block[];
 }
 

@@ -17,7 +17,7 @@ export interface Unstored {
 }
 
 /** The first rows of a host in a range, both ends included; null if there are none. */
-export function rowsInWindow(
+function rowsInWindow(
   window: HotWindow,
   host: HostId,
   { startMs, endMs }: { readonly startMs: Millis; readonly endMs: Millis },

@@ -12,25 +12,20 @@ import {
 } from '../../core/compute/partial.ts';
 import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import { groupIdentity } from '../../core/compute/series-group.ts';
-import type { HostRows } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
-import { matchSeries } from '../../core/names.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
-import type { StoredHost } from '../history/history-store.ts';
-import { rowsInWindow } from '../history/rows-in-memory.ts';
+import { later } from './find-series.ts';
+import { findFirsts, recordsOfFirsts, SOON_MS } from './first-samples.ts';
 import { reduceMemory } from './plan.ts';
 import type { ReadableShard } from './reader.ts';
-import { findStoredHosts } from './reduce-stored.ts';
+import { bySeries, type FirstStep, firstStepOfSamples, hostAndSeries, resumeRates } from './resumed-rates.ts';
 import { cutAfter, type Files, type Sources, storedHosts } from './sources.ts';
-import { firstStoredRows } from './stored-rows.ts';
 
-/** Most series have a sample within this time. Looking further takes longer. */
-const NEXT_MS = 60_000;
-const NEXT_ROWS = 100;
 /** For rates with steps up to this length, the files also answer for some steps after the cut. They read those from the log, which is slow. */
 const SHORT_STEP_MS = 5 * MINUTE_MS;
+const FIRST = parseFunction('first');
 
 export interface LongReduction extends Pick<Sources, 'budget' | 'pool'> {
   readonly files: Files;
@@ -64,13 +59,30 @@ export async function reduceWithFiles(reduction: LongReduction, request: ReduceR
 type Unmerged = Pick<PartialResult, 'groups' | 'missingThroughMs' | 'isWidened'>;
 
 /** The rate of a step begins at the last sample before the step. So the rates of the two sides of the cut cannot be added up. */
-function reduceSteps(reduction: LongReduction, request: ReduceRequest): Promise<Unmerged> {
+async function reduceSteps(reduction: LongReduction, request: ReduceRequest): Promise<Unmerged> {
   const cut = cutAfter(reduction.evictedMs);
   const { fn, endMs, stepMs } = request;
   if (fn.kind !== 'rate' || cut > endMs) return reduceBoth(reduction, request, cut);
-  if (stepMs === null || stepMs > SHORT_STEP_MS) return ratesFromIncreases(reduction, request, cut);
-  return reduceBoth(reduction, request, Math.ceil((cut + NEXT_MS) / stepMs) * stepMs);
+  if (stepMs === null) return ratesFromIncreases(reduction, request, cut);
+  const isShort = stepMs <= SHORT_STEP_MS;
+  // Memory alone answers for the steps from here on.
+  const lateFromMs = Math.ceil((cut + (isShort ? SOON_MS : 1)) / stepMs) * stepMs;
+  const [found, late] = await Promise.all([
+    isShort ? reduceBoth(reduction, request, lateFromMs) : ratesFromIncreases(reduction, request, cut),
+    lateFromMs > endMs
+      ? null
+      : runPaced(findFirsts(reduction.shards, request, cut, { lateFromMs, onlyLate: true }), reduction.pace),
+  ]);
+  await resumeRates(resumptionOf(reduction, request, found.groups), late?.series.map(firstStepOfSamples) ?? [], cut);
+  return { ...found, missingThroughMs: later(found.missingThroughMs, late?.missingThroughMs ?? null) };
 }
+
+const resumptionOf = (reduction: LongReduction, request: ReduceRequest, groups: readonly PartialGroup[]) => ({
+  request,
+  groups,
+  reduce: (earlier: ReduceRequest) => reduceWithFiles(reduction, earlier),
+  pace: reduction.pace,
+});
 
 /** @param borderMs the files answer before this time, and memory from then on. It is the cut, or the start of a later step. */
 async function reduceBoth(reduction: LongReduction, request: ReduceRequest, borderMs: Millis): Promise<Unmerged> {
@@ -82,13 +94,12 @@ async function reduceBoth(reduction: LongReduction, request: ReduceRequest, bord
     borderMs > endMs ? null : reduceMemory(reduction, shards, { ...request, startMs: cut, top: null }, pace);
   const hosts = storedHosts(shards, request.hosts);
   const needsNext = newer !== null && request.fn.kind === 'increase';
-  const next = needsNext ? firstRows(shards, hosts, request, cut) : [];
   const beforeMs = cutAfter(borderMs - 1);
   const older = (async () => {
-    const after = { ...request, startMs: cut };
-    for (const host of needsNext ? await runPaced(findStoredHosts(shards, after), pace) : [])
-      for (const rows of await runPaced(firstStoredRows(host, after), pace)) next.push(rows);
-    return files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next });
+    const firsts = needsNext ? await runPaced(findFirsts(shards, request, cut), pace) : null;
+    const next = await runPaced(recordsOfFirsts(firsts?.series ?? []), pace);
+    const found = await files.reduce({ shards: shards.map(({ id }) => id), request, beforeMs, hosts, next });
+    return { ...found, missingThroughMs: firsts?.missingThroughMs ?? found.missingThroughMs };
   })();
   // Await both together, because an unhandled rejection of either one would end the process.
   const [stored, inMemory] = await Promise.all([older, newer]);
@@ -124,13 +135,11 @@ async function ratesFromIncreases(reduction: LongReduction, request: ReduceReque
   const { fn, startMs, endMs, stepMs } = request;
   const from = stepMs === null ? startMs : Math.floor(cut / stepMs) * stepMs;
   const around: ReduceRequest = {
-    ...request,
+    // Each series has its own rate, because it may begin or end within the step.
+    ...bySeries(request),
     // The end of the step before has the samples at which the rates begin.
     startMs: Math.max(startMs, from - SHORT_STEP_MS),
     endMs: stepMs === null ? endMs : Math.min(endMs, from + stepMs - 1),
-    top: null,
-    // Each series has its own rate, because it may begin or end within the step.
-    by: [...new Set([...request.by, 'host', 'series'])],
   };
   const reduceAround = (name: string) => reduceWithFiles(reduction, { ...around, fn: parseFunction(name) });
   const [others, increases, firsts, lasts] = await Promise.all([
@@ -140,46 +149,33 @@ async function ratesFromIncreases(reduction: LongReduction, request: ReduceReque
     reduceAround('last'),
   ]);
   const identityOf = groupIdentity(around);
-  const bySeries = ({ groups }: Unmerged) => new Map(groups.map(({ key, cells }) => [identityOf(key ?? []), cells]));
-  const [firstCells, lastCells] = [bySeries(firsts), bySeries(lasts)];
+  const cellsOf = ({ groups }: Unmerged) => new Map(groups.map(({ key, cells }) => [identityOf(key ?? []), cells]));
+  const [firstCells, lastCells] = [cellsOf(firsts), cellsOf(lasts)];
   const at = (stepsOf(around) - 1) * CELL;
   const step = stepsOf({ ...request, endMs: around.endMs }) - 1;
   for (const { cells } of others?.groups ?? []) cells.fill(0, step * CELL, (step + 1) * CELL);
   const rates = new Map<string, PartialGroup>();
+  const firstSteps: FirstStep[] = [];
   for (const { key: series, cells } of increases.groups) {
     const wait = reduction.pace(300);
     if (wait !== null) await wait;
     const identity = identityOf(series ?? []);
     const [first, last, key] = [firstCells.get(identity), lastCells.get(identity), series?.slice(0, request.by.length)];
     if (first === undefined || last === undefined || key === undefined || cells[at] === 0) continue;
-    const beganMs = at > 0 && last[0] !== 0 ? momentOf(last, 0) : momentOf(first, at);
-    const rate = valueOf(fn, cells, at) / ((momentOf(last, at) - beganMs) / 1000);
+    const [firstMs, lastMs, growth] = [momentOf(first, at), momentOf(last, at), valueOf(fn, cells, at)];
+    const hasEarlier = at > 0 && last[0] !== 0;
+    const rate = growth / ((lastMs - (hasEarlier ? momentOf(last, 0) : firstMs)) / 1000);
+    if (!hasEarlier) {
+      const [host = '', name = ''] = hostAndSeries(around, series ?? []);
+      const value = valueOf(FIRST, first, at);
+      firstSteps.push({ host, series: name, firstMs, first: value, lastMs, growth: growth || 0 });
+    }
     const cell = Float64Array.of(cells[at] ?? 0, ...(Number.isNaN(rate) ? [] : [rate, 0, 1]));
     const empty = () => ({ key, cells: new Float64Array(stepsOf(request) * CELL), sketches: [] });
     mergeCell(fn, cached(rates, JSON.stringify(key), empty).cells, step * CELL, cell, 0);
   }
-  return {
-    groups: [...(others?.groups ?? []), ...rates.values()],
-    missingThroughMs: (others ?? increases).missingThroughMs,
-    ...widened((others ?? increases).isWidened),
-  };
-}
-
-/** The first rows of each host from `cut` on. */
-function firstRows(
-  shards: readonly ReadableShard[],
-  hosts: readonly StoredHost[],
-  { metrics, endMs }: ReduceRequest,
-  cut: Millis,
-): HostRows[] {
-  const isWanted = matchSeries(metrics, 'metric');
-  const soon = { startMs: cut, endMs: Math.min(cut + NEXT_MS, endMs) };
-  return hosts.flatMap(({ host }) =>
-    shards.flatMap(
-      ({ window }) =>
-        rowsInWindow(window, host, soon, isWanted, NEXT_ROWS) ??
-        rowsInWindow(window, host, { startMs: cut, endMs }, isWanted, NEXT_ROWS) ??
-        [],
-    ),
-  );
+  const groups = [...(others?.groups ?? []), ...rates.values()];
+  await resumeRates(resumptionOf(reduction, request, groups), firstSteps, around.startMs);
+  const missingThroughMs = later(others?.missingThroughMs ?? null, increases.missingThroughMs);
+  return { groups, missingThroughMs, ...widened((others ?? increases).isWidened) };
 }

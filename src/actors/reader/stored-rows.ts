@@ -1,13 +1,10 @@
 // Rows of a host that is in the series store. A row is the measured samples of one time, so series with times of their own give many rows
 // that are nearly empty.
 import { cached } from '../../core/cached.ts';
-import type { HostRows, SeriesDefinition } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, seriesKey } from '../../core/names.ts';
-import { pack } from '../../core/series-codec.ts';
 import { each, type Work } from '../../core/work.ts';
-import { temporarySchema } from '../../core/history/blocks.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
 import type { WindowColumn, WindowRead } from '../shard/shard.ts';
 import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
@@ -106,30 +103,6 @@ export function* newestRowOf(shard: ReadableShard, id: HostId, metrics: readonly
   });
   return Number.isFinite(newest) ? newest : Math.max(rowMs ?? newest, host.inStore.floor ?? host.inStore.newest);
 }
-
-/** The first measured sample of each stored series of a host in a range. */
-export function* firstStoredRows(host: FoundHost, range: TimeRange): Work<HostRows[]> {
-  const rows = new Map<Millis, { readonly series: SeriesDefinition[]; readonly values: number[] }>();
-  yield* each(host.stored, 500, (series) => {
-    const { times, values } = measuredIn(host, series, range);
-    if (times[0] === undefined) return;
-    const row = cached(rows, times[0], () => ({ series: [], values: [] }));
-    row.series.push(series.indexed.definition);
-    row.values.push(values[0] ?? Number.NaN);
-  });
-  const blocks: HostRows[] = [];
-  for (const [time, { series, values }] of rows)
-    for (let from = 0; from < series.length; from += BLOCK_SERIES) {
-      const schema = temporarySchema(series.slice(from, from + BLOCK_SERIES));
-      const packed = pack(Float64Array.from(values.slice(from, from + BLOCK_SERIES)));
-      blocks.push({ host: host.id, schema, timestamps: [time], packed });
-      yield 200 * schema.series.length;
-    }
-  return blocks;
-}
-
-/** A schema of this many series takes about 2 ms to make. */
-const BLOCK_SERIES = 1_024;
 
 const measuredIn = ({ store }: FoundHost, series: StoredSeries, { startMs, endMs }: TimeRange) =>
   measuredOf({ definition: series.indexed.definition, rows: null, stored: store.samples(series, startMs, endMs) });
