@@ -163,6 +163,14 @@ export type Step = CommonFields &
         readonly bytes: number;
       }
     | {
+        readonly fault: 'snapshot';
+      }
+    | {
+        readonly fault: 'suspend';
+        /** The time that passes for all processes, in an instant of the scenario */
+        readonly by: Duration;
+      }
+    | {
         readonly fault: 'membership';
         /** The brokers, agents or other parts that it affects */
         readonly target: string | readonly string[];
@@ -189,6 +197,10 @@ export type Expectation =
   | {
       /** The top hosts are correct, as computed from the samples */
       readonly 'topk-exact': true;
+    }
+  | {
+      /** Answers equal a plain model, or say that they are incomplete */
+      readonly 'matches-model': true;
     }
   | {
       /** Redis holds every acknowledged sample at the end */
@@ -327,15 +339,45 @@ export interface Scenario {
   readonly workload?: {
     /** Agents that report */
     readonly hosts?: number;
-    /** Series of each host */
+    /** Exporters whose samples come by remote write */
+    readonly exporters?: number;
+    /** Series of each host, and pods of each exporter */
     readonly metrics?: number;
     /** Between two samples */
     readonly every?: Duration;
+    /** Each sender begins with the samples of this much time before the run */
+    readonly past?: Duration;
+    /** Between two of those samples */
+    readonly 'past-every'?: Duration;
+    /** The ways in which samples are untidy */
+    readonly untidy?: readonly (
+      | 'churn'
+      | 'resets'
+      | 'gaps'
+      | 'nan'
+      | 'labels'
+      | 'markers'
+      | 'late'
+      | 'repeats'
+      | 'corrections'
+      | 'shared-host'
+    )[];
   };
   /** Alert rules by name, as in /api/v1/alerts/rules */
   readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Receivers by name, with match, after and repeat */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Settings that work only in simulated time */
+  readonly simulation?: {
+    /** The time at which the brokers start */
+    readonly start?: string;
+    /** The heartbeat of Raft. An election begins after five to ten */
+    readonly heartbeat?: Duration;
+    /** Of the history; default: for ever */
+    readonly retention?: Duration;
+    /** Each replica takes a snapshot after this many bytes of entries, and keeps no more of its log than it must */
+    readonly 'log-bytes'?: number;
+  };
   readonly for?: Duration;
   readonly steps?: readonly Step[];
   readonly expect?: readonly Expectation[];

@@ -9,6 +9,7 @@ import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
 import { FieldError, pathText } from './fields.ts';
 import { planText } from './format/plan.ts';
 import { type Scenario, scenario } from './format/scenario.ts';
+import { isWorldBug, type WorldBug, worldBugs } from './lives/planted.ts';
 import { matchRecording } from './run/match-recording.ts';
 import { junitXml, type Report, reportText, type Suite, type Verdict } from './run/report.ts';
 import type { PlantedBug } from './sim/planted.ts';
@@ -20,8 +21,8 @@ import { readYaml } from './yaml-file.ts';
 export interface RunFilesOptions {
   /** Replaces the seed of the files. */
   readonly seed?: string | undefined;
-  /** A known bug to plant in the runs of Raft groups (sim/planted.ts). */
-  readonly bug: PlantedBug | null;
+  /** A known bug to plant in the runs of Raft groups (sim/planted.ts), or in simulated scenarios (lives/planted.ts). */
+  readonly bug: PlantedBug | WorldBug | null;
   /** The file for the report as JSON. */
   readonly report: string | undefined;
   readonly junit?: string | undefined;
@@ -109,9 +110,16 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
     throw invalidArgument('words', 'vedette scenario run needs a file: vedette scenario run FILE');
   const loaded: Loaded[] = [];
   for (const file of files) loaded.push(await load(file, options.seed));
+  const raftBug = bug === null || isWorldBug(bug) ? null : bug;
+  const aroundHistory = bug !== null && isWorldBug(bug) ? worldBugs[bug] : undefined;
   const other = loaded.find(({ kind }) => kind !== 'raft');
-  if (bug !== null && other !== undefined)
-    throw invalidArgument('bug', `--bug is for runs of Raft groups, which fuzz has saved; ${other.file} is a scenario`);
+  if (raftBug !== null && other !== undefined)
+    throw invalidArgument(
+      'bug',
+      `--bug ${bug} is for runs of Raft groups, which fuzz has saved; ${other.file} is a scenario`,
+    );
+  if (aroundHistory !== undefined && (options.mode === 'live' || loaded.some(({ kind }) => kind === 'raft')))
+    throw invalidArgument('bug', `--bug ${bug} is for scenarios in simulated time`);
   if (isDryRun) {
     console.log(
       loaded
@@ -134,7 +142,7 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
   let last: Report | undefined;
   for (const entry of loaded) {
     if (entry.kind === 'raft') {
-      const report = replay(entry.scenario, bug, recorder);
+      const report = replay(entry.scenario, raftBug, recorder);
       if (!isJson) console.log(replayText(report));
       reports.push(report);
       const expectations = [
@@ -143,7 +151,8 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
       suites.push({ file: entry.file, report: { name: entry.scenario.name, faults: [], expectations, lastedMs: 0 } });
       continue;
     }
-    const report = live === null ? await simulate(entry.scenario, { recorder }) : await live.run(entry.scenario);
+    const report =
+      live === null ? await simulate(entry.scenario, { recorder, aroundHistory }) : await live.run(entry.scenario);
     if (!isJson) console.log(`${reports.length === 0 ? '' : '\n'}${reportText(report, paint)}`);
     reports.push(report);
     suites.push({ file: entry.file, report });

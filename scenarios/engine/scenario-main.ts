@@ -1,5 +1,5 @@
-// The program behind `vedette scenario`. `run FILE…` runs scenario files; `fuzz --seeds A..B` simulates Raft groups with random faults;
-// `schema` prints the JSON schema of scenario files.
+// The program behind `vedette scenario`. `run FILE…` runs scenario files; `fuzz --seeds A..B` simulates Raft groups with random faults,
+// or with `--world` the whole product; `schema` prints the JSON schema of scenario files.
 //
 //   exit codes   0 passed   1 a fault affected nothing, a seed failed, or a run could not finish   2 wrong usage   3 an expectation was not met
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { didYouMean } from '../../src/core/did-you-mean.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../src/core/errors.ts';
 import { scenarioSchema } from './format/scenario.ts';
+import { type WorldBug, worldBugs } from './lives/planted.ts';
 import { runFiles } from './run-files.ts';
 import { fuzz } from './sim/fuzz/fuzz-command.ts';
 import { type PlantedBug, plantedBugs } from './sim/planted.ts';
@@ -19,6 +20,7 @@ const { values, positionals } = parseArgs({
     jobs: { type: 'string', default: String(availableParallelism()) },
     out: { type: 'string', default: 'scenario-failures' },
     'shrink-runs': { type: 'string', default: '400' },
+    world: { type: 'boolean', default: false },
     bug: { type: 'string' },
     seed: { type: 'string' },
     mode: { type: 'string', default: 'sim' },
@@ -31,10 +33,10 @@ const { values, positionals } = parseArgs({
   },
 });
 
-function parseBug(name: string | undefined): PlantedBug | null {
+function parseBug(name: string | undefined): PlantedBug | WorldBug | null {
   if (name === undefined) return null;
-  const names = Object.keys(plantedBugs);
-  if (names.includes(name)) return name as PlantedBug;
+  const names = Object.keys({ ...plantedBugs, ...worldBugs });
+  if (names.includes(name)) return name as PlantedBug | WorldBug;
   throw invalidArgument('bug', `--bug: there is no planted bug ${name}${didYouMean(name, names)}`);
 }
 

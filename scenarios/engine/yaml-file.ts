@@ -1,5 +1,5 @@
 // Parses a YAML (or JSON) file, and checks its fields with a codec (fields.ts).
-import { LineCounter, parseDocument } from 'yaml';
+import { Document, LineCounter, parseDocument, visit } from 'yaml';
 import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
 import { type Codec, FieldError, pathText } from './fields.ts';
 
@@ -26,6 +26,17 @@ export function readYaml<T>(text: string, file: string, read: Codec<T>['read']):
     const field = pathText(error.path);
     throw invalidArgument(field, `${file}${line === null ? '' : `:${line}`}: ${`${field} ${error.message}`.trim()}`);
   }
+}
+
+/** Writes one line for each group of options and for each step. @param comment lines at the beginning of the file. */
+export function printYaml(plain: unknown, comment: readonly string[]): string {
+  const document = new Document(plain, { aliasDuplicateObjects: false });
+  visit(document, {
+    Map(_, node, path) {
+      if (path.length > 1) node.flow = true;
+    },
+  });
+  return comment.map((line) => `# ${line}\n`).join('') + document.toString({ lineWidth: 0 });
 }
 
 /** The line of a field, or of the object around it if the field is missing. */

@@ -6,6 +6,7 @@ import type { Command, Flags, Values } from './common/flags.ts';
 import { runProgram, SIMULATOR_V8 } from './common/programs.ts';
 
 const FUZZ: Flags = {
+  world: { help: 'fuzz: random lives of the whole product, instead of Raft groups' },
   seeds: { value: 'A..B', help: 'fuzz: seeds to run (default 1..1000)' },
   jobs: { value: 'N', help: 'fuzz: number of parallel runs (default: one per core)' },
   out: { value: 'DIR', help: 'fuzz: directory for the smallest failing run of each seed (default scenario-failures)' },

@@ -19,9 +19,9 @@ test(`seeds ${first}..${last}: Raft groups keep all invariants under faults, and
     first,
     last,
     jobs: availableParallelism(),
-    options: { bug: null, shrinkRuns: 200 },
+    options: { isWorld: false, bug: null, shrinkRuns: 200 },
     done(report) {
-      delivered += report.delivered;
+      delivered += report.counts['delivered'] ?? 0;
       const { failure, seed } = report;
       if (failure !== null) failures.push(`seed ${seed}: ${failure.message}\n${failure.scenario}`);
     },

@@ -134,8 +134,7 @@ test('every built-in alert fires in a scenario, and in one that the tests run un
     );
   assert.equal(
     builtInAlerts.filter((rule) => !isInScenario(rule)),
-    // Scenarios have only agents. test/sim/sample-records.test.ts makes this one fire.
-    ['too-many-series'],
+    [],
   );
 });
 

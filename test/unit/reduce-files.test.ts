@@ -16,7 +16,7 @@ import { emptyStore } from '../support/rows.ts';
 const test = suite('reduce-files');
 
 const NOTHING: PartialResult = { groups: [], groupsWithValue: 0, missingThroughMs: null };
-const window = { hosts: new Map([['web-1', { number: 0, floor: 60_000 }]]) };
+const window = { hosts: new Map([['web-1', { number: 0, floor: 60_000 }]]), schemas: () => new Set() };
 const shard = { id: 0, hosts: new Map(), window, series: emptyStore() } as unknown as ReadableShard;
 const budget = createWindowBudget(() => 0);
 

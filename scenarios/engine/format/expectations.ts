@@ -57,6 +57,9 @@ const shapes = {
   'topk-exact': record({
     isExpected: field('topk-exact', yes, undefined, 'The top hosts are correct, as computed from the samples'),
   }),
+  'matches-model': record({
+    isExpected: field('matches-model', yes, undefined, 'Answers equal a plain model, or say that they are incomplete'),
+  }),
   'redis-complete': record({
     isExpected: field('redis-complete', yes, undefined, 'Redis holds every acknowledged sample at the end'),
   }),

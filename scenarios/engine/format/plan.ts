@@ -24,10 +24,11 @@ function line(step: Step, total: Millis): string {
 
 export function planText({ name, cluster, workload, forMs, steps, expect }: Scenario): string {
   const { brokers, shards, storage } = cluster;
+  const exporters = workload.exporters === 0 ? '' : `${countText(workload.exporters, 'exporter')}, `;
   const timed = steps.filter(({ atMs }) => atMs !== null).sort((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0));
   return [
     name,
-    `  ${countText(brokers, 'broker')}, ${countText(shards, 'shard')}, ${storage}, ${countText(workload.hosts, 'host')}, ${forMs / 1000} s`,
+    `  ${countText(brokers, 'broker')}, ${countText(shards, 'shard')}, ${storage}, ${countText(workload.hosts, 'host')}, ${exporters}${forMs / 1000} s`,
     ...[...timed, ...steps.filter(({ when }) => when !== null)].map((step) => line(step, forMs)),
     ...expect.map(({ text }) => `     expects  ${text}`),
   ].join('\n');

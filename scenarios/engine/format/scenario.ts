@@ -21,9 +21,11 @@ import { expectation, type Expectation, stepNameOf } from './expectations.ts';
 import { checkState } from './state-names.ts';
 import { hits, step, type Step, targetsOf } from './steps.ts';
 import { type Target, targetText } from './targets.ts';
+import { simulation, workload } from './workload.ts';
 
 const SHARDS_MAX = 64;
 const EVERY_MIN_MS = 10;
+const PAST_SAMPLES_MAX = 10_000;
 
 const powerOfTwo: Codec<number> = {
   schema: { type: 'integer', enum: Array.from({ length: 7 }, (_, at) => 2 ** at) },
@@ -66,12 +68,6 @@ const cluster = record({
   storage: field('storage', oneOf('storage', ['embedded', 'redis'] as const), 'embedded' as const),
 });
 
-const workload = record({
-  hosts: field('hosts', whole(1, 1000), 10, 'Agents that report'),
-  metrics: field('metrics', whole(1, 1000), 5, 'Series of each host'),
-  everyMs: field('every', duration, 1_000, 'Between two samples'),
-});
-
 const anyText = text('text', (given) => (given === '' ? undefined : given), String);
 const presetOf = <T>(codec: Codec<T>): T => codec.read({}, []);
 
@@ -87,6 +83,7 @@ const fields = record({
     presetOf(alertReceivers),
     'Receivers by name, with match, after and repeat',
   ),
+  simulation: field('simulation', simulation, presetOf(simulation), 'Settings that work only in simulated time'),
   forMs: field('for', duration, 30_000),
   steps: field('steps', list(step), [] as readonly Step[]),
   expect: field('expect', list(expectation), [] as readonly Expectation[]),
@@ -117,6 +114,8 @@ function checkEffect(step: Step, path: readonly (string | number)[]): void {
     throw new FieldError(path, 'changes nothing; a clock needs skew, jump or drift');
   if (step.fault === 'starve' && isNothing(step.stallMs))
     throw new FieldError([...path, 'stall'], 'is 0, which changes nothing; use a time such as 2s');
+  if (step.fault === 'suspend' && isNothing(step.byMs))
+    throw new FieldError([...path, 'by'], 'is 0, which changes nothing; use a time such as 1h');
   if (step.fault === 'network' && !step.reset) {
     const { loss, duplicate, reorder, delayMs, jitterMs, bandwidth } = step;
     if (isNothing(loss, duplicate, reorder, delayMs, jitterMs, bandwidth))
@@ -188,6 +187,11 @@ function check(read: Scenario): void {
     throw new FieldError(['cluster', 'zones'], `must name a zone for each of the ${lastBroker} brokers`);
   if (workload.everyMs < EVERY_MIN_MS)
     throw new FieldError(['workload', 'every'], `must be at least ${EVERY_MIN_MS}ms`);
+  if (read.simulation.heartbeatMs < EVERY_MIN_MS)
+    throw new FieldError(['simulation', 'heartbeat'], `must be at least ${EVERY_MIN_MS}ms`);
+  const pastEveryMinMs = Math.max(EVERY_MIN_MS, Math.ceil(workload.pastMs / PAST_SAMPLES_MAX));
+  if (workload.pastEveryMs < pastEveryMinMs)
+    throw new FieldError(['workload', 'past-every'], `must be at least ${pastEveryMinMs}ms for this past`);
   steps.forEach((step, at) => {
     if (step.as !== '' && steps.findIndex(({ as }) => as === step.as) < at)
       throw new FieldError(['steps', at, 'as'], `is ${JSON.stringify(step.as)}, like that of another step`);

@@ -132,6 +132,11 @@ const shapes = {
     targets,
     bytes: field('bytes', number(0, 1e15), undefined, 'The memory that is left to the process'),
   }),
+  snapshot: record(moment),
+  suspend: record({
+    ...moment,
+    byMs: field('by', duration, undefined, 'The time that passes for all processes, in an instant of the scenario'),
+  }),
   membership: record({
     ...moment,
     targets,
@@ -160,6 +165,8 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   metric: HOSTS,
   acknowledge: HOSTS,
   membership: [],
+  snapshot: [],
+  suspend: [],
   load: HOSTS,
   subscriber: [],
   redis: ['redis'],

@@ -240,6 +240,8 @@ export async function createLiveStage(
       case 'redis':
         if (redis === null) throw new VedetteError('FAILED_PRECONDITION', 'this cluster has no Redis of its own');
         return redis.applyFault(resolved.kind);
+      case 'suspend':
+        throw new VedetteError('FAILED_PRECONDITION', 'real processes cannot skip time');
       case 'dashboard':
         return applyToProcesses(['dashboard'], resolved.how === 'pause' ? 'freeze' : 'crash');
     }

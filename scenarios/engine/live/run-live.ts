@@ -5,6 +5,7 @@ import { describeError, invalidArgument, VedetteError } from '../../../src/core/
 import { createRealClock } from '../../../src/streams/real-clock.ts';
 import { machinesOf, type Scenario } from '../format/scenario.ts';
 import { type Step, targetsOf } from '../format/steps.ts';
+import { simulation } from '../format/workload.ts';
 import type { Report } from '../run/report.ts';
 import { type RunOptions, runScenario } from '../run/run-scenario.ts';
 import { askWithRetries, isRefused } from './http.ts';
@@ -20,6 +21,7 @@ const PROCESS_FAULTS: readonly string[] = ['crash', 'stop', 'restart', 'pause'];
 
 /** Returns the reason why a step cannot run with real processes, or null. */
 function whyNot(step: Step, isOwn: boolean): string | null {
+  if (step.fault === 'suspend') return 'only simulated time can be skipped';
   if (targetsOf(step).some(({ type }) => type === 'dashboard')) {
     if (!isOwn) return 'the dashboard of this cluster carries out the faults, so it must keep running';
     if (!PROCESS_FAULTS.includes(step.fault))
@@ -37,6 +39,9 @@ export function checkLive(scenario: Scenario, file: string, isOwn: boolean): voi
   const machine = machinesOf(scenario).find((id) => id.startsWith('dashboard'));
   if (machine !== undefined)
     throw invalidArgument('machine', `${file}: the machine ${machine} can be watched only in simulated time`);
+  const [setting] = Object.keys(simulation.write(scenario.simulation) as object);
+  if (setting !== undefined)
+    throw invalidArgument('simulation', `${file}: simulation.${setting} works only in simulated time`);
   if (Object.keys(cluster.config).length > 0 && !isOwn)
     throw invalidArgument('cluster.config', `${file}: cluster.config cannot be used with --attach; it would stay`);
   if (cluster.storage === 'redis' && !isOwn)

@@ -2,8 +2,10 @@
 // with the answers of the brokers.
 import { createAgent } from '../../../src/actors/agent/agent.ts';
 import type { Sample } from '../../../src/actors/agent/collector.ts';
+import { addToQueue } from '../../../src/actors/agent/recorder.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import { openQueue, type SampleQueue } from '../../../src/actors/stores/queue.ts';
+import { cached } from '../../../src/core/cached.ts';
 import { crc32c } from '../../../src/core/crc32c.ts';
 import type { SeriesDefinition, SeriesKind } from '../../../src/core/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
@@ -12,7 +14,10 @@ import { limits } from '../../../src/core/limits.ts';
 import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
 import { createInspector } from '../../../src/streams/inspector.ts';
 import type { Random } from '../../../src/streams/random.ts';
+import type { Workload } from '../format/workload.ts';
+import type { Labels } from '../model/model.ts';
 import { createMemoryDisk } from '../world/memory-disk.ts';
+import { createReadings, pastTimes, type Reading } from './readings.ts';
 import type { Effect, MachineChange, Stage } from './stage.ts';
 import { followInspector } from './timeline.ts';
 
@@ -47,7 +52,7 @@ export const METRIC = 'scenario.load';
 export const valueOf = (host: number, series: number, timestamp: Millis): number =>
   (host + 1) * 100 + series + (Math.floor(timestamp / 100) % 97);
 
-export function createSeries(count: number): readonly SeriesDefinition[] {
+function createSeries(count: number): readonly SeriesDefinition[] {
   return Array.from({ length: count }, (_, at) => ({
     metric: METRIC,
     labels: { series: `${at}` },
@@ -71,16 +76,23 @@ const definitionOf = (metric: string): SeriesDefinition => {
   return { metric, labels: {}, unit, kind };
 };
 
+const untidySeries = (labels: Labels): Record<Reading['name'], SeriesDefinition> => ({
+  jobs: { metric: 'scenario.jobs', labels, unit: '', kind: 'counter' },
+  queue: { metric: 'scenario.queue', labels, unit: '', kind: 'gauge' },
+});
+
 /** @param changed called when the statechart of the agent changes its state. */
 export function createHost(
   stage: Stage,
   number: number,
-  series: readonly SeriesDefinition[],
-  intervalMs: Millis,
+  workload: Workload,
   random: Random,
   changed: (change: MachineChange) => void = () => {},
 ): ScenarioHost {
   const name = `host-${number + 1}`;
+  const series = createSeries(workload.metrics);
+  const read = workload.untidy.length === 0 ? () => [] : createReadings(workload, random.fork(`${name}/readings`));
+  const seriesOfPods = new WeakMap<Labels, ReturnType<typeof untidySeries>>();
   const rows: Row[] = [];
   const warnings: { at: Millis; text: string }[] = [];
   /** The rows by their number in the queue. */
@@ -94,32 +106,25 @@ export function createHost(
   let reported = series;
 
   function collect(timestamp: Millis): Sample {
-    const values = new Float64Array(reported.length);
-    series.forEach((_, at) => {
-      values[at] = valueOf(number, at, timestamp);
-    });
-    let at = series.length;
+    const all = [...series];
+    const values = series.map((_, at) => valueOf(number, at, timestamp));
     for (const extra of injected) {
-      values[at++] = extra.valueAt(stage.clock.monotonic());
+      all.push(extra.series);
+      values.push(extra.valueAt(stage.clock.monotonic()));
       extra.touched++;
     }
-    return { timestamp, series: reported, values };
+    for (const reading of read()) {
+      all.push(cached(seriesOfPods, reading.labels, untidySeries)[reading.name]);
+      values.push(reading.value);
+    }
+    if (all.length !== reported.length || all.some((one, at) => one !== reported[at])) reported = all;
+    return { timestamp, series: reported, values: Float64Array.from(values) };
   }
 
   function report(metric: string, valueAt: InjectedLoad['valueAt']): Effect {
     const extra: InjectedLoad = { valueAt, series: definitionOf(metric), touched: 0 };
-    const renew = () => {
-      reported = [...series, ...[...injected].map((each) => each.series)];
-    };
     injected.add(extra);
-    renew();
-    return {
-      touched: () => extra.touched,
-      heal() {
-        injected.delete(extra);
-        renew();
-      },
-    };
+    return { touched: () => extra.touched, heal: () => void injected.delete(extra) };
   }
 
   function watch(queue: SampleQueue): SampleQueue {
@@ -164,20 +169,25 @@ export function createHost(
     const inspector = createInspector({ clock });
     followInspector(inspector, stage.clock, changed);
     const life = random.fork(`${name}/${starts++}`);
+    const queue = watch(openQueue({ disk, directory: '/queue', clock, crc32c, warn, limits: limits.agent }));
+    const schemas = openSchemaTable(disk, '/agent', warn);
+    if (starts === 1)
+      for (const time of pastTimes(workload, clock.now(), life.fork('past')))
+        addToQueue({ queue, schemas }, collect(time));
     createAgent({
       hostId: name as HostId,
       agentId: `agent-${name}-${life.integer(0, 1e9)}` as AgentId,
       labels: { 'host.name': name },
       version: 'scenario',
-      intervalMs,
+      intervalMs: workload.everyMs,
       brokers: stage.brokers.map(({ grpc }) => grpc),
       clients: stage.clientsOf({ name: `agent:${name}`, clock }),
       clock,
       random: life,
       inspector,
       collector: { collect },
-      queue: watch(openQueue({ disk, directory: '/queue', clock, crc32c, warn, limits: limits.agent })),
-      schemas: openSchemaTable(disk, '/agent', warn),
+      queue,
+      schemas,
       say: () => {},
       warn,
     });

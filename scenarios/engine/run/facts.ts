@@ -2,6 +2,7 @@
 import type { Millis } from '../../../src/core/ids.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
+import type { Allowances } from '../model/subscriber.ts';
 import type { AlertReceivers } from './alerts.ts';
 import type { FaultReport } from './report.ts';
 import type { ScenarioHost } from './agents.ts';
@@ -45,6 +46,10 @@ export interface Facts {
   readonly reader: Reader | null;
   /** Only if the scenario expects `no-gap`. */
   readonly rowWatcher: RowWatcher | null;
+  /** Only if the scenario expects `matches-model`. */
+  readonly examiner: { finish(allowances: Allowances): Promise<Finding> } | null;
+  /** True if the brokers have answered for all samples at the end. */
+  readonly isSettled: boolean;
   /** The viewers of all `subscriber` steps. */
   readonly viewers: readonly RowWatcher[];
   readonly alerts: AlertReceivers | null;
@@ -74,6 +79,8 @@ export interface BrokerCount {
 export interface Finding {
   readonly isMet: boolean;
   readonly evidence: string;
+  /** The numbers in the evidence, for programs. */
+  readonly counts?: Readonly<Record<string, number>>;
 }
 
 /** The beginning of the named step, or of the run. */

@@ -35,7 +35,7 @@ export interface InflictPorts {
 }
 
 /** These last for BRIEF_MS, unless the step has a duration. */
-const BRIEF: readonly string[] = ['restart', 'wipe'];
+const BRIEF: readonly string[] = ['restart', 'wipe', 'snapshot', 'suspend'];
 const BRIEF_KINDS: readonly string[] = ['corrupt', 'torn-write', 'empty', 'failover'];
 const BRIEF_MS = 1_000;
 
@@ -71,6 +71,8 @@ export function operationOf(step: Step): string {
       return step.kind === 'queries' ? 'query' : 'sample';
     case 'membership':
       return 'broker';
+    case 'snapshot':
+      return 'group';
     default:
       return targetsOf(step).some(({ type }) => type === 'redis') ? 'operation' : 'process';
   }
@@ -179,23 +181,33 @@ export async function inject(
     let done = 0;
     for (const id of brokers) {
       if (kind === 'add') await stage.addBroker(id);
-      else await ask(kind, id);
+      else if (kind === 'remove') await ask(`remove ${id}`, `nodes/${id}`, { method: 'DELETE', body: undefined }, id);
+      else await ask(`transfer ${id}`, 'transfer', { method: 'POST', body: { group: 'control', to: id } });
       done++;
     }
     return { victims: brokers, effect: { touched: () => done, heal() {} } };
   }
 
-  /** Any broker can handle the request. */
-  async function ask(kind: 'remove' | 'transfer', id: string): Promise<void> {
-    const [path, change] =
-      kind === 'remove'
-        ? ([`/api/v1/cluster/nodes/${id}`, { method: 'DELETE', body: undefined }] as const)
-        : (['/api/v1/cluster/transfer', { method: 'POST', body: { group: 'control', to: id } }] as const);
+  async function takeSnapshots(): Promise<Begun> {
+    const groups = ['control', ...(await askStatus(stage)).shards.map(({ id }) => `shard-${id}`)];
+    await Promise.all(
+      groups.map((group) => ask(`snapshot of ${group}`, 'snapshot', { method: 'POST', body: { group } })),
+    );
+    return { victims: [], effect: { touched: () => groups.length, heal() {} } };
+  }
+
+  /** Any broker but `except` can handle the request. */
+  async function ask(
+    what: string,
+    path: string,
+    change: Parameters<Stage['fetchJson']>[2],
+    except = '',
+  ): Promise<void> {
     let reason = 'no broker answers';
     for (const { http, id: brokerId } of stage.brokers) {
-      if (kind === 'remove' && brokerId === id) continue;
+      if (brokerId === except) continue;
       try {
-        const { status, body } = await stage.fetchJson(http, path, change);
+        const { status, body } = await stage.fetchJson(http, `/api/v1/cluster/${path}`, change);
         if (status < 300) return;
         reason = JSON.stringify(body);
       } catch (error) {
@@ -203,7 +215,7 @@ export async function inject(
         reason = describeError(error);
       }
     }
-    throw new Error(`${kind} ${id}: ${reason}`);
+    throw new Error(`${what}: ${reason}`);
   }
 
   /**
@@ -303,5 +315,10 @@ export async function inject(
       return { victims: [], ...startViewers(stage, step) };
     case 'membership':
       return changeMembers(step);
+    case 'snapshot':
+      return takeSnapshots();
+    case 'suspend':
+      for (const { clock } of hosts) clock?.leap(step.byMs);
+      return applied({ type: 'suspend', byMs: step.byMs }, []);
   }
 }

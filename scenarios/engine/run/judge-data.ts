@@ -93,6 +93,15 @@ export async function nothingLost({ stage, hosts, scenario, from }: Facts): Prom
   );
 }
 
+export async function matchesModel({ examiner, isSettled, scenario, stage }: Facts): Promise<Finding> {
+  if (examiner === null) return missed('no question was asked');
+  if (!isSettled)
+    return missed(['stuck after healing: some samples got no answer', ...stage.warnings.slice(-3)].join('\n'));
+  const gaps = scenario.simulation.logBytes !== null;
+  const evicts = scenario.steps.some(({ fault }) => ['memory', 'snapshot', 'suspend'].includes(fault));
+  return examiner.finish({ gaps, repeats: gaps || evicts || 'memory.windowBytes' in scenario.cluster.config });
+}
+
 /** Rows are written to Redis after the acknowledgement, so this waits for them. It checks only that each second of a host has a row. */
 export async function redisComplete({ stage, hosts }: Facts): Promise<Finding> {
   const { redis } = stage;

@@ -5,7 +5,7 @@ import { alertOnce, onlyAlerts, told } from './alerts.ts';
 import { type Facts, type Finding, type Mark, missed } from './facts.ts';
 import { clonesWarnedWithin, queryShare, viewersServedWithin } from './judge-clients.ts';
 import { balancedWithin, memoryFreedWithin, replicasRestoredWithin, spreadWithin } from './judge-cluster.ts';
-import { available, linearizable, noGap, nothingLost, redisComplete, topKExact } from './judge-data.ts';
+import { available, linearizable, matchesModel, noGap, nothingLost, redisComplete, topKExact } from './judge-data.ts';
 import {
   hostOfflineAfter,
   isOrReaches,
@@ -27,6 +27,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return noGap(facts);
     case 'topk-exact':
       return topKExact(facts);
+    case 'matches-model':
+      return matchesModel(facts);
     case 'redis-complete':
       return redisComplete(facts);
     case 'leader-within':

@@ -29,6 +29,8 @@ export interface ExpectationReport {
   readonly isMet: boolean;
   /** May have several lines. */
   readonly evidence: string;
+  /** Only for `matches-model`: the numbers in the evidence. */
+  readonly counts?: Readonly<Record<string, number>>;
 }
 
 export interface Report {

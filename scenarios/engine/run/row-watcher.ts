@@ -23,13 +23,27 @@ interface DataMessage {
   readonly op: string;
   readonly cursor?: string;
   readonly reason?: string;
-  readonly frames?: readonly { readonly hostId: string; readonly timestamps: readonly Millis[] }[];
+  readonly frames?: readonly {
+    readonly hostId: string;
+    readonly timestamps: readonly Millis[];
+    readonly columns: readonly {
+      readonly metric: string;
+      readonly labels: Readonly<Record<string, string>>;
+      readonly values: readonly (number | null)[];
+    }[];
+  }[];
 }
 
 const RETRY_MS = 200;
 const BACKFILL_MS = 10 * 60_000;
 
-export function startRowWatcher(stage: Stage, delivery: RowWatcher['delivery']): RowWatcher {
+/** @param metric a name or a glob. @param heard called with each message. */
+export function startRowWatcher(
+  stage: Stage,
+  delivery: RowWatcher['delivery'],
+  metric = METRIC,
+  heard: (message: DataMessage) => void = () => {},
+): RowWatcher {
   const rows = new Map<string, Millis[]>();
   const gaps: string[] = [];
   let cursor: string | null = null;
@@ -49,13 +63,14 @@ export function startRowWatcher(stage: Stage, delivery: RowWatcher['delivery']):
     };
     opened.messages.subscribe({ next: take, error: again, complete: again });
     const backfillMs = delivery === 'every' && cursor === null ? BACKFILL_MS : 0;
-    const request = { op: 'subscribe', id: 'rows', metrics: [METRIC], delivery, cursor, backfillMs };
+    const request = { op: 'subscribe', id: 'rows', metrics: [metric], delivery, cursor, backfillMs };
     opened.send(JSON.stringify(request));
     return opened;
   }
 
   function take(text: string): void {
     const message = JSON.parse(text) as DataMessage;
+    heard(message);
     if (message.op === 'gap') gaps.push(message.reason ?? '');
     if (message.op === 'error') gaps.push(text);
     if ((message.frames?.length ?? 0) > 0) arrivals.push(stage.clock.monotonic());

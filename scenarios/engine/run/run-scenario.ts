@@ -11,8 +11,12 @@ import { createRandom } from '../../../src/streams/random.ts';
 import type { ExpectationName } from '../format/expectations.ts';
 import type { Scenario } from '../format/scenario.ts';
 import type { Step } from '../format/steps.ts';
-import { createHost, createSeries } from './agents.ts';
+import { startExaminer } from '../model/examiner.ts';
+import { createModel } from '../model/model.ts';
+import { tapStage } from '../model/tap.ts';
+import { createHost } from './agents.ts';
 import { receiveAlerts, usesAlerts } from './alerts.ts';
+import { startExporters } from './exporters.ts';
 import type { Facts, Mark } from './facts.ts';
 import { startRowWatcher } from './row-watcher.ts';
 import { type Begun, inject, lastsFor, operationOf } from './inject.ts';
@@ -29,7 +33,7 @@ import { eventually } from './waiting.ts';
 
 const READY_MS = 120_000;
 const SETTLE_MS = 60_000;
-const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge'];
+const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge', 'snapshot'];
 const NEED_CLUSTER_WATCH: readonly ExpectationName[] = [
   'replicas-restored-within',
   'replicas-spread-within',
@@ -82,8 +86,11 @@ interface Running {
   heal: () => Promise<readonly string[]>;
 }
 
-async function play(scenario: Scenario, stage: Stage, options: RunOptions, running: Running): Promise<Report> {
-  const { clock } = stage;
+async function play(scenario: Scenario, given: Stage, options: RunOptions, running: Running): Promise<Report> {
+  const { clock } = given;
+  const expects = (name: ExpectationName) => scenario.expect.some(({ expect }) => expect === name);
+  const model = expects('matches-model') ? createModel(clock) : null;
+  const stage = model === null ? given : tapStage(given, model);
   const { tell = () => {} } = options;
   const random = createRandom(`${scenario.seed}/scenario`);
   const timeline = createTimeline();
@@ -91,7 +98,6 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
   const changes = merge(stage.changes, agentChanges);
   const following = changes.subscribe((change) => timeline.note(change));
   running.stops.push(() => following.unsubscribe());
-  const expects = (name: ExpectationName) => scenario.expect.some(({ expect }) => expect === name);
 
   await stage.start();
   const isServing = ({ id }: { readonly id: string }) => timeline.states.get(`${id}/broker`)?.state === 'serving';
@@ -99,10 +105,13 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
     throw new VedetteError('UNAVAILABLE', `the cluster did not become ready\n${stage.warnings.slice(-5).join('\n')}`);
 
   await setConfig(stage, scenario.cluster.config);
-  const series = createSeries(scenario.workload.metrics);
-  const { everyMs } = scenario.workload;
-  const hosts = Array.from({ length: scenario.workload.hosts }, (_, number) =>
-    createHost(stage, number, series, everyMs, random, (change) => agentChanges.next(change)),
+  const { workload } = scenario;
+  const examiner = model === null ? null : startExaminer(stage, model, random.fork('examiner'));
+  running.stops.push(() => examiner?.stop());
+  const exporters = await startExporters(stage, scenario, model, random);
+  running.stops.push(() => exporters.forEach((exporter) => exporter.stop()));
+  const hosts = Array.from({ length: workload.hosts }, (_, number) =>
+    createHost(stage, number, workload, random, (change) => agentChanges.next(change)),
   );
   running.stops.push(() => hosts.forEach((host) => host.crash()));
   for (const host of hosts) host.start();
@@ -119,13 +128,13 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
   // ---------------------------------------------------------------- steps
 
   const from = clock.monotonic();
+  examiner?.begin();
   const occurrences: Occurrence[] = [];
   const clone = (host: { readonly name: string }) =>
     createHost(
       stage,
       hosts.findIndex(({ name }) => name === host.name),
-      series,
-      everyMs,
+      { ...workload, pastMs: 0 },
       random.fork('clone'),
     );
   const ports = {
@@ -212,8 +221,9 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
   // ---------------------------------------------------------------- judgement
 
   tell('waiting until all samples are acknowledged');
-  for (const host of hosts) host.finish();
-  await eventually(clock, SETTLE_MS, () => hosts.every(({ isSettled }) => isSettled));
+  const senders = [...hosts, ...exporters];
+  for (const sender of senders) sender.finish();
+  const isSettled = await eventually(clock, SETTLE_MS, () => senders.every((sender) => sender.isSettled));
   await eventually(clock, SETTLE_MS, () => stage.brokers.every(isServing));
   reader?.stop();
   const all = occurrences.map(
@@ -242,6 +252,8 @@ async function play(scenario: Scenario, stage: Stage, options: RunOptions, runni
     disruptions: all.filter(({ step }) => !HARMLESS.includes(step.fault)),
     reader,
     rowWatcher,
+    examiner,
+    isSettled,
     viewers: viewers(),
     alerts,
     cluster: cluster?.samples ?? [],

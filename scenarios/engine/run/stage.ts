@@ -51,6 +51,7 @@ export type ResolvedFault =
       readonly drift: number;
     }
   | { readonly type: 'memory'; readonly brokers: readonly string[]; readonly bytes: number }
+  | { readonly type: 'suspend'; readonly byMs: Millis }
   | { readonly type: 'redis'; readonly kind: StepOf<'redis'>['kind'] }
   | { readonly type: 'dashboard'; readonly how: 'crash' | 'pause' };
 

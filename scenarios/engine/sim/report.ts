@@ -46,7 +46,7 @@ function labelOf(step: Step): string {
   return words.join(' ');
 }
 
-function count(totals: Map<string, Tally>, label: string, touched: boolean): void {
+export function countFault(totals: Map<string, Tally>, label: string, touched: boolean): void {
   const total = totals.get(label) ?? { brought: 0, effective: 0 };
   totals.set(label, total);
   total.brought++;
@@ -55,8 +55,8 @@ function count(totals: Map<string, Tally>, label: string, touched: boolean): voi
 
 export function tally(totals: Map<string, Tally>, brought: readonly FaultResult[]): void {
   for (const { step, touched, places } of brought) {
-    count(totals, labelOf(step), touched > 0);
-    for (const place of places) count(totals, `${labelOf(step)} ${place}`, true);
+    countFault(totals, labelOf(step), touched > 0);
+    for (const place of places) countFault(totals, `${labelOf(step)} ${place}`, true);
   }
 }
 

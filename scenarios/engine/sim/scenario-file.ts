@@ -10,9 +10,8 @@
 //     - { at: 1s, fault: crash, target: leader, for: 2s }
 //
 // The seed decides everything else: when messages arrive, which unsynced writes survive a crash, what clients request.
-import { Document, visit } from 'yaml';
 import { type Codec, duration, field, FieldError, list, record, text, whole } from '../fields.ts';
-import { readYaml } from '../yaml-file.ts';
+import { printYaml, readYaml } from '../yaml-file.ts';
 import type { DiskOptions, NetworkOptions, SimOptions, WorkloadOptions } from './options.ts';
 import { clusterFields, type ClusterOptions, diskFields, networkFields, workloadFields } from './options-fields.ts';
 import { type Ending, groupName, memberName, type Schedule, type Step } from './schedule.ts';
@@ -147,12 +146,5 @@ export function printScenario({ name, options, schedule }: SimScenario, comment:
     steps,
     ending: last,
   });
-  const document = new Document(plain);
-  // One line for each group of options and for each step.
-  visit(document, {
-    Map(_, node, path) {
-      if (path.length > 1) node.flow = true;
-    },
-  });
-  return comment.map((line) => `# ${line}\n`).join('') + document.toString({ lineWidth: 0 });
+  return printYaml(plain, comment);
 }

@@ -13,6 +13,7 @@ import { createVirtualClock } from '../../../src/streams/virtual-clock.ts';
 import { breakConnections, createMachine, type Machine, runBroker, type RunningBroker } from './machine.ts';
 import { createMemoryClient } from './memory-client.ts';
 import { createMemoryDisk } from './memory-disk.ts';
+import { createMemoryHistory } from './memory-history.ts';
 import { createMemoryRowStore } from './memory-row-store.ts';
 import { memoryRedis } from './memory-redis.ts';
 import { createCables } from './cables.ts';
@@ -30,6 +31,8 @@ const STEP_MS = 5;
 const SKIP_MAX_MS = 1_000;
 /** A crash keeps up to this many bytes of the unsynced writes. */
 const UNSYNCED_KEPT_MAX = 300;
+/** Disks write a sector as a whole. The log takes half a sector for damage (core/log/log-tail.ts). */
+const SECTOR_BYTES = 512;
 const MEMORY_BYTES = 64 * 1024 * 1024;
 
 export function createWorld(options: WorldOptions): World {
@@ -44,6 +47,7 @@ export function createWorld(options: WorldOptions): World {
   const failures: VedetteError[] = [];
   const left: BrokerId[] = [];
   const { networkMs, syncMs } = options.latency ?? { networkMs: 0, syncMs: 0 };
+  const { retentionMs, aroundHistory = (store) => store } = options;
   const newDisk = () => createMemoryDisk(clock, syncMs);
   const machines = new Map(all.map((id, at) => [id, createMachine(id, options.zones?.[at] ?? '', newDisk())]));
   const members = Object.fromEntries(ids.map((id) => [id, `mem-${id}:1`]));
@@ -93,8 +97,8 @@ export function createWorld(options: WorldOptions): World {
       random: life,
       memoryBytes: options.memoryBytes ?? MEMORY_BYTES,
       sendMessage: options.sendMessage ?? (() => Promise.resolve()),
-      hasHistory: options.history === true,
-      retentionMs: options.retentionMs ?? Number.POSITIVE_INFINITY,
+      ...(options.history === true ? { history: aroundHistory(createMemoryHistory(node.parts, retentionMs)) } : {}),
+      heartbeatMs: options.heartbeatMs ?? 50,
       skewMs: change.skewMs ?? 0,
       holdsFormats: change.holdsFormats === true,
       ownRows: options.ownRows === true,
@@ -152,25 +156,32 @@ export function createWorld(options: WorldOptions): World {
     const process = node.running;
     if (process === null) return;
     process.clock.revoke();
-    node.disk.crash(random.integer(0, UNSYNCED_KEPT_MAX));
+    node.disk.crash(random.integer(0, UNSYNCED_KEPT_MAX), SECTOR_BYTES);
     end(node);
   }
 
   const fetchJson: FetchJson = async (address, path, change) => {
     const node = [...machines.values()].find(({ http }) => http === address);
     const process = node?.running;
-    if (process === null || process === undefined || process.clock.paused) throw unavailable(`${address} is silent`);
+    if (node === undefined || process === null || process === undefined || process.clock.paused)
+      throw unavailable(`${address} is silent`);
     const url = new URL(path, 'http://world');
     const method = change?.method ?? 'GET';
     for (const route of brokerRoutes(process.broker, process.clock, process.inspector, () => '')) {
       const params = route.method === method ? compilePath(route.path)(url.pathname) : null;
       if (params === null) continue;
+      let breakIt = () => {};
+      const broken = new Promise<never>((_, reject) => (breakIt = () => reject(new Error(`${address} is gone`))));
+      node.breaks.add(breakIt);
       try {
-        const answer = await route.handle({ params, query: url.searchParams, headers: {}, body: change?.body });
+        const request = { params, query: url.searchParams, headers: {}, body: change?.body };
+        const answer = await Promise.race([broken, route.handle(request)]);
         return isReply(answer) ? { status: answer.status, body: answer.body } : { status: 200, body: answer };
       } catch (error) {
         if (!(error instanceof VedetteError)) throw error;
         return { status: 500, body: { error: { code: error.code, message: error.message } } };
+      } finally {
+        node.breaks.delete(breakIt);
       }
     }
     return { status: 404, body: null };

@@ -25,7 +25,7 @@ import { type ClockView, createClockView } from '../../../src/streams/clock-view
 import { createInspector, type Inspector } from '../../../src/streams/inspector.ts';
 import type { SnapshotMessage } from '../../../src/streams/snapshot-message.ts';
 import type { Wire } from '../../../src/streams/wire.ts';
-import { createMemoryHistory, type StoredPart } from './memory-history.ts';
+import type { StoredPart } from './memory-history.ts';
 import type { MemoryDisk } from './memory-disk.ts';
 
 export interface RunningBroker {
@@ -55,11 +55,13 @@ export interface Machine {
 
 /** The ports that differ between worlds. */
 export interface MachinePorts
-  extends Pick<BrokerPorts, 'peers' | 'clients' | 'random' | 'redis' | 'remoteWrite' | 'sendMessage' | 'warn'> {
+  extends Pick<
+    BrokerPorts,
+    'peers' | 'clients' | 'random' | 'history' | 'redis' | 'remoteWrite' | 'sendMessage' | 'warn'
+  > {
   readonly snapshots: BrokerPorts['snapshots']['transport'];
   readonly memoryBytes: number;
-  readonly hasHistory: boolean;
-  readonly retentionMs: Millis;
+  readonly heartbeatMs: Millis;
   readonly skewMs: Millis;
   readonly holdsFormats: boolean;
   readonly ownRows: boolean;
@@ -99,9 +101,23 @@ export function runBroker(
   connect: (clock: ClockView) => MachinePorts,
 ): RunningBroker {
   const clock = createClockView(base, { leaps: true });
-  const ports = connect(clock);
+  try {
+    return assembleProcess(machine, clock, id, startMode, connect(clock));
+  } catch (error) {
+    clock.revoke();
+    throw error;
+  }
+}
+
+function assembleProcess(
+  machine: Machine,
+  clock: ClockView,
+  id: BrokerId,
+  startMode: StartMode,
+  ports: MachinePorts,
+): RunningBroker {
   clock.jump(ports.skewMs);
-  const { random, warn } = ports;
+  const { random, warn, heartbeatMs } = ports;
   const inspector = createInspector({ clock });
   const failed: ((error: VedetteError) => void)[] = [];
   const store = {
@@ -142,11 +158,11 @@ export function runBroker(
     holdsFormats: ports.holdsFormats,
     freeMemory: machine.memoryFaults.wrap(() => Number.POSITIVE_INFINITY),
     compute: createInlinePool(reduce),
-    raft: { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, closedConnectionHint: true },
+    raft: { heartbeatMs, electionMinMs: 5 * heartbeatMs, electionMaxMs: 10 * heartbeatMs, closedConnectionHint: true },
     sendMessage: ports.sendMessage,
     say: () => {},
     warn,
-    ...(ports.hasHistory ? { history: createMemoryHistory(machine.parts, ports.retentionMs) } : {}),
+    ...(ports.history === undefined ? {} : { history: ports.history }),
     ...(ports.redis === undefined ? {} : { redis: ports.redis }),
     ...(ports.remoteWrite === undefined ? {} : { remoteWrite: ports.remoteWrite }),
   });

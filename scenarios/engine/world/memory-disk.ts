@@ -18,8 +18,11 @@ interface Stored {
 }
 
 export interface MemoryDisk extends Disk {
-  /** Simulates a loss of power: keeps only the first `keepBytes` bytes of all unsynced writes. Open files ignore later writes. */
-  crash(keepBytes?: number): void;
+  /**
+   * Simulates a loss of power: keeps only the first `keepBytes` bytes of all unsynced writes. Open files ignore later writes.
+   * @param sectorBytes the rest of the last sector of this size is kept, too.
+   */
+  crash(keepBytes?: number, sectorBytes?: number): void;
   /** Syncs a file, and then changes a byte in it. */
   damage(path: string, position: number, change: (byte: number) => number): void;
   size(path: string): number;
@@ -171,14 +174,18 @@ export function createMemoryDisk(clock: Clock, syncMs: Millis = 0): MemoryDisk {
     syncDirectory() {},
     lock: () => ({ release() {} }),
     free: () => disk.freeBytes,
-    crash(keepBytes = 0) {
+    crash(keepBytes = 0, sectorBytes = 1) {
       life++;
       let left = keepBytes;
       for (const file of files.values()) {
         for (const { position, bytes } of file.unsynced) {
           const kept = bytes.subarray(0, left);
           left -= kept.length;
-          if (kept.length > 0) apply(file.synced, kept, position);
+          if (kept.length === 0) continue;
+          const end = Math.min(file.current.length, Math.ceil((position + kept.length) / sectorBytes) * sectorBytes);
+          apply(file.synced, kept, position);
+          // A sector is written as a whole, with all that the process has put into it.
+          apply(file.synced, file.current.bytes.subarray(position + kept.length, end), position + kept.length);
         }
         file.unsynced = [];
         file.current = { bytes: file.synced.bytes.slice(), length: file.synced.length };

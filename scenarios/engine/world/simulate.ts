@@ -4,10 +4,14 @@ import { machinesOf, type Scenario } from '../format/scenario.ts';
 import type { Report } from '../run/report.ts';
 import { runScenario, type RunOptions } from '../run/run-scenario.ts';
 import { createWorld } from './create-world.ts';
+import type { WorldOptions } from './world.ts';
 import { createWorldStage, type Webhooks } from './world-stage.ts';
 
 /** Latencies of a data centre and of a good SSD. */
 const LATENCY = { networkMs: 0.5, syncMs: 1 };
+
+/** Enough for the start, the healing and all expectations. A run that takes longer waits for something that never comes. */
+const OVERTIME_MS = 20 * 60_000;
 
 /** @throws VedetteError INVALID_ARGUMENT if the scenario names a statechart of the connection to Redis, which needs real processes. */
 export function checkSimulated(scenario: Scenario, file: string): void {
@@ -22,9 +26,10 @@ export function checkSimulated(scenario: Scenario, file: string): void {
 /** Runs a scenario in simulated time: the same program, file and seed give the same report. */
 export async function simulate(
   scenario: Scenario,
-  options: RunOptions & { readonly recorder?: Recorder | undefined } = {},
+  options: RunOptions & Pick<WorldOptions, 'aroundHistory'> & { readonly recorder?: Recorder | undefined } = {},
 ): Promise<Report> {
   const { cluster, seed, steps, expect } = scenario;
+  const { startMs, heartbeatMs, retentionMs, logBytes } = scenario.simulation;
   const added = steps.filter((step) => step.fault === 'membership' && step.kind === 'add');
   const webhooks: Webhooks = new Map();
   const world = createWorld({
@@ -35,6 +40,11 @@ export async function simulate(
     },
     latency: LATENCY,
     history: true,
+    aroundHistory: options.aroundHistory,
+    heartbeatMs,
+    ...(startMs === null ? {} : { startMs }),
+    ...(retentionMs === null ? {} : { retentionMs }),
+    ...(logBytes === null ? {} : { snapshots: { everyBytes: logBytes, tailBytesMin: 0, tailBytesMax: logBytes } }),
     redis: cluster.storage === 'redis',
     // Some alerts are about the brokers' own metrics.
     ownRows: expect.some((one) => one.expect === 'alert-once' || one.expect === 'only-alerts'),
@@ -47,6 +57,6 @@ export async function simulate(
     },
   );
   running.catch(() => {});
-  await world.until('the scenario ends', () => isOver, Number.POSITIVE_INFINITY);
+  await world.until('the scenario ends', () => isOver, scenario.forMs + OVERTIME_MS);
   return running;
 }

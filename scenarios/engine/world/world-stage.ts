@@ -58,8 +58,20 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
 
   function begin(id: BrokerId, how: Parameters<World['start']>[1] = {}): void {
     if (world.isRunning(id)) return;
-    world.start(id, { ...how, die: crash });
+    try {
+      world.start(id, { ...how, die: crash });
+    } catch (error) {
+      // A process that cannot write to its disk ends at once, and is started again.
+      if (!(error instanceof Error && /\b(?:EIO|ENOSPC)\b/.test(error.message))) throw error;
+      return restartSoon(id);
+    }
     started(id);
+  }
+
+  function restartSoon(id: BrokerId): void {
+    clock.after(RESTART_MS, () => {
+      if (!keptDown.has(id) && !world.left.includes(id)) begin(id);
+    });
   }
 
   function started(id: BrokerId): void {
@@ -75,9 +87,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     world.crash(id);
     recorder?.died(id, clock.now());
     changes.next({ at: clock.monotonic(), id: `${id}/*`, state: null });
-    clock.after(RESTART_MS, () => {
-      if (!keptDown.has(id) && !world.left.includes(id)) begin(id);
-    });
+    restartSoon(id);
   }
 
   /** Ends brokers, and keeps them down until the fault is healed. @param fresh true to restart them with empty disks. */
@@ -117,7 +127,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
   let viewing: DashboardProcess | null = null;
 
   function startDashboard(): DashboardProcess {
-    const own = createClockView(clock);
+    const own = createClockView(clock, { leaps: true });
     const connections = new Subject<BrowserConnection>();
     const inspector = createInspector({ clock: own });
     const dashboard = createDashboard({
@@ -157,6 +167,15 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     };
   }
 
+  /** The monotonic time of the stage stays, so that the steps of the scenario keep their distances. */
+  function suspend(ms: Millis): Effect {
+    const running = brokers.map(({ id }) => id as BrokerId).filter((id) => world.isRunning(id));
+    const clocks = [...running.map((id) => world.clockOf(id)), ...(viewing === null ? [] : [viewing.clock])];
+    clock.jump(ms);
+    for (const own of clocks) own.leap(ms);
+    return { touched: () => clocks.length, heal() {} };
+  }
+
   function applyFault(resolved: ResolvedFault): Effect {
     switch (resolved.type) {
       case 'crash':
@@ -183,6 +202,8 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
           resolved.brokers.flatMap((id) => (world.isRunning(id as BrokerId) ? [world.clockOf(id as BrokerId)] : [])),
           resolved,
         );
+      case 'suspend':
+        return suspend(resolved.byMs);
       case 'redis':
         return world.rows === null ? NO_EFFECT : applyToRedis(world.rows, clock, resolved.kind);
       case 'dashboard':

@@ -12,6 +12,7 @@ import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts'
 import type { DiskFaults } from '../../../src/actors/faults/disk-faults.ts';
 import type { MemoryFaults } from '../../../src/actors/faults/memory-faults.ts';
 import type { LinkFaults } from '../../../src/actors/faults/link-faults.ts';
+import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import type { RemoteWriteTarget } from '../../../src/actors/protocols/remote-writers.ts';
 import type { StartMode } from '../../../src/actors/stores/identity.ts';
 import type { VedetteError } from '../../../src/core/errors.ts';
@@ -47,6 +48,10 @@ export interface WorldOptions {
   readonly history?: boolean;
   /** The time for which the history keeps rows; default: for ever. */
   readonly retentionMs?: Millis;
+  /** Changes the history of each process that starts. */
+  readonly aroundHistory?: ((store: HistoryStore) => HistoryStore) | undefined;
+  /** The heartbeat interval of Raft; default: 50. Election timeouts are five to ten times as long. */
+  readonly heartbeatMs?: Millis;
   /** The zone of each broker, in order. */
   readonly zones?: readonly string[];
   /** The duration of a message and of a sync; default: no time. */

@@ -24,7 +24,7 @@ export interface RecorderPorts {
   readonly warn: (message: string) => void;
 }
 
-function addToQueue({ queue, schemas }: Pick<RecorderPorts, 'queue' | 'schemas'>, sample: Sample): void {
+export function addToQueue({ queue, schemas }: Pick<RecorderPorts, 'queue' | 'schemas'>, sample: Sample): void {
   const schemaId = schemas.idOf(sample.series);
   const { timestamp } = sample;
   const row = vedette.v1.QueuedRow.encode({ schemaId, timestampMs: timestamp, packed: pack(sample.values) }).finish();

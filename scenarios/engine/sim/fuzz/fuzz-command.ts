@@ -1,10 +1,13 @@
-// `vedette scenario fuzz`: draws scenarios of Raft groups from seeds, runs them in parallel, and shrinks and saves those that fail.
+// `vedette scenario fuzz`: draws scenarios of Raft groups from seeds, or with `--world` lives of the whole product (../../lives). It runs
+// them in parallel, and shrinks and saves those that fail.
 import { accessSync, constants, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { describeError, invalidArgument } from '../../../../src/core/errors.ts';
 import { parseCount } from '../../../../src/core/units.ts';
+import { isWorldBug, type WorldBug } from '../../lives/planted.ts';
 import { fuzzAll } from './fuzz-pool.ts';
 import type { SeedReport } from './fuzz-seed.ts';
+import type { WorkerOptions } from './fuzz-worker.ts';
 import type { PlantedBug } from '../planted.ts';
 import { parseSeeds, type Tally, tallyText } from '../report.ts';
 
@@ -14,7 +17,8 @@ export interface FuzzOptions {
   readonly jobs: string;
   readonly out: string;
   readonly shrinkRuns: string;
-  readonly bug: PlantedBug | null;
+  readonly world: boolean;
+  readonly bug: PlantedBug | WorldBug | null;
   readonly report: string | undefined;
   readonly json: boolean;
 }
@@ -38,6 +42,21 @@ function clearProgress(): void {
   if (isTerminal) process.stderr.write('\r\u001b[K');
 }
 
+/** @throws VedetteError INVALID_ARGUMENT if the bug is one of the other kind of run. */
+function workerOptions({ world, bug }: FuzzOptions, shrinkRuns: number): WorkerOptions {
+  if (world && (bug === null || isWorldBug(bug))) return { isWorld: true, bug, shrinkRuns };
+  if (!world && (bug === null || !isWorldBug(bug))) return { isWorld: false, bug, shrinkRuns };
+  throw invalidArgument('bug', `--bug ${bug} ${world ? 'is a bug of Raft groups; leave out' : 'needs'} --world`);
+}
+
+function comparedText(counts: Readonly<Record<string, number>>): string {
+  const list = (...names: string[]) => names.map((name) => `${name} ${number(counts[name] ?? 0)}`).join(', ');
+  return [
+    `values equal to the model: ${list('rows', 'aggregates', 'topk', 'promql', 'subscription')}; ${list('unknown')}`,
+    `answers: ${list('complete', 'incomplete', 'refused')}; reads of the history: ${number(counts['historyReads'] ?? 0)}`,
+  ].join('\n');
+}
+
 /** @returns the exit code: 1 if a seed failed. */
 export async function fuzz(options: FuzzOptions): Promise<number> {
   const { bug, json: isJson } = options;
@@ -49,19 +68,21 @@ export async function fuzz(options: FuzzOptions): Promise<number> {
   const totals = new Map<string, Tally>();
   const failures: object[] = [];
   let seeds = 0;
-  let delivered = 0;
+  const counts: Record<string, number> = {};
   const rates = () => {
     const seconds = (performance.now() - began) / 1000;
-    return { seconds, runsPerSecond: seeds / seconds, messagesPerSecond: delivered / seconds };
+    const messages = options.world ? {} : { messagesPerSecond: (counts['delivered'] ?? 0) / seconds };
+    return { seconds, runsPerSecond: seeds / seconds, ...messages };
   };
   const summary = () => {
     const { runsPerSecond, messagesPerSecond } = rates();
-    return `${seeds} of ${last - first + 1} seeds, ${failures.length} failed; ${runsPerSecond.toFixed(1)} runs/s, ${number(messagesPerSecond)} messages/s`;
+    const messages = messagesPerSecond === undefined ? '' : `, ${number(messagesPerSecond)} messages/s`;
+    return `${seeds} of ${last - first + 1} seeds, ${failures.length} failed; ${runsPerSecond.toFixed(1)} runs/s${messages}`;
   };
 
   function done(report: SeedReport): void {
     seeds++;
-    delivered += report.delivered;
+    for (const [name, count] of Object.entries(report.counts)) counts[name] = (counts[name] ?? 0) + count;
     for (const [label, { brought, effective }] of report.faults) {
       const total = totals.get(label) ?? { brought: 0, effective: 0 };
       totals.set(label, { brought: total.brought + brought, effective: total.effective + effective });
@@ -88,7 +109,7 @@ export async function fuzz(options: FuzzOptions): Promise<number> {
     first,
     last,
     jobs,
-    options: { bug, shrinkRuns },
+    options: workerOptions(options, shrinkRuns),
     done,
     shrinking: (seed, left, runs) => progress(`seed ${seed} failed: ${left} faults are left after ${runs} runs`),
   });
@@ -99,13 +120,14 @@ export async function fuzz(options: FuzzOptions): Promise<number> {
     last,
     seeds,
     failures,
-    delivered,
+    ...(options.world ? { counts } : counts),
     ...rates(),
     faults: Object.fromEntries(totals),
   });
   if (options.report !== undefined) writeFileSync(options.report, `${json}\n`);
   if (isJson) console.log(json);
   else {
+    if (options.world) console.log(comparedText(counts));
     console.log(`effective faults: ${tallyText(totals)}`);
     if (untouched.length > 0) console.log(`faults without any effect: ${untouched.join(', ')}`);
     console.log(`${summary()}, in ${rates().seconds.toFixed(1)} s on ${jobs} ${jobs === 1 ? 'core' : 'cores'}`);

@@ -1,13 +1,13 @@
 // Runs seeds in up to `jobs` threads. Each thread runs one seed at a time.
 import { Worker } from 'node:worker_threads';
-import type { FuzzOptions, SeedReport } from './fuzz-seed.ts';
-import type { WorkerMessage } from './fuzz-worker.ts';
+import type { SeedReport } from './fuzz-seed.ts';
+import type { WorkerMessage, WorkerOptions } from './fuzz-worker.ts';
 
 export interface PoolPorts {
   readonly first: number;
   readonly last: number;
   readonly jobs: number;
-  readonly options: FuzzOptions;
+  readonly options: WorkerOptions;
   readonly done: (report: SeedReport) => void;
   readonly shrinking: (seed: number, left: number, runs: number) => void;
 }

@@ -23,7 +23,8 @@ export interface SeedFailure {
 
 export interface SeedReport {
   readonly seed: number;
-  readonly delivered: number;
+  /** Numbers that add up over the seeds: `delivered` messages of Raft groups, or the values that a life has compared. */
+  readonly counts: Readonly<Record<string, number>>;
   readonly failure: SeedFailure | null;
   readonly faults: readonly (readonly [label: string, tally: Tally])[];
 }
@@ -64,7 +65,7 @@ export function fuzzSeed(
     found = { rule: CRASHED, message: describeError(error) };
   }
   const failure = found === null ? null : reduce(seed, start, found, ruleOf(run), shrinkRuns, progress);
-  return { seed, delivered, failure, faults: [...totals] };
+  return { seed, counts: { delivered }, failure, faults: [...totals] };
 }
 
 const ruleOf =

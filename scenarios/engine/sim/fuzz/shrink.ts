@@ -41,18 +41,9 @@ export function shrink(start: Candidate, rule: string, { broken, runsMax, progre
     schedule: { ...smallest.schedule, steps },
   });
 
-  /** Removes ever smaller parts of the steps, until none can be removed. */
   function fewerSteps(): void {
-    let parts = 1;
-    while (runs < runsMax) {
-      const { steps } = smallest.schedule;
-      if (steps.length === 0) return;
-      const size = Math.ceil(steps.length / parts);
-      const removed = starts(steps.length, size).find((at) => stillFails(withSteps(steps.toSpliced(at, size))));
-      if (removed !== undefined) parts = Math.max(1, parts - 1);
-      else if (size === 1) return;
-      else parts = Math.min(steps.length, parts * 2);
-    }
+    const attempts = fewer(smallest.schedule.steps, withSteps);
+    for (let next = attempts.next(); next.done !== true; ) next = attempts.next(stillFails(next.value));
   }
 
   function simplerSteps(): void {
@@ -92,8 +83,25 @@ export function shrink(start: Candidate, rule: string, { broken, runsMax, progre
   return { ...smallest, runs };
 }
 
-const starts = (length: number, size: number): number[] =>
-  Array.from({ length: Math.ceil(length / size) }, (_, part) => part * size);
+/**
+ * Removes ever smaller parts of the items, until none can be removed. It yields a run without each part, and is told whether that still
+ * fails. @returns the items that are left.
+ */
+export function* fewer<Item, Run>(
+  all: readonly Item[],
+  runOf: (items: readonly Item[]) => Run,
+): Generator<Run, readonly Item[], boolean> {
+  let items = all;
+  for (let parts = 1; items.length > 0; ) {
+    const size = Math.ceil(items.length / parts);
+    let at = 0;
+    while (at < items.length && !(yield runOf(items.toSpliced(at, size)))) at += size;
+    if (at < items.length) [items, parts] = [items.toSpliced(at, size), Math.max(1, parts - 1)];
+    else if (size === 1) break;
+    else parts = Math.min(items.length, parts * 2);
+  }
+  return items;
+}
 
 /** Slightly simpler versions of a step. */
 function simplerOf(step: Step): Step[] {

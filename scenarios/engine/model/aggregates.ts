@@ -1,0 +1,111 @@
+// The model's rows and aggregates, as docs/protocol.md defines them.
+import { cached } from '../../../src/core/cached.ts';
+import type { Millis } from '../../../src/core/ids.ts';
+import { type Expected, UNKNOWN } from './cells.ts';
+import { isKnown, isNumber, type Sample, type Series } from './model.ts';
+
+/** Both ends are inclusive. */
+export interface Range {
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+}
+
+export const measuredIn = ({ samples }: Series, { startMs, endMs }: Range): Sample[] =>
+  samples.filter(({ time, values }) => time >= startMs && time <= endMs && values.some(isNumber));
+
+/** @param moment the answer covers everything that was acknowledged by then. */
+export function cellOf(sample: Sample, moment: Millis): Expected {
+  const { value, values, storedAt } = sample;
+  if (isKnown(sample, moment) && isNumber(value)) return value;
+  return (got) => (got === undefined ? storedAt > moment || !values.every(isNumber) : values.includes(got));
+}
+
+/** The samples of one series in a step, and its last one before the step. */
+interface Run {
+  readonly before: Sample | undefined;
+  readonly samples: Sample[];
+}
+
+export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+export const average = (values: readonly number[]): number => sum(values) / values.length;
+export const lowest = (values: readonly number[]): number => values.reduce((one, other) => Math.min(one, other));
+export const highest = (values: readonly number[]): number => values.reduce((one, other) => Math.max(one, other));
+
+export function deviation(values: readonly number[]): number {
+  const mean = average(values);
+  return Math.sqrt(average(values.map((value) => (value - mean) ** 2)));
+}
+
+/** A counter that falls was reset to zero. */
+export const growth = (values: readonly number[]): number =>
+  sum(values.slice(1).map((value, at) => (value < (values[at] ?? 0) ? value : value - (values[at] ?? 0))));
+
+const valuesOf = (samples: readonly Sample[]): number[] => samples.map(({ value }) => Number(value));
+const allOf = (runs: readonly Run[]): Sample[] => runs.flatMap(({ samples }) => samples);
+const ofValues = (fn: (values: number[]) => number) => (runs: readonly Run[]) => fn(valuesOf(allOf(runs)));
+
+const atOneTime = (pick: typeof lowest) => (runs: readonly Run[]) => {
+  const time = pick(allOf(runs).map((sample) => sample.time));
+  return average(valuesOf(allOf(runs).filter((sample) => sample.time === time)));
+};
+
+const ofEachSeries = (fn: (grown: number, seconds: number) => number) => (runs: readonly Run[]) => {
+  const each = runs
+    .map(({ before, samples }) => (before === undefined ? samples : [before, ...samples]))
+    .filter(({ length }) => length > 1)
+    .map((all) => fn(growth(valuesOf(all)), ((all.at(-1)?.time ?? 0) - (all[0]?.time ?? 0)) / 1000));
+  return each.length === 0 ? Number.NaN : sum(each);
+};
+
+const quantile = (share: number) =>
+  ofValues((values) => values.sort((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? Number.NaN);
+
+/** NaN is no value. */
+const FUNCTIONS = {
+  avg: ofValues(average),
+  min: ofValues(lowest),
+  max: ofValues(highest),
+  sum: ofValues(sum),
+  count: ofValues(({ length }) => length),
+  stddev: ofValues(deviation),
+  first: atOneTime(lowest),
+  last: atOneTime(highest),
+  increase: ofEachSeries((grown) => grown),
+  rate: ofEachSeries((grown, seconds) => grown / seconds),
+  p50: quantile(0.5),
+  p95: quantile(0.95),
+};
+
+export type FunctionName = keyof typeof FUNCTIONS;
+export const FUNCTION_NAMES = Object.keys(FUNCTIONS) as FunctionName[];
+
+export interface Aggregation extends Range {
+  readonly fn: FunctionName;
+  /** 0: one step for the whole range. */
+  readonly stepMs: Millis;
+}
+
+/** The value of each step that may have one, by the start of the step. */
+export function aggregate(
+  group: readonly Series[],
+  { fn, stepMs, ...range }: Aggregation,
+  moment: Millis,
+): Map<Millis, Expected> {
+  const steps = new Map<Millis, Run[]>();
+  for (const series of group) {
+    const runs = new Map<Millis, Run>();
+    measuredIn(series, range).forEach((sample, at, all) => {
+      const step = stepMs === 0 ? range.startMs : sample.time - (sample.time % stepMs);
+      const before = fn === 'rate' || fn === 'increase' ? all[at - 1] : undefined;
+      cached(runs, step, () => ({ before, samples: [] })).samples.push(sample);
+    });
+    for (const [step, run] of runs) cached(steps, step, () => []).push(run);
+  }
+  const values = new Map<Millis, Expected>();
+  for (const [step, runs] of steps) {
+    const used = [...allOf(runs), ...runs.flatMap(({ before }) => before ?? [])];
+    const value = used.every((sample) => isKnown(sample, moment)) ? FUNCTIONS[fn](runs) : UNKNOWN;
+    if (!Number.isNaN(value)) values.set(step, value);
+  }
+  return values;
+}

@@ -1,0 +1,43 @@
+// watchdog: 240s
+// Random lives of the whole product: a few seeds pass, each planted bug is found, and the lives that once found a bug pass now.
+import { readdirSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { scenario } from '../../scenarios/engine/format/scenario.ts';
+import { fuzzLife } from '../../scenarios/engine/lives/fuzz-life.ts';
+import { type WorldBug, worldBugs } from '../../scenarios/engine/lives/planted.ts';
+import { loadScenario } from '../../scenarios/engine/run-files.ts';
+import { simulate } from '../../scenarios/engine/world/simulate.ts';
+import { readYaml } from '../../scenarios/engine/yaml-file.ts';
+
+/** The first seed that finds each bug. Without the bug, these seeds pass. */
+const FOUND_BY: Readonly<Record<WorldBug, number>> = { doubledSeries: 2, thinnedSamples: 2, deletingClock: 23 };
+
+for (const seed of new Set(Object.values(FOUND_BY)))
+  test(`the life of seed ${seed} equals the model, also in answers from files`, async () => {
+    const { failure, counts } = await fuzzLife(seed, { bug: null, shrinkRuns: 0 });
+    assert.is(failure, null, failure?.scenario);
+    assert.ok((counts['historyReads'] ?? 0) > 0);
+  });
+
+for (const bug of ['doubledSeries', 'thinnedSamples'] as const)
+  test(`seed ${FOUND_BY[bug]} finds ${bug}`, async () => {
+    const { failure } = await fuzzLife(FOUND_BY[bug], { bug, shrinkRuns: 0 });
+    assert.match(failure?.rule ?? 'nothing', 'promql');
+  });
+
+test('a life that finds deletingClock is shrunk to a file that fails in the same way', async () => {
+  const { failure } = await fuzzLife(FOUND_BY.deletingClock, { bug: 'deletingClock', shrinkRuns: 6 });
+  assert.ok(failure !== null && failure.left < failure.drawn, failure?.scenario);
+  const saved = readYaml(failure.scenario, 'saved.yaml', (value, path) => scenario.read(value, path));
+  const { expectations } = await simulate(saved, { aroundHistory: worldBugs.deletingClock });
+  assert.is(expectations[0]?.evidence.split('\n')[0], failure.message);
+});
+
+for (const name of readdirSync('test/sim/lives'))
+  test(name, async () => {
+    const { verdict, expectations } = await simulate(await loadScenario(`test/sim/lives/${name}`));
+    assert.is(verdict, 'passed', expectations[0]?.evidence);
+  });
+
+test.run();
