@@ -21,12 +21,12 @@ const ACTORS = [
   ...['stores', 'processes', 'api', 'inspector', 'faults'],
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
-  ...['redis', 'history', 'compute', 'reader', 'queries', 'subscriptions'],
+  ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
   ...['protocols', 'promql', 'alerts'],
   ...['broker', 'dashboard', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */
-const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/promql/', 'src/actors/alerts/'];
+const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/explain/', 'src/actors/promql/', 'src/actors/alerts/'];
 const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|reader(?!\/reader\.ts))\//;
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */

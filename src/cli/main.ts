@@ -23,6 +23,7 @@ const COMMANDS: Readonly<Record<string, (firstWord?: string) => Promise<Command>
   query: async () => (await import('./query.ts')).queryCommand,
   sql: async () => (await import('./sql.ts')).sqlCommand,
   top: async () => (await import('./top.ts')).topCommand,
+  why: async () => (await import('./why.ts')).whyCommand,
   alerts: async () => (await import('./alerts/alerts.ts')).alertsCommand,
   certs: async () => (await import('./access/certs.ts')).certsCommand,
   tokens: async () => (await import('./access/tokens.ts')).tokensCommand,

@@ -1,14 +1,14 @@
-import { didYouMean } from '../core/did-you-mean.ts';
-import { invalidArgument, VedetteError } from '../core/errors.ts';
+import { invalidArgument } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
-import { parseDate, parseDuration } from '../core/units.ts';
+import { parseDuration } from '../core/units.ts';
 import { type Ask, askCluster, brokersFlag, type Unencoded } from './cluster/ask-cluster.ts';
 import { credentialFlags } from './common/connect.ts';
 import { isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
 import type { Command, Values } from './common/flags.ts';
 import { type Paint, paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
-import { sinceFlag, stepFlag, timeRange } from './common/time-range.ts';
+import { withNearestHost } from './common/nearest-host.ts';
+import { parseUntil, sinceFlag, stepFlag, timeRange, untilFlag } from './common/time-range.ts';
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
 import type { Json } from '../actors/api/table/json.ts';
 
@@ -22,7 +22,7 @@ export const queryCommand: Command = {
     brokers: brokersFlag,
     ...credentialFlags,
     since: sinceFlag('1h'),
-    until: { value: 'TIME', help: 'end of the time range instead of now, such as 2026-01-31 or 2026-01-31T12:00Z' },
+    until: untilFlag,
     step: stepFlag(STEP),
     fn: functionFlag,
     json: { help: 'print JSON, as the HTTP API does' },
@@ -62,15 +62,6 @@ async function runQuery(values: Values): Promise<number> {
     stdout.write(`${lines.join('\n')}\n`);
     return 0;
   });
-}
-
-function parseUntil(text: string): Millis {
-  const ms = /^\d{4}-/.test(text) ? parseDate(text) : Number.NaN;
-  if (!Number.isNaN(ms)) return ms;
-  throw invalidArgument(
-    'until',
-    `--until ${JSON.stringify(text)} is not a valid date or time: write 2026-01-31 or 2026-01-31T12:00Z`,
-  );
 }
 
 /** Adds the steps without samples, which answers leave out. Then the trend is a time axis, and an outage is blank. */
@@ -164,19 +155,4 @@ export function querySeries(
 function nameOf({ metric, labels }: { metric: string; labels: Readonly<Record<string, string>> }): string {
   const names = Object.keys(labels).sort();
   return printable([metric, ...names.map((name) => labels[name])].join(' '));
-}
-
-async function hostNames(ask: Ask): Promise<string[]> {
-  const { hosts } = await ask('GET /api/v1/hosts');
-  const isOnline = ({ state }: { state: string }) => state === 'online';
-  return hosts.toSorted((a, b) => Number(isOnline(b)) - Number(isOnline(a))).map(({ hostId }) => hostId);
-}
-
-/** Replaces a NOT_FOUND error with a usage error that suggests a similar host name. */
-async function withNearestHost(error: unknown, host: string, ask: Ask): Promise<unknown> {
-  if (!(error instanceof VedetteError) || error.code !== 'NOT_FOUND') return error;
-  return invalidArgument(
-    'words',
-    `there is no host ${JSON.stringify(host)}${didYouMean(host, await hostNames(ask), 'vedette hosts lists them')}`,
-  );
 }

@@ -5,7 +5,7 @@ import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
-import { compute, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
+import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
@@ -25,6 +25,7 @@ export const limits = {
   subscriptions,
   queries,
   compute,
+  explain,
   webTransport,
   promql,
   supervisor,

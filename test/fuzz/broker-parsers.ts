@@ -124,6 +124,11 @@ const METHODS = [
   method(v1.TopKRequest, { metric: 'load', by: 'max', k: 5, ...range }, ({ service }, request) =>
     service.topK(request),
   ),
+  method(
+    v1.ExplainRequest,
+    { hostIds: ['web-1'], k: 5, findOnset: true, onsetMetrics: ['load'], ...range },
+    ({ service }, request) => service.explain(request),
+  ),
   method(v1.PrometheusRequest, { path: 'query', parameters: 'query=sum(load)' }, ({ service }, request) =>
     service.prometheus(request, CONTEXT),
   ),

@@ -23,6 +23,7 @@ const broker = {
   getMetrics: async () => v1.MetricsResponse.create(),
   aggregate: async () => v1.AggregateResponse.create(),
   topK: async () => v1.TopKResponse.create(),
+  explain: async () => v1.ExplainResponse.create(),
   prometheus: async () => v1.PrometheusResponse.create({ status: 200, body: new Uint8Array() }),
   close() {},
 } as unknown as MonitorClient;

@@ -89,6 +89,8 @@ async function readHosts({ call }: Client): Promise<void> {
   await call('GET /api/v1/topk', { query: { ...query, k: '1', order: 'asc', other: 'true' } });
   await call('GET /api/v1/aggregate', { query: { ...query, by: 'host,nonsense', step: '10s' } });
   await call('GET /api/v1/hosts');
+  await call('GET /api/v1/explain', { query: { hosts: HOST, start: '-5s', end: '', k: '3', onset: 'find' } });
+  await call('GET /api/v1/explain', { query: { hosts: 'nobody' } });
   await call('GET /api/v1/hosts/{id}', { params });
   await call('GET /api/v1/hosts/{id}/metrics', { params });
   await call('GET /api/v1/hosts/{id}/metrics', { params, query: { metrics: `${METRIC},nonsense`, step: '10s' } });

@@ -1,5 +1,5 @@
 // A client whose calls go to the broker that runs on a machine, and fail when it crashes. Messages are encoded and decoded, so that both
-// ends see what they would see over gRPC. Only those of `reduce`, `select` and `readHistory` are passed as they are.
+// ends see what they would see over gRPC. Only those of `reduce`, `select`, `compare` and `readHistory` are passed as they are.
 import { Observable, ReplaySubject, Subject } from 'rxjs';
 import type { CallContext, MonitorService } from '../../../src/actors/api/monitor-service.ts';
 import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
@@ -141,6 +141,10 @@ export function createMemoryClient(
       call(async (service) =>
         copy(v1.TopKResponse, await service.topK(copy(v1.TopKRequest, request), options?.signal)),
       ),
+    explain: (request, options) =>
+      call(async (service) =>
+        copy(v1.ExplainResponse, await service.explain(copy(v1.ExplainRequest, request), options?.signal)),
+      ),
     prometheus: (request, options) =>
       call(async (service) =>
         copy(
@@ -153,6 +157,7 @@ export function createMemoryClient(
       ),
     reduce: (request, options) => call((service) => service.reduce(request, options?.signal)),
     select: (request, options) => call((service) => service.select(request, options?.signal)),
+    compare: (request, options) => call((service) => service.compare(request, options?.signal)),
     readHistory: (request) => call((service) => service.readHistory(request)),
     listHosts: (request, options) =>
       call(async (service) =>

@@ -18,6 +18,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.MonitorService/BatchGetMetrics': 'viewer',
   '/vedette.v1.MonitorService/Aggregate': 'viewer',
   '/vedette.v1.MonitorService/TopK': 'viewer',
+  '/vedette.v1.MonitorService/Explain': 'viewer',
   '/vedette.v1.MonitorService/Prometheus': 'viewer',
   '/vedette.v1.MonitorService/ListHosts': 'viewer',
   '/vedette.v1.MonitorService/Subscribe': 'viewer',
@@ -28,6 +29,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.RaftService/InstallSnapshot': 'broker',
   '/vedette.v1.ComputeService/Reduce': 'broker',
   '/vedette.v1.ComputeService/Select': 'broker',
+  '/vedette.v1.ComputeService/Compare': 'broker',
   '/vedette.v1.HistoryService/ReadHistory': 'broker',
 
   '/vedette.v1.AdminService/GetStatus': 'viewer',

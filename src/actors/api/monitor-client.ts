@@ -22,10 +22,13 @@ export interface MonitorClient {
   getMetrics(request: vedette.v1.IMetricsRequest, options?: CallOptions): Promise<vedette.v1.MetricsResponse>;
   aggregate(request: vedette.v1.IAggregateRequest, options?: CallOptions): Promise<vedette.v1.AggregateResponse>;
   topK(request: vedette.v1.ITopKRequest, options?: CallOptions): Promise<vedette.v1.TopKResponse>;
+  /** A broker of release 0.1.0 fails with UNIMPLEMENTED, also in `compare`. */
+  explain(request: vedette.v1.IExplainRequest, options?: CallOptions): Promise<vedette.v1.ExplainResponse>;
   prometheus(request: vedette.v1.IPrometheusRequest, options?: CallOptions): Promise<vedette.v1.PrometheusResponse>;
   /** Only for brokers; see MonitorService. */
   reduce(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
   select(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
+  compare(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
   readHistory(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
   listHosts(request: vedette.v1.IListHostsRequest, options?: CallOptions): Promise<vedette.v1.ListHostsResponse>;
   listBrokers(options?: CallOptions): Promise<vedette.v1.ListBrokersResponse>;

@@ -41,12 +41,15 @@ export interface MonitorService {
   ): Promise<vedette.v1.IBatchMetricsResponse>;
   aggregate(request: vedette.v1.AggregateRequest, signal?: AbortSignal): Promise<vedette.v1.IAggregateResponse>;
   topK(request: vedette.v1.TopKRequest, signal?: AbortSignal): Promise<vedette.v1.ITopKResponse>;
+  explain(request: vedette.v1.ExplainRequest, signal?: AbortSignal): Promise<vedette.v1.IExplainResponse>;
   /** Requests to Prometheus's HTTP API. */
   prometheus(request: vedette.v1.PrometheusRequest, context: CallContext): Promise<vedette.v1.IPrometheusResponse>;
   /** Only for brokers: takes a PartRequest for shards on this broker, and returns a Part (core/compute/codec.ts). */
   reduce(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   /** Only for brokers: like `reduce`, for a selector of a PromQL query (core/promql/codec.ts). */
   select(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
+  /** Only for brokers: like `reduce`, for `explain` (core/explain/codec.ts). */
+  compare(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   /** Only for brokers: copies history files between them (history/file-exchange.ts). */
   readHistory(request: Uint8Array): Promise<Uint8Array>;
   listHosts(request: vedette.v1.ListHostsRequest, context: CallContext): Promise<vedette.v1.IListHostsResponse>;

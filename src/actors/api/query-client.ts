@@ -7,7 +7,7 @@ import type { MonitorService } from './monitor-service.ts';
 
 export type QueryClient = Pick<
   MonitorClient,
-  'getMetrics' | 'listHosts' | 'listBrokers' | 'aggregate' | 'topK' | 'prometheus'
+  'getMetrics' | 'listHosts' | 'listBrokers' | 'aggregate' | 'topK' | 'explain' | 'prometheus'
 >;
 
 export interface PoolCallOptions {
@@ -43,6 +43,8 @@ export function createLocalPool(service: MonitorService): QueryPool {
       v1.AggregateResponse.create(await service.aggregate(v1.AggregateRequest.create(request), options?.signal)),
     topK: async (request, options) =>
       v1.TopKResponse.create(await service.topK(v1.TopKRequest.create(request), options?.signal)),
+    explain: async (request, options) =>
+      v1.ExplainResponse.create(await service.explain(v1.ExplainRequest.create(request), options?.signal)),
     prometheus: async (request, options) =>
       v1.PrometheusResponse.create(
         await service.prometheus(v1.PrometheusRequest.create(request), { ...context, signal: options?.signal }),

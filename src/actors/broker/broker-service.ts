@@ -9,6 +9,7 @@ import { createAggregates } from '../queries/aggregates.ts';
 import { createReader } from '../reader/create-reader.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
+import { createExplain } from '../explain/explain.ts';
 import { createBrokerHistory } from '../history/broker-history.ts';
 import { createIngest } from '../ingest/ingest.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
@@ -97,6 +98,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   });
   const aggregates = createAggregates({ directory, clock, reach, reader, hasSamples: ports.takesRecords });
   const queries = createQueries({ directory, clock, reach, reader });
+  const explain = createExplain({ directory, clock, reach, reader });
   const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts });
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
@@ -146,10 +148,12 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     batchGetMetrics: (request, context) => unlessRefused(() => queries.batchGetMetrics(request, context)),
     aggregate: (request, signal) => unlessRefused(() => aggregates.aggregate(request, signal)),
     topK: (request, signal) => unlessRefused(() => aggregates.topK(request, signal)),
+    explain: (request, signal) => unlessRefused(() => explain.explain(request, signal)),
     prometheus: (request, context) =>
       unlessRefused(() => (request.path === TSDB_PATH ? tsdbStatus : askPrometheus)(request, context)),
     reduce: (request, signal) => unlessRefused(() => aggregates.reduce(request, signal)),
     select: (request, signal) => unlessRefused(() => promql.answer(request, signal)),
+    compare: (request, signal) => unlessRefused(() => explain.compare(request, signal)),
     readHistory: (request) =>
       unlessRefused(async () => {
         if (history === null) throw unavailable(`${id} keeps no history`);
@@ -172,6 +176,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     history,
     storage,
     aggregates,
+    explain,
     promql,
     subscriptions,
   };

@@ -44,6 +44,7 @@ export function measureQueries(
       batchGetMetrics: (request, context) => measured(service.batchGetMetrics(request, context), context),
       aggregate: (request, signal) => measured(service.aggregate(request, signal)),
       topK: (request, signal) => measured(service.topK(request, signal)),
+      explain: (request, signal) => measured(service.explain(request, signal)),
       prometheus: (request, context) =>
         measured(service.prometheus(request, context), context, ({ status }) => (status ?? 0) >= 500),
       listHosts: (request, context) => measured(service.listHosts(request, context), context),

@@ -1,6 +1,7 @@
 // The routes for queries, on the dashboard and on every broker.
 import type { Clock } from '../../streams/clock.ts';
 import type { Route } from '../api/http-route.ts';
+import { explainRoutes } from '../explain/explain-routes.ts';
 import { aggregateRoutes } from '../queries/aggregate-routes.ts';
 import { hostMetricsRoutes } from '../queries/host-metrics.ts';
 import { prometheusRoutes } from './prometheus-routes.ts';
@@ -9,5 +10,6 @@ import type { QueryPool } from '../api/query-client.ts';
 export const queryRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   ...hostMetricsRoutes(pool, clock),
   ...aggregateRoutes(pool, clock),
+  ...explainRoutes(pool, clock),
   ...prometheusRoutes(pool, clock),
 ];

@@ -136,19 +136,20 @@ function* samplesAt(
   filed: { readonly found: FoundSamples; readonly series: Map<string, FiledSeries> } | null,
 ): Iterable<HostSamples> {
   function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
-    const labels = labelsOf(parts.definition);
+    const { definition } = parts;
+    const labels = labelsOf(definition);
     if (filed === null || inFiles === undefined) {
       const { times, values, ends } = promqlSamplesOf(parts, null, false);
       return ends === undefined
-        ? { host: host.id, labels, times, values }
-        : { host: host.id, labels, times, values, ends };
+        ? { host: host.id, definition, labels, times, values }
+        : { host: host.id, definition, labels, times, values, ends };
     }
     const { found } = filed;
     const own = (all: Float64Array) => all.subarray(found.ends[inFiles.at - 1] ?? 0, found.ends[inFiles.at]);
     const older = { times: own(found.times), values: own(found.values) };
     const samples = promqlSamplesOf(parts, older, hasMarkers(host, parts));
     const counts = found.counts && countsAt(samples.times, older.times, own(found.counts));
-    return { host: host.id, labels, ...samples, ...(counts === null ? {} : { counts }) };
+    return { host: host.id, definition, labels, ...samples, ...(counts === null ? {} : { counts }) };
   }
   const estimatedThroughMs = filed?.found.estimatedThroughMs ?? null;
   const marked = (series: HostSamples) => (estimatedThroughMs === null ? series : { ...series, estimatedThroughMs });

@@ -10,7 +10,7 @@
 //   2. If a source fails, the others answer. `missingThroughMs` then says which rows the result may lack.
 import type { PartialResult, ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
-import type { HostRecord } from '../../core/frame.ts';
+import type { HostRecord, SeriesDefinition } from '../../core/frame.ts';
 import type { Detail } from '../../core/history/detail.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import type { SeriesSelector } from '../../core/prometheus/selector.ts';
@@ -71,7 +71,7 @@ export interface SummarizedSamples extends Samples {
 }
 
 /** The `ends` are the times of stale markers. A series that came as rows has no markers, and no `ends`. */
-export type HostSamples = HostSeries & SummarizedSamples;
+export type HostSamples = HostSeries & SummarizedSamples & { readonly definition: SeriesDefinition };
 
 /** Series that are read while the caller iterates. A caller that leaves the loop ends the read. */
 export interface SeriesSet<Series> {

@@ -30,7 +30,7 @@ export type Unencoded<T> = T extends object
     }
   : T;
 
-type QueryKey = `GET /api/v1/${'hosts' | 'hosts/{id}/metrics' | 'aggregate' | 'topk'}`;
+type QueryKey = `GET /api/v1/${'hosts' | 'hosts/{id}' | 'hosts/{id}/metrics' | 'aggregate' | 'topk' | 'explain'}`;
 
 /** @throws VedetteError */
 export type Ask = <Key extends QueryKey>(key: Key, ...call: CallArguments<Key>) => Promise<Unencoded<Answer<Key>>>;

@@ -1,6 +1,7 @@
-// `--since` and `--step` of commands that show metrics over time.
+// `--since`, `--until` and `--step` of commands that show metrics over time.
 import { invalidArgument } from '../../core/errors.ts';
-import { parseDuration } from '../../core/units.ts';
+import type { Millis } from '../../core/ids.ts';
+import { parseDate, parseDuration } from '../../core/units.ts';
 import type { Flag, Values } from './flags.ts';
 
 export const sinceFlag = (preset: string): Flag => ({
@@ -8,6 +9,20 @@ export const sinceFlag = (preset: string): Flag => ({
   default: preset,
   help: 'length of the time range before now',
 });
+export const untilFlag: Flag = {
+  value: 'TIME',
+  help: 'end of the time range instead of now, such as 2026-01-31 or 2026-01-31T12:00Z',
+};
+
+export function parseUntil(text: string): Millis {
+  const ms = /^\d{4}-/.test(text) ? parseDate(text) : Number.NaN;
+  if (!Number.isNaN(ms)) return ms;
+  throw invalidArgument(
+    'until',
+    `--until ${JSON.stringify(text)} is not a valid date or time: write 2026-01-31 or 2026-01-31T12:00Z`,
+  );
+}
+
 /** Longer steps, for ranges in which the default step would give too many values. */
 const LONGER_STEPS = ['1m', '5m', '15m', '1h', '6h', '1d', '7d'];
 const STEPS_MAX = 720;

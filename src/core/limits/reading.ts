@@ -112,6 +112,29 @@ export const compute = {
   idleMs: 30_000,
 } as const;
 
+/** Explain: the series that changed in a range. */
+export const explain = {
+  /** Series in an answer: by default, and at most. More are refused with INVALID_ARGUMENT. */
+  k: 10,
+  kMax: 1_000,
+  /** The range of a question without a start, and the longest one. A longer one is refused with INVALID_ARGUMENT. */
+  rangeMs: 5 * 60_000,
+  rangeMaxMs: 31 * 24 * 60 * 60_000,
+  /** Questions that a broker answers at the same time. More wait, and beyond `waitingMax` they are refused with RESOURCE_EXHAUSTED. */
+  atOnce: 4,
+  waitingMax: 200,
+  /** A question that takes longer is ended. Calls wait a little longer: `callTimeoutFactor` times the usual timeout. */
+  deadlineMs: 30_000,
+  callTimeoutFactor: 16,
+  /**
+   * Points of one host that are kept while its other series are read. They take up to 100 MB. Beyond this, a search for the onset reads
+   * the host twice, and further programs and new counters are compared only if they have a past of their own.
+   */
+  heldPointsMax: 4_000_000,
+  /** The last row of a host that is offline may be this much newer than its last heartbeat. */
+  afterSeenMs: 5_000,
+} as const;
+
 /** Live data over QUIC. A client that reaches a limit is refused, and uses the WebSocket. */
 export const webTransport = {
   /** Connections, in all and from one address. */

@@ -17,6 +17,17 @@ export const completeness = {
   incompleteReason: text.exactOptional().describe('Says what is missing, if `complete` is false.'),
 };
 
+export const Change = z.object({
+  hostId: text,
+  metric: text,
+  labels,
+  unit: text.describe('The unit of `before` and `during`. It ends with `/s` for a counter.'),
+  score: z.number().describe('The size of the change, in multiples of the spread before it.'),
+  notable: z.boolean().describe('True if a notification would name it.'),
+  before: z.number().describe('The mean before the range; for a counter, of its rate.'),
+  during: z.number().describe('The mean in the range.'),
+});
+
 export const error = z.object({
   code: z.enum(ERROR_CODES).describe('The name of a gRPC status.'),
   message: text,

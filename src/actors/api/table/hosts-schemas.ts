@@ -1,6 +1,6 @@
 // The bodies and answers of hosts.ts.
 import { z } from 'zod';
-import { completeness, count, error, labels, text, texts, time, value } from './common-schemas.ts';
+import { Change, completeness, count, error, labels, text, texts, time, value } from './common-schemas.ts';
 
 const Host = z.object({
   hostId: text,
@@ -99,6 +99,36 @@ const TopK = z.object({
   estimateReason,
 });
 
+const Explanation = z.object({
+  changes: z
+    .array(
+      Change.extend({
+        trend: z
+          .object({ before: z.array(value), during: z.array(value) })
+          .describe('The means of equal parts of each period, for a small chart.'),
+      }),
+    )
+    .describe('Highest score first.'),
+  seriesCompared: count.describe('The number of series with samples in both periods.'),
+  beforeMs: time.describe('The time before is from `beforeMs` up to `startMs`.'),
+  startMs: time,
+  endMs: time,
+  ...completeness,
+  warnings,
+});
+
 const DeletedHost = z.object({ hostId: text, state: z.literal('retired') });
 
-export const hostSchemas = { Host, HostList, DeletedHost, Column, HostMetrics, Batch, BatchResults, Aggregate, TopK };
+export const hostSchemas = {
+  Host,
+  HostList,
+  DeletedHost,
+  Column,
+  HostMetrics,
+  Batch,
+  BatchResults,
+  Aggregate,
+  TopK,
+  Change,
+  Explanation,
+};

@@ -64,4 +64,20 @@ export const hosts = {
     },
     answer: 'TopK',
   },
+  'GET /api/v1/explain': {
+    summary:
+      'Ranks the series that changed in a range against the time before it, by default for the last five minutes.',
+    at: 'both',
+    access: 'viewer',
+    query: {
+      ...range,
+      hosts: selection.hosts,
+      k: { about: 'The number of series; 10 by default, and at most 1,000.', type: 'integer' },
+      onset: {
+        about: '`find` moves the start to the beginning of the greatest change in the range. It needs a single host.',
+        choices: ['start', 'find'],
+      },
+    },
+    answer: 'Explanation',
+  },
 } as const satisfies Entries;

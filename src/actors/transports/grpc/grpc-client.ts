@@ -123,9 +123,11 @@ function createMonitorClient(address: string, credentials: Credentials): Monitor
     aggregate: async (request, options) =>
       runTransportWork(decodeAggregate(await unary(aggregateAsBytes, request, options)), options?.signal),
     topK: (request, options) => unary(monitorDefinition.TopK, request, options),
+    explain: (request, options) => unary(monitorDefinition.Explain, request, options),
     readHistory: (request, options) => unary(historyDefinition.ReadHistory, request, options),
     reduce: (request, options) => unary(computeDefinition.Reduce, request, options),
     select: (request, options) => unary(computeDefinition.Select, request, options),
+    compare: (request, options) => unary(computeDefinition.Compare, request, options),
     prometheus: (request, options) => unary(monitorDefinition.Prometheus, request, options),
     listHosts: (request, options) => unary(monitorDefinition.ListHosts, request, options),
     listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),

@@ -50,6 +50,7 @@ export const monitorDefinition = {
   BatchGetMetrics: method(monitor('BatchGetMetrics'), v1.BatchMetricsRequest, v1.BatchMetricsResponse),
   Aggregate: method(monitor('Aggregate'), v1.AggregateRequest, v1.AggregateResponse),
   TopK: method(monitor('TopK'), v1.TopKRequest, v1.TopKResponse),
+  Explain: method(monitor('Explain'), v1.ExplainRequest, v1.ExplainResponse),
   Prometheus: method(monitor('Prometheus'), v1.PrometheusRequest, v1.PrometheusResponse),
   ListHosts: method(monitor('ListHosts'), v1.ListHostsRequest, v1.ListHostsResponse),
   ListBrokers: method(monitor('ListBrokers'), v1.ListBrokersRequest, v1.ListBrokersResponse),
@@ -67,6 +68,7 @@ export const historyDefinition = { ReadHistory: method('/vedette.v1.HistoryServi
 export const computeDefinition = {
   Reduce: method('/vedette.v1.ComputeService/Reduce', bytes, bytes),
   Select: method('/vedette.v1.ComputeService/Select', bytes, bytes),
+  Compare: method('/vedette.v1.ComputeService/Compare', bytes, bytes),
 };
 
 const admin = (name: string) => `/vedette.v1.AdminService/${name}`;

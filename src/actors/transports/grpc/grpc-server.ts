@@ -104,6 +104,7 @@ export async function startGrpcServer({
   server.addService(computeDefinition, {
     Reduce: unary((request: Uint8Array, { signal }) => service.reduce(request, signal)),
     Select: unary((request: Uint8Array, { signal }) => service.select(request, signal)),
+    Compare: unary((request: Uint8Array, { signal }) => service.compare(request, signal)),
   });
   server.addService(historyDefinition, { ReadHistory: unary((request: Uint8Array) => service.readHistory(request)) });
   server.addService(otlpDefinition, {
@@ -276,6 +277,7 @@ function monitorHandlers(service: MonitorService): UntypedServiceImplementation 
       runTransportWork(encodeAggregate(await service.aggregate(request, signal)), signal),
     ),
     TopK: unary((request: vedette.v1.TopKRequest, { signal }) => service.topK(request, signal)),
+    Explain: unary((request: vedette.v1.ExplainRequest, { signal }) => service.explain(request, signal)),
     Prometheus: unary((request: vedette.v1.PrometheusRequest, context) => service.prometheus(request, context)),
     StreamMetrics: (stream: ServerWritableStream<vedette.v1.MetricsRequest, vedette.v1.IMetricsResponse>) => {
       service.streamMetrics(stream.request, sinkOf(stream), contextOf(stream));

@@ -1,0 +1,50 @@
+// GET /api/v1/explain, on the dashboard and on every broker.
+import { invalidArgument, renameField, unavailable } from '../../core/errors.ts';
+import { chartedFromProto } from '../../core/explain/change.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Route } from '../api/http-route.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
+import { completeJson, rangeOf } from '../queries/aggregate-routes.ts';
+import { nameWarnings } from '../queries/name-warnings.ts';
+import { isFromOldBroker, OLD_BROKER } from './explain.ts';
+
+/** The URL parameter for each field of the message. */
+const FIELDS = { host_ids: 'hosts', start_time: 'start', end_time: 'end' };
+const { k: defaultK, kMax, callTimeoutFactor } = limits.explain;
+
+export const explainRoutes = (pool: QueryPool, clock: Clock): Route[] => [
+  route('GET /api/v1/explain', async ({ query, signal }) => {
+    checkParameters(query, 'GET /api/v1/explain');
+    const hostIds = listOf(query, 'hosts');
+    const findOnset = choiceOf(query, 'onset', ['start', 'find']) === 'find';
+    const request = { hostIds, findOnset, k: countOf(query.get('k')), ...rangeOf(query, clock.now()) };
+    const answer = await pool
+      .call(
+        (client, deadlineMs, cancelled) =>
+          client
+            .explain(request, { deadlineMs, signal: cancelled })
+            .catch((error: unknown) => Promise.reject(isFromOldBroker(error) ? unavailable(OLD_BROKER) : error)),
+        callTimeoutFactor,
+        { signal, hedges: false },
+      )
+      .catch((error: unknown) => Promise.reject(renameField(error, FIELDS)));
+    const { changes, seriesCompared, beforeMs, startMs, endMs } = answer;
+    const names = { metrics: ['*'], hosts: hostIds, by: [] };
+    const warnings = changes.length === 0 && hostIds.length > 0 ? await nameWarnings(pool, clock, names, signal) : [];
+    return {
+      changes: changes.map(chartedFromProto),
+      ...{ seriesCompared, beforeMs, startMs, endMs },
+      ...completeJson(answer),
+      ...(warnings.length === 0 ? {} : { warnings }),
+    };
+  }),
+];
+
+function countOf(text: string | null): number {
+  if (text === null || text === '') return defaultK;
+  if (/^\d{1,9}$/.test(text) && Number(text) >= 1) return Number(text);
+  throw invalidArgument('k', `k is ${JSON.stringify(text)}; it must be a whole number from 1 to ${kMax}`);
+}

@@ -1,0 +1,127 @@
+// Implements Explain of MonitorService, and Compare, which brokers call on each other.
+//
+//   question ─▶ each shard's broker: scores its series, returns its best k ─▶ the best k of these
+import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
+import {
+  byScore,
+  chartedToProto,
+  type ExplainRequest,
+  type FoundChanges,
+  periodsOf,
+} from '../../core/explain/change.ts';
+import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { isGlob, matchSeries } from '../../core/names.ts';
+import type { vedette } from '../../core/proto.ts';
+import { ageText, durationText } from '../../core/units.ts';
+import { sorted } from '../../core/work.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+import { createPace, runWork, withDeadline } from '../../streams/run-work.ts';
+import type { MonitorService } from '../api/monitor-service.ts';
+import { checkPatterns, missingRows } from '../queries/check-request.ts';
+import { createGathering, type Gathered, type GatheringPorts } from '../queries/gather.ts';
+import { missingReason, shardsOf } from '../queries/list-hosts.ts';
+import { ceilMillis, floorMillis, parseInstant } from '../queries/timestamps.ts';
+import type { Reader } from '../reader/reader.ts';
+import { readChanges } from './read-changes.ts';
+
+export interface Explain extends Pick<MonitorService, 'explain' | 'compare'> {
+  /** Like `explain`, but without a place in its queue, so that viewers cannot delay a notification. */
+  find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse>;
+}
+
+const { deadlineMs, rangeMs, rangeMaxMs, k: defaultK, kMax } = limits.explain;
+const NOTHING: FoundChanges = { changes: [], compared: 0, onsetMs: null, missingThroughMs: null, isEstimate: false };
+const ESTIMATE =
+  'the values are estimates from the rollups of minutes, because the samples have expired or are too many';
+
+export const OLD_BROKER = 'a broker of release 0.1.0 cannot say what changed: upgrade it';
+export const isFromOldBroker = (error: unknown): boolean =>
+  error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
+
+export function createExplain(ports: GatheringPorts & { readonly reader: Reader }): Explain {
+  const { clock, reader, directory } = ports;
+  const metOldBroker = new WeakSet<ExplainRequest>();
+  const gathering = createGathering<ExplainRequest, FoundChanges>(ports, {
+    empty: NOTHING,
+    timeoutFactor: 1,
+    patienceMs: deadlineMs,
+    hostsOf: ({ hosts }) => hosts,
+    startOf: (request) => periodsOf(request).beforeMs,
+    read: (shards, request, signal) =>
+      readChanges({ reader, shards, request, signal, pace: createPace(clock, signal) }),
+    ask: (client, asked, options) =>
+      client.compare(encodeQuestion(asked), options).then(decodeChanges, (error: unknown) => {
+        if (!isFromOldBroker(error)) throw error;
+        metOldBroker.add(asked.request);
+        throw unavailable(OLD_BROKER);
+      }),
+  });
+  const enqueue = createQueryQueue(limits.explain);
+  const timedOut = () =>
+    new VedetteError(
+      'DEADLINE_EXCEEDED',
+      `the comparison took longer than ${durationText(deadlineMs)}: select fewer hosts or a shorter range`,
+    );
+  const limited = <T>(signal: AbortSignal | undefined, run: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+    withDeadline(clock, { timeoutMs: deadlineMs, timedOut, signal }, run);
+
+  const gather = (request: ExplainRequest, signal: AbortSignal): Promise<Gathered<FoundChanges>> =>
+    gathering.gather(request, true, signal).catch((error: unknown) => {
+      // Another broker would find the same, so this is an answer.
+      if (!metOldBroker.has(request) || !(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
+      return { partials: [], missing: shardsOf(request.hosts, directory), unconfirmed: [] };
+    });
+
+  async function find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse> {
+    const { partials, missing, unconfirmed } = await gather(request, signal);
+    const all = partials.flatMap(({ changes }) => changes);
+    const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
+    const reasons = [
+      ...(missing.length === 0 ? [] : [missingReason(missing), ...(metOldBroker.has(request) ? [OLD_BROKER] : [])]),
+      ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
+      ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
+      ...(partials.some(({ isEstimate }) => isEstimate) ? [ESTIMATE] : []),
+    ];
+    return {
+      changes: (await runWork(sorted(all, 50, byScore), clock, signal)).slice(0, request.k).map(chartedToProto),
+      seriesCompared: partials.reduce((sum, { compared }) => sum + compared, 0),
+      ...periodsOf(request, partials.find(({ onsetMs }) => onsetMs !== null)?.onsetMs),
+      complete: reasons.length === 0,
+      incompleteReason: reasons.join('; '),
+    };
+  }
+
+  return {
+    find,
+    async explain(message, callerSignal) {
+      const request = parseExplain(message, clock.now());
+      return limited(callerSignal, (signal) => enqueue(() => find(request, signal), signal));
+    },
+    compare: (bytes, callerSignal) =>
+      limited(callerSignal, async (signal) => encodeChanges(await gathering.readLocal(decodeQuestion(bytes), signal))),
+  };
+}
+
+/** @throws VedetteError INVALID_ARGUMENT naming the message's field. */
+function parseExplain(message: vedette.v1.ExplainRequest, now: Millis): ExplainRequest {
+  const { hostIds: hosts, findOnset: findsOnset, onsetMetrics } = message;
+  checkPatterns(hosts, 'host_ids');
+  checkPatterns(onsetMetrics, 'onset_metrics');
+  matchSeries(onsetMetrics, 'onset_metrics');
+  const [start, end] = [parseInstant(message.startTime, 'start_time'), parseInstant(message.endTime, 'end_time')];
+  const endMs = end === null ? now : floorMillis(end);
+  const startMs = start === null ? endMs - rangeMs : ceilMillis(start);
+  if (startMs >= endMs) throw invalidArgument('start_time', `start (${startMs}) must be before end (${endMs})`);
+  if (endMs - startMs > rangeMaxMs)
+    throw invalidArgument(
+      'start_time',
+      `the range is ${ageText(endMs - startMs)} long; at most ${ageText(rangeMaxMs)} are allowed: use a later start`,
+    );
+  const k = message.k || defaultK;
+  if (k > kMax) throw invalidArgument('k', `k is ${k}; it must be a whole number from 1 to ${kMax}`);
+  if (findsOnset && (hosts.length !== 1 || hosts.some(isGlob)))
+    throw invalidArgument('host_ids', `an onset is found for one host, not for ${hosts.join(', ') || 'all'}: name one`);
+  return { hosts, startMs, endMs, k, findsOnset, onsetMetrics };
+}

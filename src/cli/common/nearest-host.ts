@@ -1,0 +1,18 @@
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { Ask } from '../cluster/ask-cluster.ts';
+
+async function hostNames(ask: Ask): Promise<string[]> {
+  const { hosts } = await ask('GET /api/v1/hosts');
+  const isOnline = ({ state }: { state: string }) => state === 'online';
+  return hosts.toSorted((a, b) => Number(isOnline(b)) - Number(isOnline(a))).map(({ hostId }) => hostId);
+}
+
+/** Replaces a NOT_FOUND error with a usage error that suggests a similar host name. */
+export async function withNearestHost(error: unknown, host: string, ask: Ask): Promise<unknown> {
+  if (!(error instanceof VedetteError) || error.code !== 'NOT_FOUND') return error;
+  return invalidArgument(
+    'words',
+    `there is no host ${JSON.stringify(host)}${didYouMean(host, await hostNames(ask), 'vedette hosts lists them')}`,
+  );
+}

@@ -1,0 +1,122 @@
+import type { Json } from '../actors/api/table/json.ts';
+import { invalidArgument } from '../core/errors.ts';
+import { changeSentence, seriesName, shownValue } from '../core/explain/sentences.ts';
+import type { Millis } from '../core/ids.ts';
+import { limits } from '../core/limits.ts';
+import { parseCount, parseDuration } from '../core/units.ts';
+import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
+import { credentialFlags } from './common/connect.ts';
+import { shorten, sparkline } from './common/figures-text.ts';
+import type { Command, Values } from './common/flags.ts';
+import { type Paint, paintFor, widthOf } from './common/paint.ts';
+import { jsonLine, printable } from './common/printable.ts';
+import { parseUntil, sinceFlag, untilFlag } from './common/time-range.ts';
+import { withNearestHost } from './common/nearest-host.ts';
+
+export const whyCommand: Command = {
+  name: 'why',
+  summary: 'show what has changed on a host, and since when',
+  words: 'HOST',
+  flags: {
+    brokers: brokersFlag,
+    ...credentialFlags,
+    since: sinceFlag('5m'),
+    until: untilFlag,
+    k: { value: 'N', default: '10', help: 'number of series' },
+    json: { help: 'print JSON, as the HTTP API does' },
+  },
+  run: runWhy,
+};
+
+async function runWhy(values: Values): Promise<number> {
+  const [host, extra] = values.words;
+  if (host === undefined)
+    throw invalidArgument('words', 'vedette why needs a host: vedette why HOST; vedette hosts lists them');
+  if (extra !== undefined)
+    throw invalidArgument('words', `unexpected argument ${JSON.stringify(extra)}: vedette why takes one host`);
+  const since = values.text('since');
+  const sinceMs = Math.round(parseDuration(since, 'since'));
+  if (sinceMs < 1_000 || sinceMs > limits.explain.rangeMaxMs)
+    throw invalidArgument('since', `--since ${since} must be from 1s to 31d`);
+  const until = values.optional('until');
+  const untilMs = until === undefined ? null : parseUntil(until);
+  const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
+  return askCluster(values, async (ask) => {
+    const { hostId, state, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id: host } }).catch(
+      async (error: unknown) => Promise.reject(await withNearestHost(error, host, ask)),
+    );
+    const isGone = untilMs === null && state === 'offline';
+    // Rows may be a little newer than the last heartbeat.
+    const endMs = isGone ? Math.min(Date.now(), lastSeen + limits.explain.afterSeenMs) : untilMs;
+    const range = endMs === null ? { start: `-${since}` } : { start: `${endMs - sinceMs}`, end: `${endMs}` };
+    const answer = await ask('GET /api/v1/explain', { query: { hosts: hostId, ...range, k, onset: 'find' } });
+    const { stdout } = process;
+    const period = isGone
+      ? `the ${since} before it went offline`
+      : until
+        ? `the ${since} before ${until}`
+        : `the last ${since}`;
+    const view = { host, period, isOver: endMs !== null };
+    stdout.write(
+      values.switch('json')
+        ? jsonLine(answer)
+        : `${whyLines(view, answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`,
+    );
+    return 0;
+  });
+}
+
+export interface WhyView {
+  readonly host: string;
+  /** Such as `the last 5m`. */
+  readonly period: string;
+  /** True if the period ends before now. */
+  readonly isOver: boolean;
+}
+
+const FIGURE_WIDTH = 11;
+const SCORE_WIDTH = 6;
+const [BEFORE_WIDTH, DURING_WIDTH] = [10, 5];
+
+/** The local time, with the date unless it is today. */
+function timeText(ms: Millis): string {
+  const [day, time = ''] = new Date(ms).toLocaleString('sv').split(' ');
+  return day === new Date().toLocaleDateString('sv') ? time : `${day} ${time}`;
+}
+
+export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: number, paint: Paint): string[] {
+  const { host, period, isOver } = view;
+  const notes = answer.complete ? [] : [paint('yellow', `Incomplete: ${answer.incompleteReason}`)];
+  if (answer.changes.length === 0)
+    return [printable(`${host} has too few samples in ${period} to compare them with the time before.`), ...notes];
+  const sentence = changeSentence(answer.changes, { isOver, names: 2 });
+  const title =
+    sentence === ''
+      ? `Nothing stands out on ${host} in ${period}.`
+      : `${host} changed at ${timeText(answer.startMs)}, in ${period}.`;
+  const changes = answer.changes.filter(({ score }) => score >= 1);
+  const head = [paint('bold', printable(title)), ...(sentence === '' ? [] : [printable(`Since then, ${sentence}.`)])];
+  if (changes.length === 0) return [...head, ...notes];
+  const names = changes.map((change) => printable(seriesName(change)));
+  const trendWidth = BEFORE_WIDTH + 1 + DURING_WIDTH;
+  const room = width - trendWidth - 2 * (FIGURE_WIDTH + 1) - SCORE_WIDTH - 3;
+  const nameWidth = Math.max(12, Math.min(room, Math.max(...names.map(({ length }) => length))));
+  const figures = (before: string, during: string, score: string) =>
+    ` ${before.padStart(FIGURE_WIDTH)} ${during.padStart(FIGURE_WIDTH)} ${score.padStart(SCORE_WIDTH)}`;
+  const rows = changes.map((change, at) => {
+    const [before = [], during = []] = [change.trend.before, change.trend.during].map((values) =>
+      values.map((value) => value ?? Number.NaN),
+    );
+    const finite = [...before, ...during].filter(Number.isFinite);
+    const scale = [Math.min(...finite), Math.max(...finite)] as const;
+    const line = (values: number[], cells: number) => sparkline(values, cells, scale).padEnd(cells);
+    const trend = `${paint('dim', `${line(before, BEFORE_WIDTH)}│`)}${paint(change.notable ? 'cyan' : 'dim', line(during, DURING_WIDTH))}`;
+    const shown = (value: number) => printable(shownValue(value, change));
+    const tone = (text: string) => (change.notable ? text : paint('dim', text));
+    const score = change.score.toFixed(change.score < 10 ? 1 : 0);
+    return `${tone(shorten(names[at] ?? '', nameWidth).padEnd(nameWidth))}  ${trend}${tone(figures(shown(change.before), shown(change.during), score))}`;
+  });
+  const titles = `${'series'.padEnd(nameWidth)}  ${'trend'.padEnd(trendWidth)}${figures('before', 'during', 'score')}`;
+  const legend = `Compared with ${timeText(answer.beforeMs)} to ${timeText(answer.startMs)}. A change stands out from a score of 5.`;
+  return [...head, '', paint('dim', titles), ...rows, '', paint('dim', legend), ...notes];
+}

@@ -1,0 +1,138 @@
+// Says what the values of a series mean, and how much they must change to matter. Without such a least spread, a series that was nearly
+// constant would get a huge score for a tiny change. Exporters seldom send units, so their names and values are used to guess.
+import { cached } from '../cached.ts';
+import type { SeriesDefinition } from '../frame.ts';
+
+export interface Scale {
+  /** True if the rate of the series is compared. */
+  readonly isCounter: boolean;
+  readonly unit: string;
+  /** The least spread, in `unit`; 0 if nothing is known. */
+  readonly least: number;
+}
+
+const MB = 1e6;
+
+/** A pattern for the words of a name, each with a space before and after it, and the least spread. The first match counts. */
+type Spreads = readonly (readonly [pattern: RegExp, least: number])[];
+
+// The totals of a host have greater spreads than its programs, so that a program comes before the totals that it moves.
+const GAUGES: Readonly<Record<string, Spreads>> = {
+  By: [
+    [/ (?:filesystem|disk|cached?|buffers|dirty|writeback|file) /, 64 * MB],
+    [/^ (?:system|node|windows) /, 32 * MB],
+    [/ (?:mem|memory|rss|heap|memstats) /, 16 * MB],
+    [/ /, MB],
+  ],
+  'By/s': [[/ /, MB]],
+  '{cpu}': [[/ /, 0.02]],
+  '1': [
+    // The scheduler moves steady work from core to core, so one core alone is never notable.
+    [/ cpu core /, 0.25],
+    [/ load average /, 0.5],
+    [/ cpu /, 0.03],
+    [/ (?:utilization|ratio) /, 0.01],
+  ],
+  '%': [[/ /, 2]],
+  s: [[/ /, 0.01]],
+  ms: [[/ /, 10]],
+  Cel: [[/ /, 2]],
+  Hz: [[/ /, 1e9]],
+  '': [
+    [/ load(?:1|5|15) /, 0.5],
+    [/ cpu /, 0.02],
+    [/ (?:inodes|files|objects|filefd|handle|conntrack|entropy) /, 200],
+    [/ (?:connections?|sockstat|estab|fds|goroutines|threads|procs|processes) |^ system process count /, 4],
+  ],
+};
+
+const RATES: Readonly<Record<string, Spreads>> = {
+  By: [
+    [/ (?:alloc|allocated|allocs) /, 16 * MB],
+    [/^ (?:system|node|windows) /, MB],
+    [/ /, MB / 2],
+  ],
+  s: [
+    // These add up the waits of all requests in a queue.
+    [/ disk (?:.* )?(?:weighted|operation|read|write|flush|discard) | schedstat /, 1],
+    [/^ (?:system|node|windows) /, 0.05],
+    [/ /, 0.02],
+  ],
+  '': [
+    [/ (?:oom|kills|restarts) /, 0.001],
+    [/ (?:errors?|errs|drop|dropped|failed|failures|timeouts) /, 1],
+    [/ (?:retransmits|retrans) /, 5],
+    [/ (?:faults|pg\w+|switches|intr|interrupts|softirqs|timeslices|mallocs|frees) /, 5_000],
+    [/ (?:packets?|segments|netstat|softnet) /, 500],
+    [/ (?:operations|ops|disk|forks|created|paging|pswp\w+) /, 50],
+    [/ /, 0.5],
+  ],
+};
+
+/** Remote write 1.0 does not say that these are counters. */
+const COUNTER_NAMES = / (?:total|sum|count) $|^ node (?:netstat (?!.* curr estab | forwarding )|vmstat (?!nr ))/;
+const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
+  [/ bytes per second /, 'By/s'],
+  [/ (?:bytes|octets) /, 'By'],
+  [/ (?:seconds|secs) /, 's'],
+  [/ (?:percent|percentage|pct) /, '%'],
+];
+
+const words = new WeakMap<SeriesDefinition, string>();
+
+/** `node_memory_MemFree_bytes` → ` node memory mem free bytes `. */
+const wordsOf = (series: SeriesDefinition): string =>
+  cached(words, series, ({ metric }) =>
+    ` ${metric.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')} `.toLowerCase().replaceAll(/[^a-z0-9]+/g, ' '),
+  );
+
+/** False for the buckets of a histogram, which would fill the answer, and for clocks, which always change. */
+export function isCompared(series: SeriesDefinition, values: Float64Array): boolean {
+  const name = wordsOf(series);
+  if (name.endsWith(' bucket ') && Object.hasOwn(series.labels, 'le')) return false;
+  // An uptime that falls shows a restart.
+  return !name.includes(' uptime ') || (series.kind === 'gauge' && !onlyGrows(values));
+}
+
+/** @param values its finite samples, in order of time. */
+export function scaleOf(series: SeriesDefinition, values: Float64Array): Scale {
+  const name = wordsOf(series);
+  // Names with dots come with their kind.
+  const isCounter =
+    series.kind === 'counter' || (!series.metric.includes('.') && COUNTER_NAMES.test(name) && looksCounted(values));
+  const unit = series.unit || guessedUnit(name, values);
+  const table = isCounter ? RATES : GAUGES;
+  const leastFor = (key: string) =>
+    Object.hasOwn(table, key) ? table[key]?.find(([pattern]) => pattern.test(name))?.[1] : undefined;
+  const isPlain = unit === '' || unit === '1' || unit.startsWith('{');
+  const least = leastFor(unit) ?? (isPlain ? (leastFor('') ?? leastOfNumbers(values)) : 0);
+  return { isCounter, unit: isCounter ? `${unit}/s` : unit, least };
+}
+
+function guessedUnit(name: string, values: Float64Array): string {
+  const named = UNIT_WORDS.find(([pattern]) => pattern.test(name))?.[1];
+  return named ?? (/ (?:mem|memory|rss) /.test(name) && values.some((value) => value >= MB) ? 'By' : '');
+}
+
+/** Whole numbers move by 1 for little reason. A flag, which is 0 or 1, does not. */
+function leastOfNumbers(values: Float64Array): number {
+  let isFlag = true;
+  for (const value of values) {
+    if (!Number.isInteger(value)) return 0;
+    isFlag &&= value === 0 || value === 1;
+  }
+  return isFlag ? 0.1 : 0.5;
+}
+
+const onlyGrows = (values: Float64Array): boolean => values.every((value, at) => value >= (values[at - 1] ?? value));
+
+/** True if the values rise again and again, and fall at most once, as after a restart. */
+function looksCounted(values: Float64Array): boolean {
+  let [rises, falls] = [0, 0];
+  for (let at = 1; at < values.length; at++) {
+    const step = (values[at] ?? 0) - (values[at - 1] ?? 0);
+    if (step > 0) rises++;
+    else if (step < 0) falls++;
+  }
+  return falls === 0 ? rises >= 2 : falls === 1 && rises >= 10;
+}

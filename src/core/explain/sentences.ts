@@ -1,0 +1,88 @@
+// Puts changes into words. They say what changed, never what caused it. The names in them are users' text.
+import { DERIVED_FROM } from '../host-figures/derived.ts';
+import { labelOf, VERBATIM } from '../names.ts';
+import { sizeText } from '../units.ts';
+import type { Change } from './change.ts';
+import { isProgram, isRest, PROGRAM_CPU, PROGRAM_NAME } from './programs.ts';
+
+type Series = Pick<Change, 'metric' | 'labels'>;
+
+/** Labels that do not tell the series of a host apart. */
+const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM, 'job'];
+const NAME_LENGTH_MAX = 100;
+
+const placeOf = ({ labels }: Series): string | undefined =>
+  labelOf(labels, 'container.name') ?? labelOf(labels, 'systemd.unit');
+
+/** `CPU of pg_dump in backup.service`, or the metric with the values of its labels. */
+export function seriesName(series: Series): string {
+  const { metric, labels } = series;
+  const place = placeOf(series);
+  if (!isProgram(series))
+    return [metric, ...Object.entries(labels).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value))].join(
+      ' ',
+    );
+  const program = isRest(series) ? 'other programs' : labels[PROGRAM_NAME];
+  return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === undefined ? '' : ` in ${place}`}`;
+}
+
+const rounded = (value: number, digits = 3): string =>
+  String(Number(Math.abs(value) >= 10 ** digits ? value.toFixed(0) : value.toPrecision(digits)));
+
+export function shownValue(value: number, { metric, unit }: Pick<Change, 'metric' | 'unit'>): string {
+  if (unit === 'By' || unit === 'By/s')
+    return `${value < 0 ? '-' : ''}${sizeText(Math.round(Math.abs(value)))}${unit.slice(2)}`;
+  if (unit === '1' && /[._](?:utilization|ratio)$/.test(metric)) return `${Number((100 * value).toFixed(1))} %`;
+  if (unit === '{cpu}') return `${Number(value.toFixed(2))} cores`;
+  const plain = unit.replaceAll(/\{.*?\}/g, '').replace(/^1(?=$|\/)/, '');
+  return `${rounded(value)}${plain === '' || plain.startsWith('/') ? '' : ' '}${plain === 'Cel' ? '°C' : plain}`;
+}
+
+/** A name cannot end its quotes or its line. */
+function quoted(name: string): string {
+  const characters = Array.from(name.replaceAll('`', "'").replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd'));
+  return `\`${characters.slice(0, NAME_LENGTH_MAX).join('')}${characters.length > NAME_LENGTH_MAX ? '…' : ''}\``;
+}
+
+function clauseOf(change: Change, isOver: boolean): string {
+  const { before, during, metric } = change;
+  const isUp = during > before;
+  if (!isProgram(change)) {
+    const verb = isOver ? (isUp ? 'rose' : 'fell') : isUp ? 'is up' : 'is down';
+    return `${quoted(seriesName(change))} ${verb} from ${shownValue(before, change)} to ${shownValue(during, change)}`;
+  }
+  const place = placeOf(change);
+  const program = `${quoted(change.labels[PROGRAM_NAME] ?? '')}${place === undefined ? '' : ` in ${quoted(place)}`}`;
+  const who = isRest(change) ? `other programs ${isOver ? 'used' : 'use'}` : `${program} ${isOver ? 'used' : 'uses'}`;
+  const amount = Math.abs(during - before);
+  if (metric !== PROGRAM_CPU) return `${who} ${sizeText(Math.round(amount))} ${isUp ? 'more' : 'less'} memory`;
+  const cores = rounded(amount, amount < 10 ? 2 : 3);
+  return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === '1' ? 'core' : 'cores'}`;
+}
+
+export interface SentenceOptions {
+  /** Gives the past tense. */
+  readonly isOver: boolean;
+  /** The most changes to name. */
+  readonly names: number;
+}
+
+/** The notable changes, with programs that use more first. @param first the metric of programs that comes before the other. */
+export function inOrderOfInterest(changes: readonly Change[], first = ''): Change[] {
+  const rank = (change: Change): number => {
+    if (!isProgram(change) || change.during < change.before) return 3;
+    return isRest(change) ? 2 : change.metric === first ? 0 : 1;
+  };
+  return changes.filter(({ notable }) => notable).sort((a, b) => rank(a) - rank(b));
+}
+
+/** Such as "`pg_dump` uses 6.1 more cores"; '' if nothing stands out. Totals are named only if no program is, because they would repeat it. */
+export function changeSentence(changes: readonly Change[], { isOver, names }: SentenceOptions, first = ''): string {
+  const [best, ...others] = inOrderOfInterest(changes, first);
+  if (best === undefined) return '';
+  const further = others.filter((change) => isProgram(change) && !isRest(change) && change.during > change.before);
+  return [best, ...further]
+    .slice(0, names)
+    .map((change) => clauseOf(change, isOver))
+    .join(', and ');
+}

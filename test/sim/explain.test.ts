@@ -1,0 +1,201 @@
+// GET /api/v1/explain and `vedette why`: whole brokers on virtual time.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { paintFor } from '../../src/cli/common/paint.ts';
+import { whyLines } from '../../src/cli/why.ts';
+import { VedetteError } from '../../src/core/errors.ts';
+import { seriesName } from '../../src/core/explain/sentences.ts';
+import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { type Course, MIB, own, program, rowsOf, step } from '../support/changing-host.ts';
+import { sampleRecord } from '../support/rows.ts';
+import { allReady, answerOf, commit } from '../support/scenes.ts';
+
+const test = suite('explain');
+const NOW = 1_700_000_000_000;
+const ONSET = NOW - 60_000;
+const RANGE = `start=${ONSET}&end=${NOW}`;
+const NONE = Number.NaN;
+
+async function started(options: Partial<WorldOptions> = {}): Promise<World> {
+  const cluster = createWorld({ brokers: 1, shards: 2, replicas: 1, seed: 1, startMs: NOW, ...options });
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  return cluster;
+}
+
+const ask = (cluster: World, query: string) =>
+  answerOf(cluster, query, cluster.fetchJson('http-broker-1:1', `/api/v1/explain?${query}`));
+
+async function explain(cluster: World, query: string): Promise<Json<'Explanation'>> {
+  const { status, body } = await ask(cluster, query);
+  assert.is(status, 200, JSON.stringify(body));
+  return body as Json<'Explanation'>;
+}
+
+const round = (value: number): number => Number(value.toPrecision(3));
+const notable = ({ changes }: Json<'Explanation'>) =>
+  changes.filter((one) => one.notable).map((one) => [seriesName(one), round(one.before), round(one.during)]);
+
+/** A host with noise, a busy but steady program, and bursts of writes. */
+function usual(seed: string): Course[] {
+  const random = createRandom(seed);
+  const noise = (size: number) => (random.integer(0, 1_000) / 1_000) * size;
+  return [
+    [own('system.uptime'), (second) => 400 + second],
+    [own('system.process.count', { 'process.state': 'running' }), () => random.integer(1, 4)],
+    [own('system.cpu.core.utilization', { 'cpu.logical_number': '0' }), step(0, 1)],
+    [own('system.disk.io', { 'system.device': 'sda' }), (second) => 90 * MIB * Math.floor((second + 9_000) / 45)],
+    [program('cpu', 'decoy'), () => 0.9 + noise(0.1)],
+    [program('cpu', 'other'), () => noise(0.02)],
+  ];
+}
+
+test('a program that has just begun is named first, and a steady one or an idle host never', async () => {
+  const cluster = await started();
+  const busy: Course[] = [
+    [own('system.cpu.utilization'), step(0.1, 0.86)],
+    [program('cpu', 'pg_dump', 'backup.service'), step(NONE, 6.1)],
+  ];
+  await commit(cluster, rowsOf('db-3', ONSET, [-340, 60], [...usual('a'), ...busy]));
+  await commit(cluster, rowsOf('idle', ONSET, [-340, 60], usual('b')));
+  const answer = await explain(cluster, RANGE);
+  assert.equal(notable(answer), [
+    ['CPU of pg_dump in backup.service', 0, 6.1],
+    ['system.cpu.utilization', 0.1, 0.86],
+  ]);
+  assert.equal([answer.complete, answer.beforeMs, answer.changes.length], [true, ONSET - 300_000, 10]);
+  assert.equal(answer.changes[0]?.trend, { before: Array(30).fill(0), during: Array(15).fill(6.1) });
+  const short = await explain(cluster, `hosts=db-*&k=1&start=${ONSET}&end=${ONSET + 5_000}`);
+  assert.equal(notable(short), [['CPU of pg_dump in backup.service', 0, 6.1]]);
+  assert.equal(notable(await explain(cluster, 'hosts=idle&onset=find')), []);
+
+  const found = await explain(cluster, 'hosts=db-3&onset=find');
+  assert.is(found.startMs, ONSET);
+  const lines = whyLines({ host: 'db-3', period: 'the last 5m', isOver: false }, found, 100, paintFor({}));
+  assert.is(lines[1], 'Since then, `pg_dump` in `backup.service` uses 6.1 more cores.');
+  assert.match(lines[4] ?? '', /^CPU of pg_dump in backup.service +▁{10}│█{5} +0 cores +6.1 cores +305$/);
+});
+
+test('memory is new only if it did not come out of `other`, and a leak is dated from its beginning', async () => {
+  const cluster = await started();
+  const other = (second: number) => (second < -100 ? 900 : second < 10 ? 1_000 : 600) * MIB;
+  const leak = (second: number) => (second < 7 ? NONE : 10 * MIB * second);
+  await commit(
+    cluster,
+    rowsOf(
+      'web-1',
+      ONSET,
+      [-340, 60],
+      [
+        [program('memory', 'other'), (second) => other(second) + (second >= 0 && second < 7 ? 10 * MIB * second : 0)],
+        [program('memory', 'left'), step(100 * MIB, NONE, -100)],
+        [program('memory', 'woke-up'), step(NONE, 400 * MIB, 10)],
+        [program('memory', 'leak'), leak],
+      ],
+    ),
+  );
+  assert.equal(notable(await explain(cluster, RANGE)), [['memory of leak', 0, round((1_809 * 10 * MIB) / 61)]]);
+  assert.is((await explain(cluster, 'hosts=web-1&onset=find')).startMs, ONSET + 7_000);
+});
+
+test("an exporter's counters are compared as rates, across gaps, NaN and resets", async () => {
+  const cluster = await started();
+  const counted = (before: number, during: number) => (second: number) =>
+    before * (Math.min(second, -15) + 9_000) + during * Math.max(0, second + 15);
+  const courses: Record<string, (second: number) => number> = {
+    http_requests_total: (second) => (second < -150 ? counted(2, 2)(second) : counted(2, 40)(second) - 2 * 8_835),
+    http_request_duration_seconds_sum: counted(0.1, 3),
+    http_errors_total: (second) => (second < 0 ? NONE : 8 * second),
+    node_netstat_Tcp_InSegs: counted(100, 140),
+    node_memory_Active_bytes: step(1e6, 9e6),
+    node_time_seconds: (second) => 1.7e9 + second,
+    go_goroutines: step(7, 12),
+    queue_length: (second) => (second % 45 === 0 ? NONE : step(2, 30)(second)),
+    up: step(1, 0),
+  };
+  const series = Object.keys(courses).map((name) => fromPromqlLabels({ __name__: name }).series);
+  const seconds = Array.from({ length: 25 }, (_, at) => 15 * at - 300).filter((second) => second !== -60);
+  const samples = seconds.flatMap((second) =>
+    Object.entries(courses)
+      .map(([name, valueAt], column) => [column, ONSET + 1_000 * second, valueAt(second), name] as const)
+      .filter(([, , value, name]) => name === 'queue_length' || !Number.isNaN(value))
+      .map(([column, time, value]) => [column, time, value] as const),
+  );
+  await commit(cluster, sampleRecord('app', series, samples));
+  const answer = await explain(cluster, RANGE);
+  assert.equal(notable(answer), [
+    ['http_request_duration_seconds_sum', 0.1, 3],
+    ['http_requests_total', 2, 40],
+    ['queue_length', 2, 30],
+    ['up', 1, 0],
+    ['http_errors_total', 0, 6.4],
+  ]);
+  assert.equal([answer.seriesCompared, answer.changes[1]?.unit], [9, '/s']);
+});
+
+test('the best of many shards are merged, and brokers of release 0.1.0 make the answer incomplete', async () => {
+  const cluster = await started({ brokers: 3, shards: 8 });
+  const hosts = Array.from({ length: 20 }, (_, at) => `web-${at}`);
+  await commit(
+    cluster,
+    ...hosts.map((host, at) => rowsOf(host, ONSET, [-60, 60], [[program('cpu', 'a'), step(0, at)]])),
+  );
+  const best = await explain(cluster, `${RANGE}&k=3`);
+  assert.equal([best.changes.map(({ hostId }) => hostId), best.seriesCompared], [['web-19', 'web-18', 'web-17'], 20]);
+
+  for (const id of cluster.ids.slice(1))
+    cluster.broker(id).service.compare = () => Promise.reject(new VedetteError('UNIMPLEMENTED', 'no such method'));
+  const some = await explain(cluster, `${RANGE}&k=100`);
+  assert.match(some.incompleteReason ?? '', 'a broker of release 0.1.0');
+  const lacking = hosts.filter((host) => some.changes.every(({ hostId }) => hostId !== host));
+  assert.ok(lacking.length > 0 && lacking.length < 20 && !some.complete);
+  const none = await explain(cluster, `${RANGE}&hosts=${lacking[0]}`);
+  assert.equal([none.changes, none.complete], [[], false]);
+
+  for (const [query, field] of [
+    ['k=0', 'k'],
+    ['k=1001', 'k'],
+    [`start=${NOW}&end=${NOW}`, 'start'],
+    ['start=-40d', 'start'],
+    ['onset=find&hosts=web-*', 'hosts'],
+    ['host=web-1', 'host'],
+  ] as const) {
+    const { status, body } = await ask(cluster, query);
+    assert.equal([status, (body as Json<'Failure'>).error.field], [400, field]);
+  }
+});
+
+test('rows that have left memory give the same answer from files, and without files it says what is missing', async () => {
+  const onset = NOW - 20 * 60_000 - 7_000;
+  const courses: Course[] = [
+    [own('system.memory.utilization'), (second) => (second < 0 ? 0.2 : 0.5) + (second % 10 === 0 ? 0.1 : 0)],
+    [own('system.disk.io'), (second) => 1e12 + (second < 0 ? 1e5 : 2e7) * (second + 5)],
+    [program('cpu', 'other'), () => 0],
+    [program('cpu', 'late'), step(NONE, 1)],
+  ];
+  const answers: unknown[] = [];
+  for (const options of [{}, { memoryBytes: 1, history: true }, { memoryBytes: 1 }]) {
+    const cluster = await started(options);
+    for (let from = -6_000; from < 1_200; from += 600)
+      await commit(cluster, rowsOf('db-1', onset, [from, from + 595, 5], courses));
+    await cluster.advance(3_000);
+    const both = [1_195_000, 55_000].map((length) => explain(cluster, `start=${onset}&end=${onset + length}`));
+    answers.push((await Promise.all(both)).map((answer) => (answer.complete ? notable(answer) : 'incomplete')));
+  }
+  const expected = [
+    ['CPU of late', 0, 1],
+    ['system.memory.utilization', 0.25, 0.55],
+    ['system.disk.io', 1e5, 2e7],
+  ];
+  assert.equal(answers, [
+    [expected, expected],
+    [expected, expected],
+    ['incomplete', 'incomplete'],
+  ]);
+});
+
+test.run();
