@@ -258,6 +258,8 @@ test('vedette top and vedette query show the same values, and suggest a name aft
   assert.match((await run('query', 'web-3', '--until', '2026-02-31')).said, '"2026-02-31" is not a valid date');
   assert.not.match((await run('query', 'web-3', '--until', '2024-02-29')).said, 'is not a valid date');
   assert.match((await run('query', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
+  assert.match((await run('why', 'web-3', '--since', since)).said, /web-3 .*in the /);
+  assert.match((await run('why', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
 });
 
 test('answers warn about names that nobody reports', async () => {
