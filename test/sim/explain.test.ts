@@ -156,17 +156,15 @@ test('the best of many shards are merged, and brokers of release 0.1.0 make the 
   const none = await explain(cluster, `${RANGE}&hosts=${lacking[0]}`);
   assert.equal([none.changes, none.complete], [[], false]);
 
-  for (const [query, field] of [
-    ['k=0', 'k'],
-    ['k=1001', 'k'],
-    [`start=${NOW}&end=${NOW}`, 'start'],
-    ['start=-40d', 'start'],
-    ['onset=find&hosts=web-*', 'hosts'],
-    ['host=web-1', 'host'],
-  ] as const) {
-    const { status, body } = await ask(cluster, query);
-    assert.equal([status, (body as Json<'Failure'>).error.field], [400, field]);
-  }
+  for (const [query, message] of [
+    ['k=0', 'k is "0"; it must be a whole number from 1 to 1000'],
+    ['k=1001', 'k is 1001; it must be a whole number from 1 to 1000'],
+    [`start=${NOW}&end=${NOW}`, 'must be before end'],
+    ['start=-40d', 'the range is 40 d long; at most 31 d are allowed'],
+    ['onset=find&hosts=web-*', 'an onset is found for one host, not for web-*'],
+    ['host=web-1', 'did you mean hosts?'],
+  ] as const)
+    assert.match(((await ask(cluster, query)).body as Json<'Failure'>).error.message, message);
 });
 
 test('rows that have left memory give the same answer from files, and without files it says what is missing', async () => {
