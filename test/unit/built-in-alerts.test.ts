@@ -9,6 +9,7 @@ import { builtInAlerts, builtInRules } from '../../src/core/alerts/built-in.ts';
 import { createClusterEvents } from '../../src/core/control/cluster-events.ts';
 import { invalidArgument } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { parseSelector } from '../../src/core/names.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -20,6 +21,8 @@ const { v1 } = vedette;
 const BROKER = 'vedette/b1';
 const B1 = 'b1' as BrokerId;
 const HOUR = 3_600_000;
+const MOUNT = 'system.filesystem.mountpoint';
+const LABELS = { 'system.device': 'sda', 'network.interface.name': 'eth0', 'network.io.direction': 'receive' };
 
 /** For each metric: a single value, or the value during the last hour (twelve steps) and the current one. */
 type Samples = Readonly<Record<string, number | readonly [before: number, now: number]>>;
@@ -28,6 +31,7 @@ const USUAL: Samples = {
   'system.cpu.utilization': 0.4,
   'system.memory.utilization': 0.6,
   'system.filesystem.utilization': [0.8, 0.801],
+  'system.filesystem.usage{system.filesystem.state=free}': 2 ** 30,
   'systemd.unit.failed': 0,
   vedette_peers_lost: 0,
   'vedette_write_duration_seconds{quantile=0.5}': 0.05,
@@ -40,21 +44,22 @@ const USUAL: Samples = {
 };
 
 /** The alerts that fired within twenty minutes. */
-async function firedIn(samples: Samples, hasTooManySeries = false): Promise<string[]> {
+async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13 } = {}): Promise<string[]> {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
   const client = {
-    async aggregate({ metric, groupBy, stepMs }: vedette.v1.IAggregateRequest) {
-      if (hasTooManySeries && groupBy?.includes('series') === true) throw invalidArgument('by', 'too many values');
+    async aggregate({ metric, groupBy, hostIds }: vedette.v1.IAggregateRequest) {
+      const bySeries = groupBy?.includes('series') === true;
+      if (hasTooManySeries && bySeries && hostIds?.length === 0) throw invalidArgument('by', 'too many values');
       const value = { ...USUAL, ...samples }[metric ?? ''];
       if (value === undefined) return v1.AggregateResponse.create({ complete: true });
-      const values = typeof value === 'number' ? [value] : [...Array.from({ length: 12 }, () => value[0]), value[1]];
-      const timestampsMs = values.map((_, at) => clock.now() - HOUR + at * (HOUR / 12));
-      assert.is(typeof value !== 'number', (stepMs ?? 0) > 0, `${metric}`);
-      const group = metric?.startsWith('system') === true ? 'web-1' : BROKER;
-      const series = [{ group: groupBy === undefined ? {} : { host: group }, values, timestampsMs }];
+      const values = typeof value === 'number' ? [value] : [...Array.from({ length: points - 1 }, () => value[0]), value[1]];
+      const timestampsMs = values.map((_, at) => clock.now() - (values.length - 1 - at) * (HOUR / 12));
+      const host = metric?.startsWith('system') === true ? 'web-1' : BROKER;
+      const of = (mount: string) => (bySeries ? { host, metric: metric?.split('{')[0] ?? '', ...LABELS, [MOUNT]: mount, ...Object.fromEntries(parseSelector(metric ?? '').labels) } : { host });
+      const series = [{ group: groupBy === undefined ? {} : of('/data'), values, timestampsMs }];
       // Another disk is fuller, but does not grow.
-      if (metric === 'system.filesystem.utilization' && groupBy?.includes('series') === true)
-        series.push({ group: { host: group }, values: values.map(() => 0.92), timestampsMs });
+      if (metric === 'system.filesystem.utilization' && bySeries)
+        series.push({ group: of('/'), values: values.map(() => 0.92), timestampsMs });
       return v1.AggregateResponse.create({ complete: true, series });
     },
     listHosts: async () =>
@@ -100,12 +105,29 @@ async function firedIn(samples: Samples, hasTooManySeries = false): Promise<stri
     for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
   }
   evaluator.stop();
-  return [...fired];
+  return [...fired].map((text) => text.replace(/ \(.*/, '')).sort();
 }
 
 const TABLE: readonly [samples: Samples, fired: string[]][] = [
   [{}, []],
-  [{ 'system.filesystem.utilization': [0.8, 0.9] }, ['disk-full-soon: A disk of web-1 will be full within a day']],
+  [
+    {
+      'system.filesystem.utilization': [0.8, 0.9],
+      'system.filesystem.inodes.utilization': [0.5, 0.8],
+      'system.disk.weighted_io_time': 12,
+      'system.paging.faults{system.paging.fault.type=major}': 800,
+      'system.network.errors': 3,
+      'system.clock.synchronized': 0,
+    },
+    [
+      'clock-not-synchronized: The clock of web-1 is not synchronized',
+      'disk-full-soon: Disk /data of web-1 will be full within a day, with 1 GiB free now',
+      'disk-saturated: More than 10 requests are waiting for disk sda of web-1',
+      'inodes-full-soon: Disk /data of web-1 will run out of inodes within a day',
+      'major-faults: Programs on web-1 wait for pages from disk: 800/s',
+      'network-errors: Interface eth0 of web-1 has receive errors: 3/s',
+    ],
+  ],
   [{ vedette_acked_rows_total: [1000, 300] }, ['fewer-rows: The cluster receives rows at 30 % of the usual rate']],
   [{ vedette_acked_rows_total: [1000, 4000] }, ['more-rows: The cluster receives rows at 400 % of the usual rate']],
   [{ vedette_queries_total: [100, 400] }, ['more-queries: The cluster answers queries at 400 % of the usual rate']],
@@ -119,8 +141,13 @@ for (const [samples, fired] of TABLE)
     assert.equal(await firedIn(samples), fired),
   );
 
-test('if there are too many series for a trend of each, the fullest disk of each host is watched', async () => {
-  assert.is((await firedIn({ 'system.filesystem.utilization': [0.8, 0.9] }, true)).length, 1);
+test('if there are too many series for a trend of each, a disk that fills up is still named', async () => {
+  const fired = await firedIn({ 'system.filesystem.utilization': [0.8, 0.9] }, { hasTooManySeries: true });
+  assert.match(fired.join(), /^disk-full-soon: Disk \/data of web-1 [^:]*$/);
+});
+
+test('disk-full-soon waits for its hour of data', async () => {
+  assert.equal(await firedIn({ 'system.filesystem.utilization': [0.8, 0.9] }, { points: 11 }), []);
 });
 
 test('every built-in alert fires in a scenario, and in one that the tests run unless it is in the table above', async () => {

@@ -181,7 +181,8 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   const evaluateRule = (rule: Rule): Promise<void> =>
     runner.run(rule.name, clock.now(), async () => {
-      const reading = await readings.read(rule);
+      const alerted = Array.from(byRule.get(rule.name) ?? [], ({ facts }) => hostOrSubject(facts));
+      const reading = await readings.read(rule, new Set(alerted));
       const refused = isLeading() ? await runWork(applyReading(rule, reading), clock) : 0;
       const problem = refused > 0 ? 'some of its alerts are not started, because too many are active' : reading.problem;
       if (problem !== undefined) throw new VedetteError('RESOURCE_EXHAUSTED', problem);

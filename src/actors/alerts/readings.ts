@@ -21,8 +21,8 @@ import { toTimestamp } from '../queries/timestamps.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
-import { isReadBySeries, ruleSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
-import { lastPoint, type SeriesByHost, seriesByHost, withRelated } from './series-values.ts';
+import { isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
+import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -45,8 +45,8 @@ export interface Reading {
 }
 
 export interface Readings {
-  /** Rejects with a VedetteError if nothing can be read now. */
-  read(rule: Rule): Promise<Reading>;
+  /** Rejects with a VedetteError if nothing can be read now. @param alerted the hosts for which the rule has alerts. */
+  read(rule: Rule, alerted?: ReadonlySet<string>): Promise<Reading>;
   /** Fetches the list of hosts. Call it before each round of `read`. */
   refresh(): Promise<void>;
   /** The hosts, as they were at the start of this round. */
@@ -283,16 +283,18 @@ export function createReadings(ports: ReadingsPorts): Readings {
     };
   }
 
-  async function sampleReading(rule: Rule): Promise<Reading> {
+  async function sampleReading(rule: Rule, alerted: ReadonlySet<string>): Promise<Reading> {
     const { windowMs, aheadMs } = rule;
     const now = clock.now();
     const stepMs = aheadMs === 0 ? 0 : Math.ceil(windowMs / TREND_STEPS);
     const range = { startMs: now - windowMs, endMs: now, stepMs };
-    const { series, complete } = await ruleSamples(pool, rule, range);
     const values = new Map<string, number>();
     const withSamples = new Set<string>();
     const valueOf = (entry: vedette.v1.IAggregateSeries): number | null =>
       aheadMs === 0 ? lastPoint(entry) : valueAhead(entry.timestampsMs ?? [], entry.values ?? [], windowMs, aheadMs);
+    const isSuspect = (entry: vedette.v1.IAggregateSeries): boolean =>
+      alerted.has(subjectSeries(rule, entry).subject) || levelOf(rule, valueOf(entry) ?? rule.recover) !== 'normal';
+    const { series, complete } = await screenedSamples(pool, rule, range, isSuspect);
     const add = (entry: vedette.v1.IAggregateSeries) => {
       const [{ subject }, value] = [subjectSeries(rule, entry), valueOf(entry)];
       if (value !== null) values.set(subject, worseOf(rule, value, values.get(subject)));
@@ -317,9 +319,9 @@ export function createReadings(ports: ReadingsPorts): Readings {
         ? []
         : await seriesSamples(pool, rule, failing, range);
     const isNamed = matchHosts(rule.hosts);
+    const byHost = await withRelated({ pool, run }, rule, await run(seriesByHost(detailed, valueOf)), failing, now);
     return {
-      values,
-      series: await withRelated({ pool, run }, rule, await run(seriesByHost(detailed, valueOf)), failing, now),
+      ...withoutExempt(rule, failing, values, byHost),
       isGone: (subject) => !withSamples.has(subject),
       arrivedUntil(subject) {
         if (isDeleted(subject) || !isNamed(subject)) return Number.POSITIVE_INFINITY;
@@ -365,10 +367,10 @@ export function createReadings(ports: ReadingsPorts): Readings {
       hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
       hasAllHosts = answer.complete;
     },
-    async read(rule) {
+    async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
-      return rule.promql === '' ? sampleReading(rule) : queryReading(rule);
+      return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },
   };
 }

@@ -1,7 +1,11 @@
+import { NAMED_BY } from '../../core/alerts/host-rules.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { DERIVED_FROM } from '../../core/host-figures/derived.ts';
+import { withoutDoubles } from '../../core/host-figures/requests.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
@@ -12,12 +16,20 @@ interface Range {
   readonly stepMs: Millis;
 }
 
+type Entry = vedette.v1.IAggregateSeries;
+
+interface Samples {
+  readonly series: readonly Entry[];
+  readonly complete: boolean;
+}
+
 /** `host` comes last, so that a label with this name does not replace it. */
 const BY_SERIES = ['series', 'host'];
 
-function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: string[], signal?: AbortSignal) {
+async function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: string[], signal?: AbortSignal) {
+  const named = groupBy === BY_SERIES && rule.each === 'series' ? NAMED_BY.get(rule.metric) : undefined;
   const request = {
-    metric: rule.metric,
+    metric: named === undefined ? rule.metric : `${rule.metric},${named}`,
     function: rule.fn,
     hostIds: [...rule.hosts],
     labelFilters: { ...rule.labels },
@@ -27,7 +39,22 @@ function aggregate(pool: QueryPool, rule: Rule, range: Range, groupBy: string[],
     consistency: vedette.v1.Consistency.EVENTUAL,
     groupBy,
   };
-  return pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs, signal }));
+  const answer = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs, signal }));
+  const { series, complete } = answer;
+  return { series: groupBy === BY_SERIES ? judgedSeries(rule, series, named) : series, complete };
+}
+
+/** Keeps the series that also count in the value of their host. Whether one is derived makes no difference to its alert. */
+function judgedSeries({ metric, labels }: Rule, all: readonly Entry[], named: string | undefined): Entry[] {
+  const { metrics } = withoutDoubles({ metrics: splitSelectors(metric), labels, by: [] });
+  const counts = matchSeries(metrics);
+  const withNames = new Set(all.flatMap(({ group }) => (named && group?.['metric'] === named ? [group['host']] : [])));
+  return all.flatMap((entry) => {
+    const { [DERIVED_FROM]: source, ...group } = entry.group ?? {};
+    const series = { metric: group['metric'] ?? '', labels: entry.group ?? {}, unit: '', kind: 'gauge' } as const;
+    const isKept = withNames.has(group['host']) ? series.metric === named : counts(series);
+    return isKept ? [source === undefined ? entry : { ...entry, group }] : [];
+  });
 }
 
 /** True if the rule judges each series by itself. A disk may fill up fast while another one is fuller, so each has its own trend. */
@@ -39,7 +66,7 @@ export async function ruleSamples(
   rule: Rule,
   range: Range,
   signal?: AbortSignal,
-): Promise<vedette.v1.AggregateResponse> {
+): Promise<Samples> {
   if (!isReadBySeries(rule)) return aggregate(pool, rule, range, rule.together ? [] : ['host'], signal);
   try {
     return await aggregate(pool, rule, range, BY_SERIES, signal);
@@ -49,6 +76,35 @@ export async function ruleSamples(
       return aggregate(pool, rule, range, ['host'], signal);
     throw error;
   }
+}
+
+/** A function whose value for a host is at least as bad as that of its worst series; null if there is none. */
+function boundOf({ fn, when, aheadMs }: Rule): string | null {
+  if (aheadMs > 0 || ['sum', 'count', 'stddev'].includes(fn)) return null;
+  if (fn === 'rate' || fn === 'increase') return when === 'above' ? fn : null;
+  return when === 'above' ? 'max' : 'min';
+}
+
+/**
+ * Like `ruleSamples`, but reads single series only of the hosts that may need an alert. A fleet has far more series than an answer can hold.
+ * @param isSuspect tests the value of a whole host. @throws VedetteError
+ */
+export async function screenedSamples(
+  pool: QueryPool,
+  rule: Rule,
+  range: Range,
+  isSuspect: (ofHost: Entry) => boolean,
+): Promise<Samples> {
+  if (!isReadBySeries(rule)) return ruleSamples(pool, rule, range);
+  const fn = boundOf(rule);
+  const first = await (fn === null ? ruleSamples(pool, rule, range) : aggregate(pool, { ...rule, fn }, range, ['host']));
+  const isToRead = (entry: Entry) => entry.group?.['metric'] === undefined && isSuspect(entry);
+  const hosts = first.series.flatMap((entry) => (isToRead(entry) ? (entry.group?.['host'] ?? []) : []));
+  const parts: Samples[] = [{ ...first, series: first.series.filter((entry) => !isToRead(entry)) }];
+  const { patternsMax } = limits.queries;
+  for (let from = 0; from < hosts.length; from += patternsMax)
+    parts.push(await ruleSamples(pool, { ...rule, hosts: hosts.slice(from, from + patternsMax) }, range));
+  return { series: parts.flatMap(({ series }) => series), complete: parts.every(({ complete }) => complete) };
 }
 
 /** Reads each series of some of the rule's hosts. They only add details to an alert, so a failure gives none. */

@@ -1,5 +1,6 @@
 // The series behind the values of a rule with `metric`: which disk it is, and how much is free on it.
 import { keyOf, type SeriesValue } from '../../core/alerts/findings.ts';
+import { worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -48,6 +49,26 @@ export async function withRelated(
       };
       result.set(host, (result.get(host) ?? []).map(add));
     }
+  }
+  return result;
+}
+
+/** A series whose related value `unless` is not 0 counts as recovered. So does a host, if that holds for all its failing series. */
+export function withoutExempt(
+  rule: Rule,
+  hosts: readonly string[],
+  values: ReadonlyMap<string, number>,
+  byHost: SeriesByHost,
+): { readonly values: ReadonlyMap<string, number>; readonly series: SeriesByHost } {
+  const isExempt = ({ related }: SeriesValue): boolean => (related?.['unless'] ?? 0) !== 0;
+  const changed = hosts.filter((host) => byHost.get(host)?.some(isExempt));
+  if (changed.length === 0) return { values, series: byHost };
+  const result = { values: new Map(values), series: new Map(byHost) };
+  const recovered = rule.when === 'above' ? Math.min(0, rule.recover) : rule.recover;
+  for (const host of changed) {
+    const kept = (byHost.get(host) ?? []).filter((one) => !isExempt(one));
+    result.series.set(host, kept);
+    result.values.set(host, kept.reduce((worst, { value }) => worseOf(rule, value, worst), recovered));
   }
   return result;
 }

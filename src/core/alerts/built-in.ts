@@ -1,5 +1,6 @@
 // Rules that every cluster has. A rule of the same name replaces one of these, or changes some of its fields.
 import type { Millis } from '../ids.ts';
+import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
 
 /** Metrics about hosts, brokers and the cluster that the brokers compute themselves. No agent reports them. */
@@ -44,45 +45,13 @@ export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
 
 const RULES: Readonly<Record<string, RuleJson>> = {
   'host-offline': {
+    severity: 'critical',
     metric: 'vedette.host.offline',
     threshold: 0.5,
     message: '{host} is offline',
     why: 'Three heartbeats in a row are missing: the host, its agent or its network is down.',
   },
-  'cpu-high': {
-    metric: 'system.cpu.utilization',
-    threshold: 0.9,
-    recover: 0.8,
-    for: '2m',
-    why: 'Above 90 % work begins to wait, and everything on the host becomes slower.',
-  },
-  'memory-high': {
-    metric: 'system.memory.utilization',
-    threshold: 0.95,
-    recover: 0.9,
-    for: '2m',
-    why: 'Little is left for caches, and soon the system ends processes to get memory back.',
-  },
-  'disk-full-soon': {
-    metric: 'system.filesystem.utilization',
-    fn: 'max',
-    window: '1h',
-    ahead: '1d',
-    threshold: 1,
-    recover: 0.95,
-    for: '10m',
-    message: 'A disk of {host} will be full within a day',
-    why: 'If it fills up as in the last hour, programs will fail to write before tomorrow.',
-  },
-  'unit-failed': {
-    metric: 'systemd.unit.failed',
-    fn: 'last',
-    threshold: 0,
-    recover: 0,
-    for: '1m',
-    message: 'systemd units that failed on {host}: {value}',
-    why: 'A service has ended, and is not started again. `systemctl --failed` names it.',
-  },
+  ...HOST_RULES,
   'clock-skew': {
     metric: 'vedette.host.clock_skew',
     threshold: 5,
@@ -141,6 +110,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'Their network, their disks or their processors are too slow for the heartbeats.',
   },
   'shards-without-leader': {
+    severity: 'critical',
     metric: 'vedette.cluster.leaderless_shards',
     threshold: 0,
     recover: 0,
@@ -254,6 +224,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'A host or a broker is at its limit of active series. /prometheus/api/v1/status/tsdb shows what has the most. Send fewer, or raise series.perHostMax or series.perBrokerMax.',
   },
   'broker-disk-full': {
+    severity: 'critical',
     metric: 'vedette_disk_free_bytes',
     hosts: OWN,
     fn: 'min',
@@ -268,6 +239,10 @@ const RULES: Readonly<Record<string, RuleJson>> = {
 export const builtInRules: ReadonlyMap<string, Rule> = new Map(
   Object.entries(RULES).map(([name, json]) => [name, parseRule(name, json)]),
 );
+
+/** The least time between two evaluations. Most rules about the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
+export const restOf = ({ name, forMs }: Rule): Millis =>
+  Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name) ? Math.min(MINUTE / 2, forMs / 4) : 0;
 
 /** Completes a change to a built-in rule, such as `{"off": true}`, with the other fields of this rule. Returns other rules as they are. */
 export function withBuiltIn(name: string, written: unknown): unknown {

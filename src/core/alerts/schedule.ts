@@ -4,6 +4,7 @@
 // over their intervals.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { restOf } from './built-in.ts';
 import type { Rule } from './rule.ts';
 
 export interface Schedule {
@@ -27,7 +28,7 @@ export function createSchedule(): Schedule {
   return {
     take(rule, at) {
       if (rule.off || at < dueOf(rule)) return false;
-      dueAt.set(rule, at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow)) - everyMs / 2);
+      dueAt.set(rule, at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow, restOf(rule))) - everyMs / 2);
       return true;
     },
     takeFromPrometheus(all, at) {

@@ -82,7 +82,9 @@ export function alertText(
       }),
     ),
   };
-  const text = template.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
+  // A label that the series lacks takes its separator with it.
+  const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) => (labelOf(labels, label) ? whole : ''));
+  const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
     return label === undefined ? (values[placeholder] ?? whole) : (labelOf(labels, label) ?? '');
   });

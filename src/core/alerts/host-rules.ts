@@ -1,0 +1,163 @@
+// The built-in rules about the resources and parts of a host. Thresholds follow the mixin of node_exporter where it has the same rule.
+//
+// Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
+import type { RuleJson } from './rule.ts';
+
+const MOUNT = '{labels.system.filesystem.mountpoint}';
+const DEVICE = '{labels.system.device}';
+const INTERFACE = '{labels.network.interface.name}';
+
+/** Nothing can fill a read-only mount, and images are full by design. */
+const unless = 'system.filesystem.readonly';
+const SPACE = {
+  metric: 'system.filesystem.utilization',
+  each: 'series',
+  related: { free: 'system.filesystem.usage{system.filesystem.state=free}', unless },
+};
+const INODES = { metric: 'system.filesystem.inodes.utilization', each: 'series', related: { unless } };
+/** The window holds a sample even if an exporter is scraped once a minute. */
+const FULL = { fn: 'last', window: '2m', threshold: 0.95, recover: 0.93, for: '1m', severity: 'critical' };
+const FULL_SOON = { fn: 'max', window: '1h', ahead: '1d', threshold: 1, recover: 0.95, for: '10m' };
+/** For a series that is 0 while all is well. */
+const IS_SET = { each: 'series', fn: 'last', threshold: 0, recover: 0, for: '1m' };
+
+export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
+  'cpu-high': {
+    metric: 'system.cpu.utilization',
+    threshold: 0.9,
+    recover: 0.8,
+    for: '2m',
+    why: 'Above 90 % work begins to wait, and everything on the host becomes slower.',
+  },
+  'memory-high': {
+    metric: 'system.memory.utilization',
+    threshold: 0.95,
+    recover: 0.9,
+    for: '2m',
+    why: 'Little is left for caches, and soon the system ends processes to get memory back.',
+  },
+  'disk-full': {
+    ...SPACE,
+    ...FULL,
+    message: `Disk ${MOUNT} of {host} is {value} full, with {related.free} free`,
+    why: 'When it is full, programs fail to write, and databases stop. `du -xh --max-depth=2` shows what takes the space.',
+  },
+  'disk-full-soon': {
+    ...SPACE,
+    ...FULL_SOON,
+    message: `Disk ${MOUNT} of {host} will be full within a day, with {related.free} free now`,
+    why: 'If it fills up as in the last hour, programs will fail to write before tomorrow.',
+  },
+  'inodes-full': {
+    ...INODES,
+    ...FULL,
+    message: `Disk ${MOUNT} of {host} uses {value} of its inodes`,
+    why: 'Without inodes no file can be created, however much space is free. `du -x --inodes` shows where the files are.',
+  },
+  'inodes-full-soon': {
+    ...INODES,
+    ...FULL_SOON,
+    message: `Disk ${MOUNT} of {host} will run out of inodes within a day`,
+    why: 'If files are added as in the last hour, programs will fail to create any before tomorrow.',
+  },
+  'disk-saturated': {
+    metric: 'system.disk.weighted_io_time',
+    each: 'series',
+    fn: 'rate',
+    threshold: 10,
+    recover: 5,
+    for: '15m',
+    message: `More than 10 requests are waiting for disk ${DEVICE} of {host}`,
+    why: 'The disk cannot keep up, so everything that reads or writes is slow.',
+  },
+  'raid-degraded': {
+    ...IS_SET,
+    // `degraded` or `failed`.
+    metric: 'hw.status{hw.id=md*,hw.state=*ed}',
+    severity: 'critical',
+    message: 'RAID {labels.hw.id} of {host} is {labels.hw.state}',
+    why: 'The array lacks a disk, so another failure may lose its data. /proc/mdstat shows which one.',
+  },
+  'raid-disk-failed': {
+    ...IS_SET,
+    metric: 'system.raid.disks{system.raid.disk.state=failed}',
+    message: `Disks that have failed in RAID ${DEVICE} of {host}: {value}`,
+    why: 'Replace the disk, even if a spare one has taken over. /proc/mdstat marks it with (F).',
+  },
+  'zfs-pool-degraded': {
+    ...IS_SET,
+    metric: 'hw.status{hw.id=zfs/*,hw.state=*ed}',
+    severity: 'critical',
+    message: 'Pool {labels.hw.id} of {host} is {labels.hw.state}',
+    why: 'The pool lacks a disk, so another failure may lose its data. `zpool status` shows which one.',
+  },
+  'major-faults': {
+    metric: 'system.paging.faults{system.paging.fault.type=major}',
+    each: 'series',
+    fn: 'rate',
+    threshold: 500,
+    recover: 250,
+    for: '15m',
+    message: 'Programs on {host} wait for pages from disk: {value}',
+    why: 'Memory is too small for what is in use, so the kernel keeps dropping pages and reading them again.',
+  },
+  'network-errors': {
+    metric: 'system.network.errors',
+    each: 'series',
+    fn: 'rate',
+    threshold: 1,
+    recover: 0.1,
+    for: '15m',
+    message: `Interface ${INTERFACE} of {host} has {labels.network.io.direction} errors: {value}`,
+    why: 'Packets are damaged or lost, which slows connections down. Check the cable, the port of the switch, and the MTU.',
+  },
+  'bond-degraded': {
+    ...IS_SET,
+    metric: 'system.network.bond.ports{system.network.bond.port.state=down}',
+    message: `Ports of bond ${INTERFACE} on {host} that are down: {value}`,
+    why: 'The bond has lost bandwidth, and may not survive another failure. /proc/net/bonding shows which port.',
+  },
+  'conntrack-full': {
+    metric: 'system.network.conntrack.utilization',
+    threshold: 0.75,
+    recover: 0.65,
+    for: '1m',
+    message: 'The table of connections on {host} is {value} full',
+    why: 'When it is full, the firewall drops new connections. Raise net.netfilter.nf_conntrack_max.',
+  },
+  'file-handles-full': {
+    metric: 'system.file_handle.utilization',
+    threshold: 0.7,
+    recover: 0.6,
+    for: '1m',
+    message: '{host} uses {value} of its file handles',
+    why: 'Without handles no program can open a file or a connection. Find the one that leaks them, or raise fs.file-max.',
+  },
+  'unit-failed': {
+    ...IS_SET,
+    metric: 'systemd.unit.failed',
+    message: 'A systemd unit has failed on {host}: {labels.systemd.unit.name}',
+    why: 'A service has ended, and is not started again. `systemctl --failed` lists such units.',
+  },
+  'clock-not-synchronized': {
+    metric: 'system.clock.synchronized',
+    fn: 'max',
+    when: 'below',
+    threshold: 0.5,
+    recover: 0.5,
+    for: '10m',
+    message: 'The clock of {host} is not synchronized',
+    why: 'It will drift. Start chrony or systemd-timesyncd, and check that it reaches its servers.',
+  },
+  'textfile-failing': {
+    ...IS_SET,
+    metric: 'node_textfile_scrape_error',
+    each: 'host',
+    window: '2m',
+    message: 'A *.prom file on {host} cannot be read',
+    why: 'Its metrics are missing, and so are their alerts. The log of the agent or of node_exporter names the file.',
+  },
+};
+
+/** These count things. Where a host also reports a series for each thing, a rule with `each: series` judges those instead. */
+export const NAMED_BY: ReadonlyMap<string, string> = new Map([['systemd.unit.failed', 'systemd.unit.state']]);
