@@ -249,6 +249,32 @@ test('a windows_exporter has figures, also for samples of the past, and they giv
   assert.is(broker.figures().refusedSamples, 0);
 });
 
+test('built-in alerts name the disk or the unit, whoever reports it, and spare read-only mounts', async () => {
+  const cluster = await started(6, 1, 1);
+  const mount = (path: string, mode: string): Page => [
+    [`system.filesystem.usage{device=/dev/x,mode=${mode},mountpoint=${path},state=used}`, 98 * GIB],
+    [`system.filesystem.usage{device=/dev/x,mode=${mode},mountpoint=${path},state=free}`, 2 * GIB],
+    [`system.filesystem.utilization{device=/dev/x,mode=${mode},mountpoint=${path}}`, 0.98],
+  ];
+  const flag = (metric: string, labels = {}): SeriesDefinition => ({ metric, labels, unit: '', kind: 'gauge' });
+  const units = ['a', 'b'].map((name) => flag('systemd.unit.state', { 'systemd.unit.name': name }));
+  for (let round = 0; round < 4; round++) {
+    await collect(cluster, 'db', [...mount('/data', 'rw'), ...mount('/image', 'ro')]);
+    await collect(cluster, 'kiosk', mount('/', 'ro'));
+    const now = [cluster.clock.now()];
+    const count = flag('systemd.unit.failed');
+    await commit(cluster, hostRows('old', [count], now, [1]), hostRows('new', [count, ...units], now, [2, 1, 1]));
+    await cluster.advance(25_000);
+  }
+  const { alerts } = cluster.broker(door(cluster, 0)).alerts.list();
+  assert.equal(alerts.map(({ state, severity, text }) => `${state} ${severity}: ${text}`).sort(), [
+    'firing critical: Disk /data of db is 98 % full, with 2 GiB free',
+    'firing warning: A systemd unit has failed on new: a',
+    'firing warning: A systemd unit has failed on new: b',
+    'firing warning: A systemd unit has failed on old',
+  ]);
+});
+
 test('an agent of release 0.1.0 has totals from its devices, until it reports them itself', async () => {
   const cluster = await started(4, 1, 1);
   const counter = (metric: string, labels = {}): SeriesDefinition => ({

@@ -45,6 +45,7 @@ async function hostWithDisks() {
   await start();
   const alerts = () => cluster.broker(id).alerts;
   await answerOf(cluster, 'the receiver is stored', alerts().putReceiver('ops', { url: 'https://example.com/' }));
+  await answerOf(cluster, 'the built-in rule is off', alerts().putRule('inodes-full', { off: true }, undefined));
   const used = { '/boot': 0.5, '/data': 0.5, '/var': 0.5 };
   const values = () =>
     Float64Array.from(DISKS.flatMap((disk) => [used[disk], Math.round((1 - used[disk]) * 100) << 20]));

@@ -52,10 +52,20 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       if (hasTooManySeries && bySeries && hostIds?.length === 0) throw invalidArgument('by', 'too many values');
       const value = { ...USUAL, ...samples }[metric ?? ''];
       if (value === undefined) return v1.AggregateResponse.create({ complete: true });
-      const values = typeof value === 'number' ? [value] : [...Array.from({ length: points - 1 }, () => value[0]), value[1]];
+      const values =
+        typeof value === 'number' ? [value] : [...Array.from({ length: points - 1 }, () => value[0]), value[1]];
       const timestampsMs = values.map((_, at) => clock.now() - (values.length - 1 - at) * (HOUR / 12));
       const host = metric?.startsWith('system') === true ? 'web-1' : BROKER;
-      const of = (mount: string) => (bySeries ? { host, metric: metric?.split('{')[0] ?? '', ...LABELS, [MOUNT]: mount, ...Object.fromEntries(parseSelector(metric ?? '').labels) } : { host });
+      const of = (mount: string) =>
+        bySeries
+          ? {
+              host,
+              metric: metric?.split('{')[0] ?? '',
+              ...LABELS,
+              [MOUNT]: mount,
+              ...Object.fromEntries(parseSelector(metric ?? '').labels),
+            }
+          : { host };
       const series = [{ group: groupBy === undefined ? {} : of('/data'), values, timestampsMs }];
       // Another disk is fuller, but does not grow.
       if (metric === 'system.filesystem.utilization' && bySeries)
@@ -122,7 +132,7 @@ const TABLE: readonly [samples: Samples, fired: string[]][] = [
     [
       'clock-not-synchronized: The clock of web-1 is not synchronized',
       'disk-full-soon: Disk /data of web-1 will be full within a day, with 1 GiB free now',
-      'disk-saturated: More than 10 requests are waiting for disk sda of web-1',
+      'disk-saturated: Requests are piling up at disk sda of web-1',
       'inodes-full-soon: Disk /data of web-1 will run out of inodes within a day',
       'major-faults: Programs on web-1 wait for pages from disk: 800/s',
       'network-errors: Interface eth0 of web-1 has receive errors: 3/s',

@@ -6,7 +6,7 @@ import { buckets } from '../../web/src/store/buckets.ts';
 import { timeMarks } from '../../web/src/charts/time-axis.ts';
 import { matchesSearch, sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
 import { leaderless } from '../../web/src/pages/host/leaderless.ts';
-import type { Figures } from '../../web/src/pages/hosts/figures.ts';
+import { figuresOf, sortValue } from '../../web/src/pages/hosts/figures.ts';
 import { nextPlaces } from '../../web/src/pages/top/places.ts';
 import { ruleName } from '../../web/src/parts/rule-name.ts';
 import type { Host } from '../../web/src/store/host.ts';
@@ -151,14 +151,33 @@ test('a search matches parts of names and labels, or key=value; all words must m
 
 test('host names are sorted with their numbers in natural order, and hosts without the figure come last', () => {
   const hosts = ['web-10', 'web-2', 'db-1'].map((name) => hostNamed(name));
-  const none: Figures = { cpu: null, memory: null, disk: null, in: null, out: null, load: null };
-  const figures = ({ hostId }: Host) => (hostId === 'db-1' ? none : { ...none, cpu: hostId === 'web-10' ? 0.9 : 0.1 });
+  const figures = ({ hostId }: Host) => (hostId === 'db-1' ? null : hostId === 'web-10' ? 0.9 : 0.1);
   const names = (key: 'name' | 'cpu', isReversed = false) =>
     sortHosts(hosts, key, figures, isReversed).map(({ hostId }) => hostId);
   assert.equal(names('name'), ['db-1', 'web-2', 'web-10']);
   assert.equal(names('cpu'), ['web-10', 'web-2', 'db-1']);
   assert.equal(names('name', true), ['web-10', 'web-2', 'db-1']);
   assert.equal(names('cpu', true), ['web-2', 'web-10', 'db-1']);
+});
+
+test("a host's figures come from derived series and totals, or from the devices of an old agent", () => {
+  const host = createHostRows(600);
+  const add = (
+    seconds: readonly number[],
+    metric: string,
+    labels: Record<string, string>,
+    value: (at: number) => number,
+  ) => host.add({ ...rows(seconds, [], value), series: [{ metric, labels, unit: '', isCounter: false }] });
+  const receive = { 'network.io.direction': 'receive' };
+  add([1, 2], 'system.cpu.utilization', { 'vedette.derived_from': 'collector' }, (at) => at / 4);
+  add([1, 2], 'system.cpu.utilization', { state: 'idle' }, () => 1);
+  add([1, 2], 'system.filesystem.utilization', { mountpoint: '/snap' }, () => 1);
+  for (const name of ['eno1', 'eno2'])
+    add([1, 2, 3, 4], 'system.network.io', { ...receive, 'network.interface.name': name }, (at) => 500 * at);
+  assert.equal(figuresOf(host), { cpu: 0.5, memory: null, disk: null, in: 1000, out: null, load: null });
+  assert.is(sortValue(host, 'cpu'), 0.375);
+  add([3, 4], 'system.network.host.io', receive, (at) => 700 * at);
+  assert.is(figuresOf(host).in, 700);
 });
 
 test('rules about different hosts have different names, however long the name of the metric is', () => {

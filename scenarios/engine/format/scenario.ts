@@ -141,8 +141,11 @@ function checkKind(step: Step, brokers: number, path: readonly (string | number)
     refuse('target', 'must be the agent whose host is cloned, such as agent:host-1');
   if (step.fault === 'load' && step.kind === 'queries' && targets.some(isClient))
     refuse('target', 'must be the brokers that are asked');
-  if (step.fault === 'metric' && step.metric.startsWith('system.') && !(step.metric in hostMetrics))
-    refuse('metric', `is not a metric of hosts${didYouMean(step.metric, Object.keys(hostMetrics), '')}`);
+  const [, metric] =
+    step.fault === 'metric' ? (/^([^{}]+)(?:\{[^=,]+=[^,]*(?:,[^=,]+=[^,]*)*\})?$/.exec(step.metric) ?? []) : [];
+  if (step.fault === 'metric' && metric === undefined) refuse('metric', 'must be a name, or name{label=value,…}');
+  if (metric?.startsWith('system.') && !(metric in hostMetrics))
+    refuse('metric', `is not a metric of hosts${didYouMean(metric, Object.keys(hostMetrics), '')}`);
   const isNew = (target: Target) => target.type === 'broker' && numberOf(target.id) > brokers;
   if (step.fault === 'membership' && step.kind === 'add' && !targets.every(isNew))
     refuse('target', `must be a new broker, such as broker-${brokers + 1}`);

@@ -11,6 +11,7 @@ import type { SeriesDefinition, SeriesKind } from '../../../src/core/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
 import { hostMetrics } from '../../../src/core/host-metrics.ts';
 import { limits } from '../../../src/core/limits.ts';
+import { parseSelector, sortedLabels } from '../../../src/core/names.ts';
 import { type ClockView, createClockView } from '../../../src/streams/clock-view.ts';
 import { createInspector } from '../../../src/streams/inspector.ts';
 import type { Random } from '../../../src/streams/random.ts';
@@ -68,12 +69,13 @@ interface InjectedLoad {
   touched: number;
 }
 
-const definitionOf = (metric: string): SeriesDefinition => {
+const definitionOf = (selector: string): SeriesDefinition => {
+  const { name: metric, labels } = parseSelector(selector);
   const { unit, kind } = (hostMetrics as Readonly<Record<string, { unit: string; kind: SeriesKind }>>)[metric] ?? {
     unit: '1',
     kind: 'gauge',
   };
-  return { metric, labels: {}, unit, kind };
+  return { metric, labels: sortedLabels(Object.fromEntries(labels)), unit, kind };
 };
 
 const untidySeries = (labels: Labels): Record<Reading['name'], SeriesDefinition> => ({

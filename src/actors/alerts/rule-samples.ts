@@ -61,12 +61,7 @@ function judgedSeries({ metric, labels }: Rule, all: readonly Entry[], named: st
 export const isReadBySeries = (rule: Rule): boolean => !rule.together && (rule.each === 'series' || rule.aheadMs > 0);
 
 /** Reads the samples that a rule compares with its threshold: by series, by host, or for all hosts together. @throws VedetteError */
-export async function ruleSamples(
-  pool: QueryPool,
-  rule: Rule,
-  range: Range,
-  signal?: AbortSignal,
-): Promise<Samples> {
+export async function ruleSamples(pool: QueryPool, rule: Rule, range: Range, signal?: AbortSignal): Promise<Samples> {
   if (!isReadBySeries(rule)) return aggregate(pool, rule, range, rule.together ? [] : ['host'], signal);
   try {
     return await aggregate(pool, rule, range, BY_SERIES, signal);
@@ -97,7 +92,9 @@ export async function screenedSamples(
 ): Promise<Samples> {
   if (!isReadBySeries(rule)) return ruleSamples(pool, rule, range);
   const fn = boundOf(rule);
-  const first = await (fn === null ? ruleSamples(pool, rule, range) : aggregate(pool, { ...rule, fn }, range, ['host']));
+  const first = await (fn === null
+    ? ruleSamples(pool, rule, range)
+    : aggregate(pool, { ...rule, fn }, range, ['host']));
   const isToRead = (entry: Entry) => entry.group?.['metric'] === undefined && isSuspect(entry);
   const hosts = first.series.flatMap((entry) => (isToRead(entry) ? (entry.group?.['host'] ?? []) : []));
   const parts: Samples[] = [{ ...first, series: first.series.filter((entry) => !isToRead(entry)) }];

@@ -68,7 +68,10 @@ export function withoutExempt(
   for (const host of changed) {
     const kept = (byHost.get(host) ?? []).filter((one) => !isExempt(one));
     result.series.set(host, kept);
-    result.values.set(host, kept.reduce((worst, { value }) => worseOf(rule, value, worst), recovered));
+    result.values.set(
+      host,
+      kept.reduce((worst, { value }) => worseOf(rule, value, worst), recovered),
+    );
   }
   return result;
 }

@@ -67,7 +67,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 10,
     recover: 5,
     for: '15m',
-    message: `More than 10 requests are waiting for disk ${DEVICE} of {host}`,
+    message: `Requests are piling up at disk ${DEVICE} of {host}`,
     why: 'The disk cannot keep up, so everything that reads or writes is slow.',
   },
   'raid-degraded': {
@@ -75,7 +75,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     // `degraded` or `failed`.
     metric: 'hw.status{hw.id=md*,hw.state=*ed}',
     severity: 'critical',
-    message: 'RAID {labels.hw.id} of {host} is {labels.hw.state}',
+    message: 'RAID {labels.hw.id} of {host} is not healthy: {labels.hw.state}',
     why: 'The array lacks a disk, so another failure may lose its data. /proc/mdstat shows which one.',
   },
   'raid-disk-failed': {
@@ -88,7 +88,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     ...IS_SET,
     metric: 'hw.status{hw.id=zfs/*,hw.state=*ed}',
     severity: 'critical',
-    message: 'Pool {labels.hw.id} of {host} is {labels.hw.state}',
+    message: 'Pool {labels.hw.id} of {host} is not healthy: {labels.hw.state}',
     why: 'The pool lacks a disk, so another failure may lose its data. `zpool status` shows which one.',
   },
   'major-faults': {

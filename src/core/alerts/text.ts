@@ -83,7 +83,9 @@ export function alertText(
     ),
   };
   // A label that the series lacks takes its separator with it.
-  const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) => (labelOf(labels, label) ? whole : ''));
+  const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
+    labelOf(labels, label) ? whole : '',
+  );
   const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
     return label === undefined ? (values[placeholder] ?? whole) : (labelOf(labels, label) ?? '');

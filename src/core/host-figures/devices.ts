@@ -39,5 +39,5 @@ export const holdsData = (mountpoint: string, type: string): boolean =>
   (type !== 'overlay' || mountpoint === '/');
 
 /** The devices that count for an agent of release 0.1.0, which reports no totals. Selectors can only have globs. */
-export const OLD_INTERFACES: readonly string[] = ['e*', 'wl*', 'ww*', 'ib*'];
+export const OLD_INTERFACES: readonly string[] = ['e*', 'wl*', 'ww*', 'ib*', 'p?p*', 'venet*'];
 export const OLD_DISKS: readonly string[] = ['sd*', 'vd*', 'xvd*', 'hd*', 'nvme*', 'mmcblk*', 'rbd*', 'dasd*'];

@@ -25,7 +25,9 @@ const COPIED: readonly string[] = [
 const OTHER_SOURCES: readonly (Source | '')[] = ['', 'node_exporter', 'windows_exporter'];
 
 /** A request that names a label of the Collector gets what the Collector has sent. */
-export function withoutDoubles<Request extends Pick<ReduceRequest, 'metrics' | 'labels' | 'by'>>(request: Request): Request {
+export function withoutDoubles<Request extends Pick<ReduceRequest, 'metrics' | 'labels' | 'by'>>(
+  request: Request,
+): Request {
   if (request.by.includes('series')) return request;
   const metrics = request.metrics.flatMap((selector) => {
     const { name, labels } = parseSelector(selector);

@@ -171,7 +171,7 @@ function Legend(props: {
             onClick={() => props.toggle(name)}
           >
             <i style={{ background: `var(${props.lines[index()]?.colour})` }} />
-            {name}
+            <span>{name}</span>
             <b data-wide={isWide()}>{props.scale.format(props.lines[index()]?.points[at()])}</b>
           </button>
         )}

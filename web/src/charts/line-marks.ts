@@ -104,6 +104,7 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
     context.setLineDash([5 * uPlot.pxRatio, 4 * uPlot.pxRatio]);
     context.stroke(new Path2D(`M${left} ${y}H${left + inner}`));
     context.setLineDash([]);
+    if (text === '') continue;
     context.font = `${11 * uPlot.pxRatio}px system-ui, sans-serif`;
     context.textAlign = 'left';
     context.textBaseline = 'middle';
@@ -113,10 +114,15 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
       y - top > 1.5 * labelHeight ? y - labelHeight / 2 - 2 * uPlot.pxRatio : y + labelHeight / 2 + 2 * uPlot.pxRatio;
     context.fillStyle = colour('--surface');
     context.globalAlpha = 0.85;
-    context.fillRect(left + pad, middle - labelHeight / 2, context.measureText(text).width + 2 * pad, labelHeight);
+    context.fillRect(
+      left + pad,
+      middle - labelHeight / 2,
+      Math.min(context.measureText(text).width + 2 * pad, inner - pad),
+      labelHeight,
+    );
     context.globalAlpha = 1;
     context.fillStyle = colour('--bad');
-    context.fillText(text, left + 2 * pad, middle);
+    context.fillText(text, left + 2 * pad, middle, inner - 3 * pad);
   }
 }
 

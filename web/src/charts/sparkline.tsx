@@ -9,7 +9,11 @@ export interface SparkData {
   readonly values: readonly (number | null)[];
   /** The time at the right edge, in seconds since 1970. */
   readonly end: number;
+  /** A dashed line between two points of time and value. `reaches` is true if it ends at the threshold. */
+  readonly forecast?: { readonly from: Point; readonly to: Point; readonly reaches: boolean } | undefined;
 }
+
+type Point = readonly [time: number, value: number];
 
 export function Sparkline(props: {
   /** Reactive: the chart is drawn again when the data changes. */
@@ -29,7 +33,7 @@ export function Sparkline(props: {
   const [width, setWidth] = createSignal(0);
 
   function draw(): void {
-    const { times, values, end } = props.data();
+    const { times, values, end, forecast } = props.data();
     const drawing = startDrawing(canvas);
     if (drawing === null) return;
     const { context, width: canvasWidth, height } = drawing;
@@ -38,7 +42,7 @@ export function Sparkline(props: {
       props.top ?? Math.max(1e-9, ...values.map((value) => (value === null || Number.isNaN(value) ? 0 : value))) * 1.1;
     const x = (time: number) => ((time - from) / props.seconds) * canvasWidth;
     const y = (value: number) => height - 1 - Math.min(1, value / top) * (height - 3);
-    const gaps = gapsIn(times, end);
+    const gaps = gapsIn(times, forecast?.from[0] ?? end);
     for (const [start, stop] of gaps) {
       const left = Math.max(0, x(start));
       hatch(context, { x: left, y: 0, width: x(stop) - left, height });
@@ -59,6 +63,12 @@ export function Sparkline(props: {
       if (breaks.has(time)) finish();
     });
     finish();
+    if (forecast !== undefined) {
+      const [from, to] = [forecast.from, forecast.to].map(([time, value]) => `${x(time)} ${y(value)}`);
+      context.setLineDash([2, 3]);
+      context.stroke(new Path2D(`M${from}L${to}`));
+      context.setLineDash([]);
+    }
     if (props.threshold === undefined) return;
     context.strokeStyle = colour('--bad-dot');
     context.lineWidth = 1;

@@ -34,7 +34,9 @@ export const timeScale: ValueScale = {
 
 /** Formats a label, such as 50 %, 2.5 or 12 GiB/s, with as few digits as possible. */
 export const markText = (scale: ValueScale, value: number): string =>
-  value === 0 ? '0' : scale.format(value).replace(/\.0+(?=\D|$)|(\.\d*?[1-9])0+(?=\D|$)/, '$1');
+  value === 0 && scale.format(0) !== 'no'
+    ? '0'
+    : scale.format(value).replace(/\.0+(?=\D|$)|(\.\d*?[1-9])0+(?=\D|$)/, '$1');
 
 /** The axis grows immediately, but shrinks only when a round top of less than half of it is enough. */
 export function nextTop(scale: ValueScale, before: number, highest: number): number {

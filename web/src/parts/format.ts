@@ -53,6 +53,14 @@ export function duration(ms: number): string {
   return `${Math.floor(hours / 24)} d`;
 }
 
+/** The two largest units: 1 h 9 min, 12 d 3 h. */
+export function longDuration(ms: number): string {
+  const minutes = Math.floor(ms / 60_000);
+  if (minutes < 60) return duration(ms);
+  const hours = Math.floor(minutes / 60);
+  return hours < 24 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
+}
+
 /** Formats a duration from a rule: `2m` → `2 min`. */
 export const spanText = (span: string): string =>
   span

@@ -3,7 +3,7 @@
 import { createEffect, createMemo, createSignal, For, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { reloadAlerts, type Rule } from '../store/alerts.ts';
-import { mainMetrics, type Metric, metricOf, selectorOf } from '../store/metrics.ts';
+import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
 import { type Json, ApiError, messageOf, request } from './api.ts';
 import { count, spanText } from './format.ts';
 import { ruleName } from './rule-name.ts';
@@ -35,14 +35,13 @@ const NAMED_HOSTS = 5;
 
 /** Facts, such as `vedette.host.offline`, are values that the brokers know themselves. They keep no history of them. */
 const isFact = (selector: string) => selector.startsWith('vedette.');
-const isShare = ({ selectors }: Metric) => selectors.every((selector) => selector.includes('.utilization'));
+const isShare = ({ selector }: Metric) => selector.includes('.utilization');
 
 export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   let dialog!: HTMLDialogElement;
   // A copy, because the page keeps reloading the rule.
   const before = props.start.rule && { ...props.start.rule };
-  const mainMetric =
-    before === undefined ? undefined : mainMetrics.find((metric) => selectorOf(metric) === before.metric);
+  const mainMetric = before === undefined ? undefined : mainMetrics.find((metric) => metric.selector === before.metric);
   /** Null if the rule watches a metric. */
   const [promql, setPromql] = createSignal(before?.promql ?? null);
   const metricBefore = before?.promql === undefined ? before?.metric : undefined;
@@ -89,7 +88,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const watched = () =>
     promql() === null
       ? {
-          metric: selectorOf(metric()),
+          metric: metric().selector,
           fn: metric().fn,
           hosts: hosts(),
           promql: undefined,
@@ -135,7 +134,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
 
   const testSummary = () => {
     const answer = tested();
-    if (promql() === null && isFact(selectorOf(metric()))) return 'The brokers keep no history of this to try it with.';
+    if (promql() === null && isFact(metric().selector)) return 'The brokers keep no history of this to try it with.';
     if (answer === null || inputError() !== null) return '';
     if (answer.hosts === 0)
       return promql() === null

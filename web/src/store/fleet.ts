@@ -4,6 +4,7 @@ import { type Accessor, batch, createSignal, onCleanup, type Setter } from 'soli
 import { createStore, reconcile } from 'solid-js/store';
 import { isTransient, messageOf, request } from '../parts/api.ts';
 import { serverNow, subscribe } from '../stream/connection.ts';
+import { devicesOf, totalOf } from './agent-series.ts';
 import type { Host } from './host.ts';
 import { createHostRows, type HostRows } from './host-rows.ts';
 
@@ -34,7 +35,8 @@ const METRICS = [
   'system.cpu.utilization',
   'system.memory.utilization',
   'system.filesystem.utilization',
-  'system.network.io',
+  totalOf('network'),
+  ...devicesOf('network'),
   'system.cpu.load_average.1m',
 ];
 

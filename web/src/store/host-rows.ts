@@ -1,5 +1,6 @@
 // The rows of one host in the browser: a column of timestamps, and a column of values for each series, oldest first. Old rows are dropped.
 import type { Rows, Series } from '../stream/rows.ts';
+import { DERIVED_FROM } from './agent-series.ts';
 
 export interface Column {
   readonly series: Series;
@@ -27,8 +28,11 @@ interface GrowingColumn extends Column {
 /** Rows are dropped in large steps, because every drop moves all columns. */
 const DROP_AT_LEAST = 60;
 
+/** A derived series has the key of the agent's series that it stands for. */
 function seriesKey({ metric, labels }: Series): string {
-  const pairs = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
+  const pairs = Object.entries(labels)
+    .filter(([key]) => key !== DERIVED_FROM)
+    .sort(([a], [b]) => (a < b ? -1 : 1));
   return pairs.length === 0
     ? metric
     : `${metric}{${pairs.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(',')}}`;

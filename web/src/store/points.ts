@@ -1,4 +1,5 @@
 // Converts samples to the points of a chart.
+import { isForeign, type Traffic } from './agent-series.ts';
 import type { Column, Table } from './host-rows.ts';
 
 /** One for each timestamp. Null: nothing is drawn. */
@@ -70,23 +71,28 @@ export function withinSteps(
   return chosen;
 }
 
-/** The columns of one metric. */
+/** The columns of one metric, without those that the Collector sends under its name. */
 export function columnsOf(table: Table, metric: string, matches: (labels: Labels) => boolean = () => true): Column[] {
-  return [...table.columns.values()].filter(({ series }) => series.metric === metric && matches(series.labels));
+  return [...table.columns.values()].filter(
+    ({ series }) => series.metric === metric && !isForeign(series) && matches(series.labels),
+  );
 }
 
 /** The last value that is neither null nor NaN. */
 export const newest = (points: readonly (number | null)[]): number | null =>
   points.findLast((value) => value !== null && !Number.isNaN(value)) ?? null;
 
-/** The newest rate of a counter, without computing earlier ones. */
-export function newestRate({ times }: Table, { values }: Column): number | null {
-  const last = values.findLastIndex((value) => !Number.isNaN(value));
-  const before = values.findLastIndex((value, at) => at < last && !Number.isNaN(value));
-  return rateBetween(times, values, before, last);
+/**
+ * The bytes a second of a whole host. Where it has no total, its devices are added up.
+ * @param table must not have other devices than those of `devicesOf`.
+ */
+export function trafficOf(table: Table, kind: Traffic, direction: string): Points {
+  const ratesOf = (metric: string) =>
+    sum(
+      columnsOf(table, metric, (labels) => labels[`${kind}.io.direction`] === direction).map(({ values }) =>
+        rate(table.times, values),
+      ),
+    );
+  const [total, devices] = [ratesOf(`system.${kind}.host.io`), ratesOf(`system.${kind}.io`)];
+  return table.times.map((_, at) => total[at] ?? devices[at] ?? null);
 }
-
-/** The names of virtual interfaces, which would count the same traffic again. */
-const VIRTUAL = /^(lo|veth|docker|br-|virbr|cni|flannel|cali|vnet|tap|tun|wg|tailscale)/;
-
-export const isPhysical = (labels: Labels) => !VIRTUAL.test(labels['network.interface.name'] ?? '');

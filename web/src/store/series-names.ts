@@ -3,7 +3,7 @@ import { type Accessor, createEffect, createSignal, onCleanup } from 'solid-js';
 import { request } from '../parts/api.ts';
 import { subscribe } from '../stream/connection.ts';
 import type { Series } from '../stream/rows.ts';
-import type { Metric } from './metrics.ts';
+import { type Metric, rowSelectors } from './metrics.ts';
 
 export interface SeriesName {
   /** `name`, or `name{label=value}` with a label that is a state, a mode or a direction. */
@@ -31,7 +31,7 @@ export function useSeries(metric: Accessor<Metric>): Accessor<Series | undefined
   createEffect(() => {
     setSeries(undefined);
     const unsubscribe = subscribe(
-      { hosts: ['*'], metrics: metric().selectors, delivery: 'latest', backfillMs: BACKFILL_MS },
+      { hosts: ['*'], metrics: rowSelectors(metric()), delivery: 'latest', backfillMs: BACKFILL_MS },
       {
         data({ rows }) {
           const found = rows.flatMap((part) => part.series)[0];

@@ -1,12 +1,13 @@
 // The card of an active alert: the problem, its start, who knows of it, and the values that led to it.
-import { createResource, createSignal, For, onCleanup, Show } from 'solid-js';
-import { Sparkline } from '../../charts/sparkline.tsx';
+import { createMemo, createResource, createSignal, For, onCleanup, Show } from 'solid-js';
+import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
 import { hostPath } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
+import { forecastOf, secondsOf } from './forecast.ts';
 import { Severity } from './severity.tsx';
 import { untilText } from './silence-text.ts';
 
@@ -184,11 +185,16 @@ async function queryPoints(query: string, { hostId, labels }: Alert) {
   return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
 }
 
-/** The last 15 minutes of the rule's value. */
+/** The last 15 minutes of the rule's value. If the rule looks ahead, its window and the forecast. */
 function RecentValues(props: { alert: Alert; isVisible: boolean }) {
   const [turn, setTurn] = createSignal(0);
   const timer = setInterval(() => setTurn((before) => before + 1), STEP_MS);
   onCleanup(() => clearInterval(timer));
+  const [span, ahead] = [
+    () => secondsOf(props.alert.ruleNow?.window ?? ''),
+    () => secondsOf(props.alert.ruleNow?.ahead ?? ''),
+  ];
+  const threshold = () => props.alert.ruleNow?.threshold;
   const [points] = createResource(
     () => props.isVisible && [turn()],
     async () => {
@@ -201,22 +207,38 @@ function RecentValues(props: { alert: Alert; isVisible: boolean }) {
         name === 'instance' ? [] : `${name}="${value}"`,
       );
       const selector = pairs.length === 0 ? metric : `${metric.split('{')[0]}{${pairs.join()}}`;
-      const query = { metric: selector, fn, hosts, step: '10s', start: '-15m' };
+      const range =
+        ahead() === 0
+          ? { step: '10s', start: '-15m' }
+          : { step: `${Math.ceil(span() / 12)}s`, start: `-${Math.ceil(3 * span())}s` };
+      const query = { metric: selector, fn, hosts, ...range };
       const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
       const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
       return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
     },
   );
-  const data = () => points.latest ?? { times: [], values: [], end: 0 };
+  const data = createMemo((): SparkData => {
+    const past = points.latest ?? { times: [], values: [], end: 0 };
+    const forecast =
+      ahead() === 0 ? undefined : forecastOf(past, { window: span(), ahead: ahead(), threshold: threshold() ?? 0 });
+    return forecast === undefined ? past : { ...past, forecast, end: forecast.to[0] };
+  });
   const isShare = () => props.alert.ruleNow?.metric.includes('.utilization') === true;
-  const threshold = () => props.alert.ruleNow?.threshold;
   return (
-    <Sparkline
-      data={data}
-      seconds={SECONDS}
-      {...(isShare() ? { top: 1 } : {})}
-      {...(threshold() === undefined ? {} : { threshold: threshold() as number })}
-      label={`${props.alert.text}: last 15 minutes`}
-    />
+    <div>
+      <Sparkline
+        data={data}
+        seconds={data().forecast === undefined ? SECONDS : data().end - (data().times[0] ?? 0)}
+        {...(isShare() ? { top: 1 } : {})}
+        {...(threshold() === undefined ? {} : { threshold: threshold() as number })}
+        label={`${props.alert.text}: ${data().forecast === undefined ? 'last 15 minutes' : 'trend and forecast'}`}
+      />
+      <Show when={data().forecast?.reaches}>
+        <p class="muted small">
+          At this rate, {isShare() && threshold() === 1 ? 'full' : 'at the threshold'} around{' '}
+          {whenText(data().end * 1000)}
+        </p>
+      </Show>
+    </div>
   );
 }

@@ -2,7 +2,7 @@
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { bytes, spanText } from '../../parts/format.ts';
 import type { Rule } from '../../store/alerts.ts';
-import { mainMetrics, selectorOf } from '../../store/metrics.ts';
+import { mainMetrics } from '../../store/metrics.ts';
 
 /** The values that the brokers compute themselves. Those in the first list are 1 while something is so. */
 const STATES: Readonly<Record<string, string>> = {
@@ -23,7 +23,7 @@ const AMOUNTS: Readonly<Record<string, string>> = {
 
 function valueText({ promql, metric, fn, window }: Rule): string {
   if (promql !== undefined) return promql;
-  const main = mainMetrics.find((each) => selectorOf(each) === metric && each.fn === fn && window === '1m');
+  const main = mainMetrics.find((each) => each.selector === metric && each.fn === fn && window === '1m');
   return AMOUNTS[metric] ?? main?.label ?? `${fn} of ${metric} over ${spanText(window)}`;
 }
 

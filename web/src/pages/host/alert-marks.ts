@@ -2,14 +2,15 @@
 import type { AlertMark } from '../../charts/line-marks.ts';
 import { activeAlerts, type Alert, pastAlerts, type Rule } from '../../store/alerts.ts';
 import type { Table } from '../../store/host-rows.ts';
-import { metricOf, selectorOf } from '../../store/metrics.ts';
+import { metricOf } from '../../store/metrics.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { HostChart } from './host-charts.ts';
 
 export function marksOf({ watch, onAxis }: HostChart, hostId: string, table: Table): AlertMark[] {
   if (watch === undefined) return [];
-  const charted = metricOf(watch);
-  const selectors = [...charted.selectors, selectorOf(charted)];
+  const { selector } = metricOf(watch);
+  // A rule may watch the devices instead of their total.
+  const selectors = [selector, selector.replace('.host.io', '.io')];
   return marksOfRules(hostId, ({ metric }) => selectors.includes(metric)).map((mark) => ({
     ...mark,
     threshold: onAxis?.(mark.threshold, table) ?? mark.threshold,
@@ -22,8 +23,11 @@ export const marksOfMetric = (name: string, isCounter: boolean, hostId: string):
 
 function marksOfRules(hostId: string, isCharted: (rule: Rule) => boolean): AlertMark[] {
   const isShown = ({ hostId: alertHost, firedMs, ruleNow }: Alert) =>
-    alertHost === hostId && firedMs > 0 && ruleNow !== null && !ruleNow.ahead && isCharted(ruleNow);
-  return [...activeAlerts(), ...pastAlerts()].filter(isShown).map(({ ruleNow, state, firedMs, sinceMs, text }) => {
+    alertHost === hostId && firedMs > 0 && ruleNow !== null && isCharted(ruleNow);
+  const shown = [...activeAlerts(), ...pastAlerts()].filter(isShown);
+  return shown.map(({ ruleNow, state, firedMs, sinceMs, text: own }, at) => {
+    // The texts of alerts with one threshold would cover each other.
+    const text = shown.findIndex((other) => other.ruleNow?.threshold === ruleNow?.threshold) === at ? own : '';
     const endMs = state === 'ended' ? sinceMs : serverNow();
     return { threshold: ruleNow?.threshold ?? 0, text, fired: [firedMs / 1000, endMs / 1000] };
   });

@@ -9,8 +9,9 @@ import {
   temperatureScale,
   type ValueScale,
 } from '../../charts/value-scale.ts';
+import { TRAFFIC, type Traffic } from '../../store/agent-series.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
-import { columnsOf, gauge, isPhysical, newest, type Points, rate, sum, withinSteps } from '../../store/points.ts';
+import { columnsOf, gauge, newest, type Points, rate, sum, trafficOf, withinSteps } from '../../store/points.ts';
 import type { Extremes } from './past.ts';
 
 export interface HostChart {
@@ -70,22 +71,8 @@ function memory(table: Table): Line[] {
 }
 
 /** A line for each direction. A `mirrored` chart draws the first above zero, and the second below. */
-function mirroredRates(
-  table: Table,
-  metric: string,
-  label: string,
-  directions: readonly (readonly [string, string])[],
-): Line[] {
-  return coloured(
-    directions.map(([direction, name]) => [
-      name,
-      rates(
-        table,
-        columnsOf(table, metric, (labels) => labels[label] === direction && isPhysical(labels)),
-      ),
-    ]),
-  );
-}
+const traffic = (table: Table, kind: Traffic, names: Readonly<Record<string, string>>): Line[] =>
+  coloured(Object.entries(names).map(([direction, name]) => [name, trafficOf(table, kind, direction)]));
 
 /** If there are more sensors than colours, those of single cores are left out, because the whole processor has a sensor. */
 function temperatures(table: Table): Line[] {
@@ -100,14 +87,13 @@ function temperatures(table: Table): Line[] {
 const swapSize = (table: Table): number =>
   columnsOf(table, 'system.paging.usage').reduce((size, { values }) => size + (newest(values) ?? 0), 0);
 
-/** The metrics in the charts and tables of this page. `*` stands for any ending. */
+/** The series of the live charts, of the table of containers, and of the header. */
 export const CHARTED: readonly string[] = [
-  ...['system.cpu.*', 'system.memory.*', 'system.paging.*', 'system.filesystem.*'],
-  ...['system.network.io', 'system.disk.io', 'hw.temperature', 'container.*'],
+  ...['utilization', 'core.utilization', 'time', 'logical.count'].map((part) => `system.cpu.${part}`),
+  ...[1, 5, 15].map((minutes) => `system.cpu.load_average.${minutes}m`),
+  ...['system.memory.usage', 'system.memory.limit', 'system.memory.utilization', 'system.paging.usage'],
+  ...['system.uptime', 'hw.temperature', 'container.cpu.usage', 'container.memory.usage', ...TRAFFIC],
 ];
-
-export const isCharted = (metric: string): boolean =>
-  CHARTED.some((name) => (name.endsWith('*') ? metric.startsWith(name.slice(0, -1)) : metric === name));
 
 export const hostCharts: readonly HostChart[] = [
   { title: 'CPU', watch: 'cpu', form: 'stacked', scale: shareScale, top: () => 1, lines: cpu },
@@ -121,26 +107,30 @@ export const hostCharts: readonly HostChart[] = [
     lines: memory,
   },
   {
+    // The Collector may send only shares.
+    title: 'Memory in use',
+    watch: 'memory',
+    form: 'stacked',
+    scale: shareScale,
+    top: () => 1,
+    lines: (table) =>
+      columnsOf(table, 'system.memory.usage').length > 0
+        ? []
+        : coloured([['used', gauges(columnsOf(table, 'system.memory.utilization'))]]),
+  },
+  {
     title: 'Network',
     watch: 'in',
     form: 'mirrored',
     scale: byteRateScale,
-    lines: (table) =>
-      mirroredRates(table, 'system.network.io', 'network.io.direction', [
-        ['receive', 'in'],
-        ['transmit', 'out'],
-      ]),
+    lines: (table) => traffic(table, 'network', { receive: 'in', transmit: 'out' }),
   },
   {
     title: 'Disk',
     watch: 'read',
     form: 'mirrored',
     scale: byteRateScale,
-    lines: (table) =>
-      mirroredRates(table, 'system.disk.io', 'disk.io.direction', [
-        ['read', 'read'],
-        ['write', 'write'],
-      ]),
+    lines: (table) => traffic(table, 'disk', { read: 'read', write: 'write' }),
   },
   {
     title: 'Load',

@@ -8,7 +8,7 @@ import { go } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { DayChooser } from '../../parts/day-chooser.tsx';
 import { DeleteHost } from '../../parts/delete-host.tsx';
-import { bytes, count, duration, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
+import { bytes, duration, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
 import {
   AlertNote,
   duplicatesText,
@@ -24,15 +24,18 @@ import { type Retention, retention } from '../../store/cluster.ts';
 import type { Gap } from '../../store/gaps.ts';
 import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
-import { columnsOf, gauge, newest, withValues } from '../../store/points.ts';
+import { columnsOf, gauge, withValues } from '../../store/points.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { HostSilence } from '../alerts/host-silence.tsx';
 import type { Page } from '../page.ts';
 import { Containers } from './containers.tsx';
+import { Details } from './details.tsx';
+import { Facts } from './facts.tsx';
 import { FileSystems } from './file-systems.tsx';
-import { OtherMetrics, useMetricList } from './other-metrics.tsx';
+import { useMetricList } from './metric-list.ts';
+import { OtherMetrics } from './other-metrics.tsx';
 import { brokerCharts } from './broker-charts.ts';
-import { bandsOf, CHARTED, hostCharts, isCharted } from './host-charts.ts';
+import { bandsOf, CHARTED, hostCharts } from './host-charts.ts';
 import { Presence } from './presence.tsx';
 import { createHostSource } from './host-data.ts';
 import { marksOf } from './alert-marks.ts';
@@ -74,7 +77,8 @@ function HostView(props: { id: string }) {
     ArrowLeft: () => view.move('earlier'),
     ArrowRight: () => view.move('later'),
   });
-  const others = useMetricList(props.id, view, (metric) => broker !== '' || !isCharted(metric));
+  const metrics = useMetricList(props.id, view);
+  const others = () => metrics()?.others;
 
   const seen = source.within(view.range);
   const table = () => seen().table;
@@ -223,7 +227,7 @@ function HostView(props: { id: string }) {
         )}
       </Show>
       <Show
-        when={newestRow() !== undefined}
+        when={newestRow() !== undefined || metrics()?.own.has('system.filesystem.utilization')}
         fallback={
           source.problem() === null &&
           !source.isUnknown() &&
@@ -234,7 +238,7 @@ function HostView(props: { id: string }) {
           )
         }
       >
-        <Show when={table().times.length === 0}>
+        <Show when={table().times.length === 0 && newestRow() !== undefined}>
           <p class="muted">{props.id} has no rows in this time range.</p>
         </Show>
         <div class="charts" data-rows={source.rows.times.length + 0 * source.version()} data-newest={newestRow()}>
@@ -266,15 +270,20 @@ function HostView(props: { id: string }) {
             <HeatChart title="Cores" times={cores().times} loaded={seen().loaded} rows={cores().lines} view={view} />
           </Show>
           <Containers table={table()} range={view.range()} />
-          <FileSystems table={table()} />
+          <Show when={broker === ''}>
+            <FileSystems hostId={props.id} view={view} onAlert={() => setWatching({ metric: 'disk' })} />
+          </Show>
         </div>
       </Show>
+      <Show when={metrics()}>
+        {(found) => <Details hostId={props.id} own={found().own} view={view} onAlert={setWatching} />}
+      </Show>
       <Show when={others()?.size ? others() : null}>
-        {(metrics) => (
+        {(names) => (
           <OtherMetrics
             hostId={props.id}
             title={newestRow() === undefined || broker !== '' ? 'All metrics' : 'Other metrics'}
-            metrics={metrics()}
+            metrics={names()}
             view={view}
             onAlert={setWatching}
           />
@@ -289,39 +298,6 @@ function keptText(retention: Retention | null): string {
   const [samples, minutes] = [retention.samplesMs, retention.minutesMs].map(wholeDuration);
   const limit = retention.bytesMax > 0 ? `, or less if the files exceed ${bytes(retention.bytesMax)}` : '';
   return `Samples are kept for ${samples}, and a summary of each minute for ${minutes}${limit}.`;
-}
-
-/** One line about the host. Its labels are links to the hosts that share them. */
-function Facts(props: {
-  table: ReturnType<ReturnType<typeof createHostSource>['rows']['between']>;
-  shard: number;
-  labels: Readonly<Record<string, string>>;
-}) {
-  const value = (metric: string) => newest(props.table.columns.get(metric)?.values ?? []);
-  const facts = () => {
-    const [cores, memory] = [value('system.cpu.logical.count'), value('system.memory.limit')];
-    return [
-      ...(cores === null ? [] : [count(cores, 'core')]),
-      ...(memory === null ? [] : [bytes(memory)]),
-      `shard ${props.shard}`,
-    ].join(' · ');
-  };
-  const own = () => Object.entries(props.labels).filter(([key]) => key !== 'host.name');
-  return (
-    <span class="muted small">
-      {facts()}
-      <For each={own()}>
-        {([key, label]) => (
-          <>
-            {' · '}
-            <a class="muted" href={`/?q=${encodeURIComponent(`${key}=${label}`)}`} title={`Hosts with ${key}=${label}`}>
-              {label}
-            </a>
-          </>
-        )}
-      </For>
-    </span>
-  );
 }
 
 export const hostPage: Page = {

@@ -4,6 +4,7 @@ import type { Band } from '../../charts/line-marks.ts';
 import { byteRateScale, byteScale, decimal, shareScale, type ValueScale } from '../../charts/value-scale.ts';
 import { shortNumber } from '../../parts/format.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
+import type { Series } from '../../stream/rows.ts';
 import { coloured } from './host-charts.ts';
 import { gauge, withinSteps } from '../../store/points.ts';
 
@@ -14,7 +15,9 @@ export interface MetricFacts {
 }
 
 /** More lines could not be told apart. */
-const LINES_MAX = 6;
+export const LINES_MAX = 6;
+
+export type NameOf = (series: Series) => string;
 
 export interface MetricLines {
   readonly lines: readonly Line[];
@@ -28,20 +31,27 @@ function mean({ values }: Column): number {
   return present.reduce((sum, value) => sum + Math.abs(value), 0) / Math.max(1, present.length);
 }
 
-export function metricLines(table: Table, extremes: readonly [low: Table, high: Table] | null): MetricLines {
-  const columns = [...table.columns.values()];
+function byDifferingLabels(columns: readonly Column[]): NameOf {
   const labels = [...new Set(columns.flatMap(({ series }) => Object.keys(series.labels)))].sort();
   const differing = labels.filter((label) => new Set(columns.map(({ series }) => series.labels[label])).size > 1);
-  const nameOf = ({ series }: Column) => differing.map((label) => series.labels[label] ?? '–').join(' ') || 'value';
+  return (series) => differing.map((label) => series.labels[label] ?? '–').join(' ') || 'value';
+}
+
+export function metricLines(
+  times: readonly number[],
+  columns: readonly Column[],
+  extremes: readonly [low: Table, high: Table] | null,
+  nameOf = byDifferingLabels(columns),
+): MetricLines {
   const highest = columns.length <= LINES_MAX ? columns : columns.toSorted((a, b) => mean(b) - mean(a));
-  const shown = highest.slice(0, LINES_MAX).map((column) => [nameOf(column), gauge(column.values)] as const);
+  const shown = highest.slice(0, LINES_MAX).map((column) => [nameOf(column.series), gauge(column.values)] as const);
   // Quantiles and buckets are numbers.
   const inOrder = shown.toSorted(([a], [b]) => Number(a) - Number(b) || a.localeCompare(b, 'en', { numeric: true }));
   const lines = coloured(inOrder);
   if (extremes === null) return { lines, bands: [], series: columns.length };
   const edge = (source: Table, name: string, pick: typeof Math.min) => {
-    const column = [...source.columns.values()].find((candidate) => nameOf(candidate) === name);
-    return withinSteps(table.times, source.times, gauge(column?.values ?? []), pick);
+    const column = [...source.columns.values()].find((candidate) => nameOf(candidate.series) === name);
+    return withinSteps(times, source.times, gauge(column?.values ?? []), pick);
   };
   const bands = lines.map(({ name, colour }) => ({
     name,

@@ -1,61 +1,21 @@
 // Charts of the metrics that have no chart of their own on this page: those of exporters, of scraped services, and of programs that report by
 // remote write or OTLP.
-import { createEffect, createMemo, createSignal, For, onCleanup, Show } from 'solid-js';
+import { createMemo, For, Show } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import type { RuleDraft } from '../../parts/rule-dialog.tsx';
 import { MetricChart } from './metric-chart.tsx';
-import { askMetricNames } from './past.ts';
 
-const RELOAD_MS = 60_000;
-/** The delay after a first failure. It doubles with each further one, up to `RELOAD_MS`. */
-const RETRY_MS = 2_000;
-/** Metrics are listed if they have a sample in the visible range, which is first widened to a multiple of this many seconds. */
-const ROUND_TO_SECONDS = 10 * 60;
 /** Most exporters also report these metrics about themselves. They come last. */
 const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
 
-export type MetricList = ReadonlySet<string>;
+type MetricList = ReadonlySet<string>;
 
 /** Remote write does not say that the sum and the count of a histogram or summary are counters. */
 function isTotal(metric: string, names: MetricList): boolean {
   const base = /^(.+)_(?:sum|count)$/.exec(metric)?.[1];
   return base !== undefined && names.has(`${base}_count`) && (names.has(base) || names.has(`${base}_bucket`));
-}
-
-/** The names of the metrics of the visible range. Null until they are known. */
-export function useMetricList(hostId: string, view: TimeView, isWanted: (metric: string) => boolean) {
-  const [found, setFound] = createSignal<MetricList | null>(null);
-  const fixedEnd = createMemo(() =>
-    view.isLive() ? null : Math.ceil(view.range()[1] / ROUND_TO_SECONDS) * ROUND_TO_SECONDS,
-  );
-  const length = createMemo(() => {
-    const [from, to] = view.range();
-    return Math.ceil((to - from) / ROUND_TO_SECONDS + (view.isLive() ? 0 : 1)) * ROUND_TO_SECONDS;
-  });
-  createEffect(() => {
-    const end = fixedEnd();
-    const within = length();
-    let isOutdated = false;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    async function load(retryMs: number): Promise<void> {
-      // After a failure, the page shows the metrics that are known.
-      const all = await askMetricNames(hostId, end, within).catch(() => null);
-      if (isOutdated) return;
-      if (all === null) timer = setTimeout(() => void load(Math.min(2 * retryMs, RELOAD_MS)), retryMs);
-      else {
-        timer = setTimeout(() => void load(RETRY_MS), RELOAD_MS);
-        setFound(new Set(all.filter(isWanted)));
-      }
-    }
-    void load(RETRY_MS);
-    onCleanup(() => {
-      isOutdated = true;
-      clearTimeout(timer);
-    });
-  });
-  return found;
 }
 
 export function OtherMetrics(props: {

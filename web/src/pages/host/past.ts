@@ -3,9 +3,10 @@
 //   table     the averages of the steps
 //   extremes  the lowest and highest values within the steps, so that a short peak stays visible
 import { type Call, request } from '../../parts/api.ts';
+import { TRAFFIC } from '../../store/agent-series.ts';
 import { createHostRows, type HostRows, type Table } from '../../store/host-rows.ts';
 import type { MetricFacts } from './metric-lines.ts';
-import type { Rows } from '../../stream/rows.ts';
+import type { Rows, Series } from '../../stream/rows.ts';
 
 const STEPS = 600;
 /** The maximum number of short steps for counters, whose peaks show only in shorter steps. The brokers refuse more than 11,000. */
@@ -14,7 +15,7 @@ const MINUTE = 60;
 
 const GAUGES =
   'system.cpu.utilization,system.memory.usage,system.cpu.load_average.*,system.paging.usage,hw.temperature';
-const COUNTERS = 'system.network.io,system.disk.io';
+const COUNTERS = TRAFFIC.join();
 
 /** Pairs of tables, with the lowest and the highest values. For counters, both are the same table, which has many rows for each step. */
 export type Extremes = readonly (readonly [low: Table, high: Table])[];
@@ -45,13 +46,29 @@ export function askPast(hostId: string, metrics: string, { start, end, step }: P
   return ask(hostId, { fn: 'avg', step: `${step}s`, metrics }, start, end);
 }
 
-/** The series of one metric. */
-export const askMetric = (
+export type StepFunction = 'rate' | 'increase' | 'avg' | 'min' | 'max';
+
+export const askMetric = (hostId: string, metrics: string, fn: StepFunction, { start, end, step }: PastRange) =>
+  ask(hostId, { fn, step: `${step}s`, metrics }, start, end);
+
+export interface LastValue extends Pick<Series, 'metric' | 'labels'> {
+  readonly value: number;
+}
+
+/** The last value of each series in the range. */
+export async function askLast(
   hostId: string,
-  name: string,
-  fn: 'rate' | 'avg' | 'min' | 'max',
-  { start, end, step }: PastRange,
-) => ask(hostId, { fn, step: `${step}s`, metrics: name }, start, end);
+  metric: string,
+  { start, end }: Omit<PastRange, 'step'>,
+): Promise<LastValue[]> {
+  const query = { metric, hosts: hostId, by: 'series', fn: 'last', ...between(start, end) };
+  const { series } = await request('GET /api/v1/aggregate', { query });
+  return series.map(({ group: { metric = '', ...labels }, values }) => ({
+    metric,
+    labels,
+    value: values[0] ?? Number.NaN,
+  }));
+}
 
 /**
  * All metrics with a sample in the `within` seconds before `end`. `end` is in seconds since 1970, or null for now. The answer has one group for

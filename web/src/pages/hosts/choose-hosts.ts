@@ -29,13 +29,13 @@ const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 export function sortHosts(
   hosts: readonly Host[],
   key: SortKey,
-  figures: (host: Host) => Figures,
+  figure: (host: Host, key: keyof Figures) => number | null,
   isReversed = false,
 ): Host[] {
   const sorted = [...hosts].sort((a, b) => byName(a.hostId, b.hostId));
   if (key === 'name') return isReversed ? sorted.reverse() : sorted;
   const valueOf = (host: Host): number => {
-    const value = figures(host)[key] ?? null;
+    const value = figure(host, key);
     return value === null ? Number.NEGATIVE_INFINITY : isReversed ? -value : value;
   };
   const values = new Map(sorted.map((host) => [host, valueOf(host)]));

@@ -1,6 +1,6 @@
 // The main figures of a host, for cards, the table and sorting.
-import type { Table } from '../../store/host-rows.ts';
-import { columnsOf, isPhysical, newest, newestRate } from '../../store/points.ts';
+import type { HostRows, Table } from '../../store/host-rows.ts';
+import { columnsOf, gauge, newest, type Points, trafficOf } from '../../store/points.ts';
 
 export interface Figures {
   readonly cpu: number | null;
@@ -12,29 +12,35 @@ export interface Figures {
   readonly load: number | null;
 }
 
-const valuesOf = (table: Table, metric: string): readonly number[] => table.columns.get(metric)?.values ?? [];
+/** The table is sorted by the means of this many seconds, because the newest values would reorder it all the time. */
+const MEAN_SECONDS = 60;
 
-function total(values: readonly (number | null)[]): number | null {
-  const present = values.filter((value) => value !== null);
-  return present.length === 0 ? null : present.reduce((sum, value) => sum + value, 0);
+const pointsOf = (table: Table, metric: string): Points => gauge(table.columns.get(metric)?.values ?? []);
+
+function fullest(table: Table): number | null {
+  const disks = columnsOf(table, 'system.filesystem.utilization').flatMap(({ values }) => newest(values) ?? []);
+  return disks.length === 0 ? null : Math.max(...disks);
 }
 
-export function figuresOf(table: Table): Figures {
-  const disks = columnsOf(table, 'system.filesystem.utilization').flatMap(({ values }) => newest(values) ?? []);
-  const traffic = (direction: string) =>
-    total(
-      columnsOf(
-        table,
-        'system.network.io',
-        (labels) => labels['network.io.direction'] === direction && isPhysical(labels),
-      ).map((column) => newestRate(table, column)),
-    );
-  return {
-    cpu: newest(valuesOf(table, 'system.cpu.utilization')),
-    memory: newest(valuesOf(table, 'system.memory.utilization')),
-    disk: disks.length === 0 ? null : Math.max(...disks),
-    in: traffic('receive'),
-    out: traffic('transmit'),
-    load: newest(valuesOf(table, 'system.cpu.load_average.1m')),
-  };
+const POINTS: Readonly<Record<Exclude<keyof Figures, 'disk'>, (table: Table) => Points>> = {
+  cpu: (table) => pointsOf(table, 'system.cpu.utilization'),
+  memory: (table) => pointsOf(table, 'system.memory.utilization'),
+  in: (table) => trafficOf(table, 'network', 'receive'),
+  out: (table) => trafficOf(table, 'network', 'transmit'),
+  load: (table) => pointsOf(table, 'system.cpu.load_average.1m'),
+};
+
+export function figuresOf(rows: HostRows): Figures {
+  // A rate needs two samples, which most hosts have among their last few rows.
+  const recent = rows.between(rows.times.at(-3) ?? 0, Number.POSITIVE_INFINITY);
+  const of = (key: keyof typeof POINTS) => newest(POINTS[key](recent)) ?? newest(POINTS[key](rows));
+  return { cpu: of('cpu'), memory: of('memory'), disk: fullest(rows), in: of('in'), out: of('out'), load: of('load') };
+}
+
+/** The value by which the table sorts a host. */
+export function sortValue(rows: HostRows, key: keyof Figures): number | null {
+  if (key === 'disk') return fullest(rows);
+  const recent = rows.between((rows.times.at(-1) ?? 0) - MEAN_SECONDS, Number.POSITIVE_INFINITY);
+  const values = POINTS[key](recent).filter((value) => value !== null);
+  return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length;
 }

@@ -81,7 +81,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
 
     async function loadAll(): Promise<void> {
       const query = {
-        metric: metric.selectors.join(),
+        metric: metric.selector,
         fn,
         by: 'host',
         step: `${window.step}s`,
@@ -100,7 +100,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     const unsubscribe = subscribe(
       {
         kind: 'aggregate',
-        metric: metric.selectors.join(),
+        metric: metric.selector,
         fn,
         by: 'host',
         stepMs,

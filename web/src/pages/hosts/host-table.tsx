@@ -9,10 +9,10 @@ import type { Fleet } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
 import { hostName } from '../../store/host.ts';
 import { type SortKey, sortHosts } from './choose-hosts.ts';
-import { figuresOf } from './figures.ts';
+import { sortValue } from './figures.ts';
 import { useLiveHost } from './live-host.ts';
 
-const COLUMNS: readonly { key: SortKey; label: string; span?: number }[] = [
+export const COLUMNS: readonly { key: SortKey; label: string; span?: number }[] = [
   { key: 'name', label: 'Host' },
   { key: 'cpu', label: 'CPU', span: 2 },
   { key: 'memory', label: 'Memory', span: 2 },
@@ -21,6 +21,15 @@ const COLUMNS: readonly { key: SortKey; label: string; span?: number }[] = [
   { key: 'out', label: 'Out' },
   { key: 'load', label: 'Load' },
 ];
+const SORTED_BY: Readonly<Record<SortKey, string>> = {
+  name: 'name',
+  cpu: 'the mean CPU of the last minute',
+  memory: 'the mean memory of the last minute',
+  disk: 'the fullest disk',
+  in: 'the mean incoming traffic of the last minute',
+  out: 'the mean outgoing traffic of the last minute',
+  load: 'the mean load of the last minute',
+};
 /** The widths of the columns, in percent. CPU and memory have two each. The last one is for notes. */
 const WIDTHS = [16, 5, 12, 6, 12, 11, 8, 8, 6, 16];
 const SORT_EVERY_MS = 5_000;
@@ -42,6 +51,10 @@ export function HostTable(props: {
   return (
     <div class="card fleet">
       <table>
+        <caption class="muted small">
+          Sorted by {SORTED_BY[props.sort]}
+          {props.sort === 'name' || props.sort === 'disk' ? '.' : '. The rows show the newest values.'}
+        </caption>
         {/* Fixed widths, so that columns do not move when values change. */}
         <colgroup>
           <For each={WIDTHS}>{(width) => <col style={{ width: `${width}%` }} />}</For>
@@ -95,8 +108,12 @@ function useStableOrder(props: { fleet: Fleet; hosts: readonly Host[]; sort: Sor
   const hosts = createMemo(() => {
     turn();
     reporting();
-    const figures = ({ hostId }: Host) => figuresOf(props.fleet.rowsOf(hostId).rows);
-    return sortHosts(props.hosts, props.sort, figures, props.isReversed);
+    return sortHosts(
+      props.hosts,
+      props.sort,
+      ({ hostId }, key) => sortValue(props.fleet.rowsOf(hostId).rows, key),
+      props.isReversed,
+    );
   });
   return {
     hosts,

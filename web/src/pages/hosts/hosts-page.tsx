@@ -11,10 +11,9 @@ import type { Host } from '../../store/host.ts';
 import type { Page } from '../page.ts';
 import { AddHostButton, AddHostSteps } from './add-host.tsx';
 import { commonLabels, matchesSearch, type SortKey, sortHosts } from './choose-hosts.ts';
-import { figuresOf } from './figures.ts';
 import { HeatMap } from './heat-map.tsx';
 import { HostCard } from './host-card.tsx';
-import { HostTable } from './host-table.tsx';
+import { COLUMNS, HostTable } from './host-table.tsx';
 
 const VIEWS = [
   ['cards', 'Cards'],
@@ -36,7 +35,7 @@ function Hosts() {
   const fleet = createFleet();
   const search = () => query('q') ?? '';
   const state = () => query('state');
-  const sort = () => (query('sort') ?? FIRST_SORT) as SortKey;
+  const sort = () => COLUMNS.find(({ key }) => key === query('sort'))?.key ?? FIRST_SORT;
   const isReversed = () => query('order') === 'reversed';
   const view = createMemo((): View => {
     const chosen = VIEWS.find(([name]) => name === query('as'));
@@ -45,7 +44,7 @@ function Hosts() {
   const shown = createMemo(() =>
     fleet.hosts.filter((host) => matchesSearch(host, search()) && (state() === null || isIn(host, state()))),
   );
-  const byName = createMemo(() => sortHosts(shown(), 'name', ({ hostId }) => figuresOf(fleet.rowsOf(hostId).rows)));
+  const byName = createMemo(() => sortHosts(shown(), 'name', () => null));
   const inState = (name: string) => fleet.hosts.filter((host) => isIn(host, name)).length;
 
   /** The filters that hide hosts, by their parameter in the address. */

@@ -3,7 +3,8 @@ import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } 
 import { createStore } from 'solid-js/store';
 import type { SparkData } from '../../charts/sparkline.tsx';
 import { createHostRows, type HostRows } from '../../store/host-rows.ts';
-import { type Metric, metricPoints } from '../../store/metrics.ts';
+import { type Metric, metricPoints, rowSelectors } from '../../store/metrics.ts';
+import { withValues } from '../../store/points.ts';
 import { subscribe, type TopResult } from '../../stream/connection.ts';
 import { nextPlaces } from './places.ts';
 
@@ -43,7 +44,7 @@ export function createTop(terms: Accessor<Terms>): Top {
   createEffect(() => {
     const requested = terms();
     const { metric, fn, window, k, order } = requested;
-    const query = { metric: metric.selectors.join(), fn, k, order, windowMs: window * 1000, other: true };
+    const query = { metric: metric.selector, fn, k, order, windowMs: window * 1000, other: true };
     const everyMs = refreshMs(window);
     setProblem(null);
     const unsubscribe = subscribe(
@@ -84,7 +85,7 @@ function useRows(answer: Accessor<Answer | null>): Top['history'] {
   createEffect(() => {
     const shown = metric();
     if (shown === undefined || hosts() === '') return;
-    const options = { hosts: hosts().split('\n'), metrics: shown.selectors, backfillMs: SPARK_SECONDS * 1000 };
+    const options = { hosts: hosts().split('\n'), metrics: rowSelectors(shown), backfillMs: SPARK_SECONDS * 1000 };
     const unsubscribe = subscribe(
       { ...options, delivery: 'latest' },
       {
@@ -103,7 +104,10 @@ function useRows(answer: Accessor<Answer | null>): Top['history'] {
   return (hostId) => {
     void versions[hostId];
     const table = rows.get(hostId);
-    const values = table === undefined ? [] : metricPoints(table);
-    return { times: table?.times ?? [], values, end: (answer()?.atMs ?? 0) / 1000 };
+    // Other series of the host may have other times.
+    const { times, lines } = withValues(table?.times ?? [], [
+      { points: table === undefined ? [] : metricPoints(table) },
+    ]);
+    return { times, values: lines[0]?.points ?? [], end: (answer()?.atMs ?? 0) / 1000 };
   };
 }

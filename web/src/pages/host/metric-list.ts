@@ -1,0 +1,76 @@
+// The metrics that a host has in the visible range.
+import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
+import type { TimeView } from '../../charts/time-view.ts';
+import { isForeign } from '../../store/agent-series.ts';
+import { serverNow } from '../../stream/connection.ts';
+import { detailCharts, metricIn } from './detail-charts.ts';
+import { CHARTED } from './host-charts.ts';
+import { askLast, askMetricNames } from './past.ts';
+
+/** The delay before the second request. It doubles with each further one, because a new host gets its metrics one by one. */
+const FIRST_RELOAD_MS = 2_000;
+const RELOAD_MS = 60_000;
+/** Metrics are listed if they have a sample in the visible range, which is first widened to a multiple of this many seconds. */
+const ROUND_TO_SECONDS = 10 * 60;
+const LIKE_AGENTS = 'system.*,systemd.*,hw.*,vedette.agent.*';
+
+/** The metrics that are in a chart with a title, in a table or in the header, or that only repeat those in another form. */
+const SHOWN = new Set([
+  ...[...CHARTED, ...detailCharts.flatMap(({ metrics, limit }) => [...metrics, limit ?? ''])].map(metricIn),
+  ...['memory', 'paging', 'network.conntrack', 'file_handle'].map((part) => `system.${part}.utilization`),
+  ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly', 'unreadable'].map(
+    (part) => `system.filesystem.${part}`,
+  ),
+]);
+
+export interface HostMetrics {
+  /** The last value of each metric that the host reports as an agent does. */
+  readonly own: ReadonlyMap<string, number>;
+  /** The metrics that the page shows nowhere else. */
+  readonly others: ReadonlySet<string>;
+}
+
+async function askMetrics(hostId: string, end: number | null, within: number): Promise<HostMetrics> {
+  const to = end ?? Math.ceil(serverNow() / 1000) + ROUND_TO_SECONDS;
+  const names = await askMetricNames(hostId, end, within);
+  const hasAny = names.some((name) => name.startsWith('system.') || SHOWN.has(name));
+  const start = Math.floor((end ?? serverNow() / 1000) - within);
+  const series = hasAny ? await askLast(hostId, LIKE_AGENTS, { start, end: to }) : [];
+  const foreign = new Set(series.filter(isForeign).map(({ metric }) => metric));
+  return {
+    own: new Map(series.flatMap((one) => (isForeign(one) ? [] : [[one.metric, one.value]]))),
+    others: new Set(names.filter((name) => !SHOWN.has(name) || foreign.has(name))),
+  };
+}
+
+/** Null until the metrics are known. */
+export function useMetricList(hostId: string, view: TimeView): Accessor<HostMetrics | null> {
+  const [found, setFound] = createSignal<HostMetrics | null>(null);
+  const fixedEnd = createMemo(() =>
+    view.isLive() ? null : Math.ceil(view.range()[1] / ROUND_TO_SECONDS) * ROUND_TO_SECONDS,
+  );
+  const length = createMemo(() => {
+    const [from, to] = view.range();
+    return Math.ceil((to - from) / ROUND_TO_SECONDS + (view.isLive() ? 0 : 1)) * ROUND_TO_SECONDS;
+  });
+  createEffect(() => {
+    const end = fixedEnd();
+    const within = length();
+    let isOutdated = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    async function load(delayMs: number): Promise<void> {
+      // After a failure, the page shows the metrics that are known.
+      const metrics = await askMetrics(hostId, end, within).catch(() => null);
+      if (isOutdated) return;
+      if (metrics !== null) setFound(metrics);
+      const isSettled = metrics !== null && (end !== null || within > ROUND_TO_SECONDS);
+      timer = setTimeout(() => void load(Math.min(2 * delayMs, RELOAD_MS)), isSettled ? RELOAD_MS : delayMs);
+    }
+    void load(FIRST_RELOAD_MS);
+    onCleanup(() => {
+      isOutdated = true;
+      clearTimeout(timer);
+    });
+  });
+  return found;
+}

@@ -1,0 +1,99 @@
+// A chart with a line for each series of some metrics. It requests its data only while it is on the screen.
+import { createMemo, createSignal, onMount, Show } from 'solid-js';
+import { LineChart } from '../../charts/line-chart.tsx';
+import type { AlertMark } from '../../charts/line-marks.ts';
+import { watchVisible } from '../../charts/on-screen.ts';
+import type { TimeView } from '../../charts/time-view.ts';
+import type { ValueScale } from '../../charts/value-scale.ts';
+import type { Column, Table } from '../../store/host-rows.ts';
+import { metricLines, type NameOf } from './metric-lines.ts';
+import { askMetric, type PastRange, type StepFunction } from './past.ts';
+import { STEP, useStepped } from './stepped.ts';
+
+export interface SteppedLines {
+  readonly table: Table;
+  /** The lowest and the highest values within the steps. */
+  readonly extremes: readonly [low: Table, high: Table] | null;
+  readonly asked: PastRange;
+}
+
+export const NO_TABLE: Table = { times: [], columns: new Map() };
+
+/** Averages also have a band, unless the steps are short. */
+export async function askLines(
+  hostId: string,
+  metrics: string,
+  fn: StepFunction,
+  asked: PastRange,
+): Promise<SteppedLines> {
+  const ask = (name: StepFunction) => askMetric(hostId, metrics, name, asked);
+  const hasBand = fn === 'avg' && asked.step > 2 * STEP;
+  const [table, extremes] = await Promise.all([ask(fn), hasBand ? Promise.all([ask('min'), ask('max')]) : null]);
+  return { table, extremes, asked };
+}
+
+export function SteppedChart(props: {
+  /** The name of its metric. */
+  metric: string;
+  title: string;
+  ask: (range: PastRange) => Promise<SteppedLines>;
+  /** Chooses or computes the columns to draw. */
+  columns: (all: readonly Column[]) => readonly Column[];
+  nameOf?: NameOf | undefined;
+  scale: ValueScale;
+  top?: number | undefined;
+  view: TimeView;
+  alerts: readonly AlertMark[];
+  onAlert?: (() => void) | undefined;
+}) {
+  let place!: HTMLDivElement;
+  const [isVisible, setVisible] = createSignal(false);
+  onMount(() =>
+    watchVisible(place, (visible) => {
+      // The placeholder keeps the chart's height, so that the page does not jump.
+      if (!visible && isVisible()) place.style.minHeight = `${place.offsetHeight}px`;
+      setVisible(visible);
+    }),
+  );
+  const { answer, problem } = useStepped(props.view, isVisible, (range) => props.ask(range));
+  const shown = createMemo(() => {
+    const { table = NO_TABLE, extremes = null } = answer() ?? {};
+    return metricLines(table.times, props.columns([...table.columns.values()]), extremes, props.nameOf);
+  });
+  const title = () => {
+    const { lines, series } = shown();
+    return series > lines.length && lines.length > 0 ? `${props.title} · ${lines.length} of ${series}` : props.title;
+  };
+  const isSigned = () => shown().lines.some(({ points }) => points.some((value) => value !== null && value < 0));
+  return (
+    <div class="metric" ref={place} data-metric={props.metric}>
+      <Show
+        when={isVisible() && shown().lines.length > 0}
+        fallback={
+          <figure class="card chart-place">
+            <figcaption>
+              <h2>{props.title}</h2>
+            </figcaption>
+            <div class="plot-place muted small">
+              {problem() || (isVisible() && answer() !== null ? 'No values in this time.' : '')}
+            </div>
+          </figure>
+        }
+      >
+        <LineChart
+          title={title()}
+          form={isSigned() ? 'signed' : 'lines'}
+          scale={props.scale}
+          top={props.top}
+          times={answer()?.table.times ?? []}
+          loaded={answer()?.asked}
+          lines={shown().lines}
+          bands={shown().bands}
+          view={props.view}
+          alerts={props.alerts}
+          onAlert={props.onAlert}
+        />
+      </Show>
+    </div>
+  );
+}
