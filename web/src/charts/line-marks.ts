@@ -21,6 +21,8 @@ export interface AlertMark {
   readonly fired: Gap;
 }
 
+/** The texts of further alerts would cover the chart. */
+const LABELS_MAX = 2;
 /** A gap gets a label if it is at least this many pixels wide. */
 const LABEL_MIN_WIDTH = 50;
 
@@ -93,7 +95,8 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
   const { left, top, width: inner, height } = plot.bbox;
   const { ctx: context } = plot;
   const red = colour('--bad-dot');
-  for (const { threshold, text, fired } of alerts) {
+  const labels: number[] = [];
+  for (const { threshold, text: whole, fired } of alerts) {
     const [from, to] = fired.map((time) => Math.min(left + inner, Math.max(left, plot.valToPos(time, 'x', true))));
     context.fillStyle = `${red}1f`;
     context.fillRect(from ?? 0, top, (to ?? 0) - (from ?? 0), height);
@@ -104,25 +107,25 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
     context.setLineDash([5 * uPlot.pxRatio, 4 * uPlot.pxRatio]);
     context.stroke(new Path2D(`M${left} ${y}H${left + inner}`));
     context.setLineDash([]);
-    if (text === '') continue;
+    if (labels.length >= LABELS_MAX) continue;
     context.font = `${11 * uPlot.pxRatio}px system-ui, sans-serif`;
     context.textAlign = 'left';
     context.textBaseline = 'middle';
     // Give the label a background, because the areas of the chart may be behind it.
     const [pad, labelHeight] = [5 * uPlot.pxRatio, 16 * uPlot.pxRatio];
-    const middle =
+    let middle =
       y - top > 1.5 * labelHeight ? y - labelHeight / 2 - 2 * uPlot.pxRatio : y + labelHeight / 2 + 2 * uPlot.pxRatio;
+    for (const other of labels.sort((a, b) => a - b))
+      if (Math.abs(other - middle) < labelHeight) middle = other + labelHeight;
+    labels.push(middle);
+    const fitting = Math.floor((whole.length * (inner - 3 * pad)) / context.measureText(whole).width);
+    const text = fitting >= whole.length ? whole : `${whole.slice(0, fitting - 2)}…`;
     context.fillStyle = colour('--surface');
     context.globalAlpha = 0.85;
-    context.fillRect(
-      left + pad,
-      middle - labelHeight / 2,
-      Math.min(context.measureText(text).width + 2 * pad, inner - pad),
-      labelHeight,
-    );
+    context.fillRect(left + pad, middle - labelHeight / 2, context.measureText(text).width + 2 * pad, labelHeight);
     context.globalAlpha = 1;
     context.fillStyle = colour('--bad');
-    context.fillText(text, left + 2 * pad, middle, inner - 3 * pad);
+    context.fillText(text, left + 2 * pad, middle);
   }
 }
 

@@ -206,7 +206,9 @@ function RecentValues(props: { alert: Alert; isVisible: boolean }) {
       const pairs = Object.entries(labels).flatMap(([name, value]) =>
         name === 'instance' ? [] : `${name}="${value}"`,
       );
-      const selector = pairs.length === 0 ? metric : `${metric.split('{')[0]}{${pairs.join()}}`;
+      // The rule for failed units counts them, but its alerts are about single ones.
+      const name = metric.split('{')[0]?.replace('systemd.unit.failed', 'systemd.unit.state');
+      const selector = pairs.length === 0 ? metric : `${name}{${pairs.join()}}`;
       const range =
         ahead() === 0
           ? { step: '10s', start: '-15m' }

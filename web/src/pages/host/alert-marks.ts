@@ -24,10 +24,7 @@ export const marksOfMetric = (name: string, isCounter: boolean, hostId: string):
 function marksOfRules(hostId: string, isCharted: (rule: Rule) => boolean): AlertMark[] {
   const isShown = ({ hostId: alertHost, firedMs, ruleNow }: Alert) =>
     alertHost === hostId && firedMs > 0 && ruleNow !== null && isCharted(ruleNow);
-  const shown = [...activeAlerts(), ...pastAlerts()].filter(isShown);
-  return shown.map(({ ruleNow, state, firedMs, sinceMs, text: own }, at) => {
-    // The texts of alerts with one threshold would cover each other.
-    const text = shown.findIndex((other) => other.ruleNow?.threshold === ruleNow?.threshold) === at ? own : '';
+  return [...activeAlerts(), ...pastAlerts()].filter(isShown).map(({ ruleNow, state, firedMs, sinceMs, text }) => {
     const endMs = state === 'ended' ? sinceMs : serverNow();
     return { threshold: ruleNow?.threshold ?? 0, text, fired: [firedMs / 1000, endMs / 1000] };
   });

@@ -32,6 +32,8 @@ const withUnit = (unit: string, factor = 1, least = 1): ValueScale => ({
   roundUp: decimal,
   least,
 });
+/** The clocks of the kernel and of the agent differ a little, so a rate can exceed 100 %. */
+const shareOfTime: ValueScale = { ...shareScale, roundUp: (value) => Math.min(1, decimal(value)) };
 const perSecond = withUnit('/s');
 const milliseconds = withUnit(' ms', 1000, 0.001);
 const yesOrNo: ValueScale = {
@@ -89,9 +91,9 @@ export const detailCharts: readonly DetailChart[] = [
     ['system.pressure.time'],
     (series: Series) =>
       by('system.pressure.resource')(series) + (series.labels['system.pressure.kind'] === 'full' ? ', all tasks' : ''),
-    shareScale,
+    shareOfTime,
   ),
-  rates('Time in which disks are busy', ['system.disk.io_time'], by(DISK), shareScale),
+  rates('Time in which disks are busy', ['system.disk.io_time'], by(DISK), shareOfTime),
   {
     ...rates('Disk latency', ['system.disk.operation_time', 'system.disk.operations'], ofDisk, milliseconds),
     compute: latencies,

@@ -54,7 +54,7 @@ const Fill = (props: { mount: Mount }) => (
 );
 
 export function FileSystems(props: { hostId: string; view: TimeView; onAlert: () => void }) {
-  const { answer } = useStepped(
+  const { answer, problem } = useStepped(
     props.view,
     () => true,
     (range) => askLast(props.hostId, SELECTORS, range),
@@ -82,7 +82,10 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
     chosen() === null && mounts().length > LINES_MAX ? `Disk space · ${LINES_MAX} of ${mounts().length}` : 'Disk space';
   const isCharted = ({ series }: Column) => !isForeign(series) && charted().split('\n').includes(pathOf(series));
   return (
-    <Show when={mounts().length > 0}>
+    <Show
+      when={mounts().length > 0}
+      fallback={problem() && <p class="muted">File systems cannot be read: {problem()}</p>}
+    >
       <SteppedChart
         metric={USED}
         title={title()}

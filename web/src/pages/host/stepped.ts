@@ -1,7 +1,7 @@
 // Loads values that the brokers have reduced to steps. Unlike live rows, they cost nothing while nobody looks at them.
-import { type Accessor, createEffect, createMemo, createSignal, on } from 'solid-js';
+import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
-import { messageOf } from '../../parts/api.ts';
+import { isTransient, messageOf } from '../../parts/api.ts';
 import { retention } from '../../store/cluster.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { type PastRange, pastRange } from './past.ts';
@@ -35,18 +35,23 @@ export function useStepped<Answer>(
     { equals: (a, b) => JSON.stringify(a) === JSON.stringify(b) },
   );
   let isLoading = false;
+  let isClosed = false;
+  let retry: ReturnType<typeof setTimeout> | undefined;
+  onCleanup(() => (isClosed = true));
   /** Sends one request at a time until the current range is loaded. Ranges that came and went during a request are skipped. */
   async function load(): Promise<void> {
     isLoading = true;
     for (let asked: PastRange | null = null; neededRange() !== asked; ) {
       asked = neededRange();
       if (asked === null) break;
+      clearTimeout(retry);
       try {
         const found = await ask(asked);
         setAnswer(() => found);
         setProblem('');
       } catch (error) {
         setProblem(messageOf(error));
+        if (isTransient(error)) retry = setTimeout(() => !isLoading && !isClosed && void load(), STEP * 1000);
       }
     }
     isLoading = false;
