@@ -28,7 +28,10 @@ export function createSchedule(): Schedule {
   return {
     take(rule, at) {
       if (rule.off || at < dueOf(rule)) return false;
-      dueAt.set(rule, at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow, restOf(rule))) - everyMs / 2);
+      dueAt.set(
+        rule,
+        at + Math.min(everyMaxMs, Math.max(everyMs, rule.windowMs / perWindow, restOf(rule))) - everyMs / 2,
+      );
       return true;
     },
     takeFromPrometheus(all, at) {
