@@ -240,7 +240,7 @@ test('the space bar pauses the charts, and continues with the newest rows', asyn
 });
 
 test('the calendar shows a whole day, with the highest values of each step', async ({ page }) => {
-  const peaks = page.waitForResponse((response) => response.url().includes('fn=max') && response.ok());
+  const peaks = page.waitForResponse((response) => /fn=max.*system\.cpu/.test(response.url()) && response.ok());
   const { midnight, today } = await page.evaluate(() => {
     const date = new Date();
     return { midnight: date.setHours(0, 0, 0, 0), today: [date.getFullYear(), date.getMonth() + 1, date.getDate()] };
@@ -452,10 +452,10 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
 });
 
 test('the bell on the chart of a counter creates a rule for its rate', async ({ page, url }) => {
-  await page.goto(`${url}/hosts/db-1?metric=process.created`);
+  await page.goto(`${url}/hosts/db-1`);
   // Charts below the screen are not drawn yet.
   await page.locator('[data-metric="system.process.created"]').scrollIntoViewIfNeeded();
-  await page.getByRole('button', { name: 'Alert me about system.process.created' }).click();
+  await page.getByRole('button', { name: 'Alert me about New processes' }).click();
   await page.getByLabel('Threshold').fill('500');
   await saveRule(page);
   await until('the rule is stored', async () => {
@@ -465,7 +465,7 @@ test('the bell on the chart of a counter creates a rule for its rate', async ({ 
     return rules.some(({ rule }) => rule.metric === 'system.process.created' && rule.fn === 'rate');
   });
   // A second rule with the same name must not replace the first.
-  await page.getByRole('button', { name: 'Alert me about system.process.created' }).click();
+  await page.getByRole('button', { name: 'Alert me about New processes' }).click();
   await page.getByLabel('Threshold').fill('500');
   await page.getByRole('button', { name: 'Save rule' }).click();
   await page.getByText('There is already a rule').waitFor();

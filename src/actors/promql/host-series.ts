@@ -103,7 +103,9 @@ function* addTargetInfo(
       for (const [name, value] of Object.entries(labels)) info[promqlLabel(name)] = value;
       if (!(yield* selector.series(info))) continue;
       const lastMs =
-        state === 'offline' ? Math.max(lastSeenMs, reader.newest(shard, host) ?? 0) : Number.POSITIVE_INFINITY;
+        state === 'offline' || state === 'removed'
+          ? Math.max(lastSeenMs, reader.newest(shard, host) ?? 0)
+          : Number.POSITIVE_INFINITY;
       const sampleTimes = times.filter((time) => time < lastMs + staleAfterMs);
       const values = new Float64Array(sampleTimes.length).fill(1);
       yield* results.add(host, info, { times: sampleTimes, values, ends: Float64Array.of(lastMs + staleAfterMs) });
