@@ -44,7 +44,7 @@ export const figures = {
   waitMs: 20_000,
   /** An agent, or one of several exporters of a host, no longer counts if it is this far behind. */
   silentMs: 2 * 60_000,
-  /** The interval at which the series of a host are looked at again, even if their number is the same. */
+  /** While the exporter of a host is silent, its other series are looked at again at this interval. */
   replanMs: 60_000,
   /** Series of one host: enough for 1,000 file systems. Further ones get no figures. */
   seriesMax: 6_100,

@@ -97,8 +97,9 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
     }
     const now = clock.monotonic();
     const shape = `${host.series.size} ${host.activeSeries}`;
-    // A new plan would begin to wait for late inputs again.
-    const isOld = state.shape !== shape || (now - state.plannedAt >= replanMs && state.plan?.isBehind !== true);
+    // If the plan's exporter has fallen silent, another one may have to take over. A new plan would begin to wait for late inputs again.
+    const isSilent = state.plan?.isBehind === false && host.newest - state.plan.newestMs > silentMs;
+    const isOld = state.shape !== shape || (isSilent && now - state.plannedAt >= replanMs);
     const kept = isOld ? null : state.plan;
     const plan = kept ?? planOf(host, state);
     if (kept === null) Object.assign(state, { plan, shape, plannedAt: now });

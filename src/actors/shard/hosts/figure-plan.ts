@@ -68,6 +68,8 @@ export class FigurePlan {
   readonly #blocks: Block[] = [];
   /** True if some samples have not been used yet. */
   isBehind = false;
+  /** The newest sample of any input, at the last `advance`. */
+  newestMs = NEVER;
 
   constructor(host: SeriesHost, ports: PlanPorts) {
     this.#ports = ports;
@@ -151,6 +153,7 @@ export class FigurePlan {
       const isAwaited = series.isActive && series.newest >= job.doneMs && series.newest > job.givenUpMs;
       if (isAwaited) slowest = Math.min(slowest, series.newest);
     }
+    this.newestMs = Math.max(this.newestMs, fastest);
     if (slowest >= fastest || slowest > job.doneMs) job.waitsSince = null;
     if (slowest >= fastest) return fastest;
     this.isBehind = true;
