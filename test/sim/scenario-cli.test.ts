@@ -43,6 +43,7 @@ test('wrong usage has exit code 2 and a helpful message', async () => {
     [[], /missing action; use vedette scenario run FILE/],
     [['fuz'], /not "fuz"; did you mean fuzz\?/],
     [['fuzz', '--dry-run'], /--dry-run works only with vedette scenario run/],
+    [['run', 'x.yaml', '--world'], /--world works only with vedette scenario fuzz/],
     [['fuzz', 'x.yaml'], /unexpected argument "x\.yaml"/],
     [['run', 'x.yaml', '--mode', 'lively'], /--mode must be sim or live, not lively/],
     [['fuzz', '--mode', 'live'], /--mode live works only with vedette scenario run/],
@@ -130,6 +131,15 @@ test('fuzz saves the smallest run of a failing seed as a file, which fails again
   const again = await vedette('run', join(out, kept), ...bug);
   assert.is(again.code, 3, again.error);
   assert.match(again.out, /^failed: /m);
+});
+
+test('fuzz --world counts what it has compared, and takes only its own bugs', async () => {
+  const ran = await vedette('fuzz', '--world', '--seeds', '23', '--json');
+  assert.is(ran.code, 0, ran.error);
+  const { seeds, counts } = JSON.parse(ran.out) as { seeds: number; counts: Record<string, number> };
+  assert.is(seeds, 1);
+  for (const kind of ['rows', 'aggregates', 'topk', 'promql', 'subscription']) assert.ok((counts[kind] ?? 0) > 0, kind);
+  assert.match((await vedette('fuzz', '--bug', 'deletingClock')).error, '--bug deletingClock needs --world');
 });
 
 test('ending the command ends the simulator', async () => {

@@ -87,6 +87,9 @@ test('errors name the line and the field, and suggest a valid word', () => {
       /never is leader, which is not a state of \*\/broker/,
     ],
     ['name: x\nexpect: [{ machine: "*", never: serving.leader }]', /is not a state of \*/],
+    ['name: x\nworkload: { untidy: [chrun] }', /untidy\[0\] "chrun" is not a valid quirk; did you mean churn\?/],
+    ['name: x\nworkload: { past: 1d, past-every: 1s }', /past-every must be at least 8640ms/],
+    ['name: x\nsimulation: { start: noon }', /simulation\.start "noon" is not a valid time: write 2026/],
     ['name: x\nworkload: { every: 0s }', /workload\.every must be at least 10ms/],
     [
       `${head}  - { at: 1s, fault: membership, kind: add, target: broker-4 }

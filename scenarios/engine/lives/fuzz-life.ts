@@ -6,6 +6,7 @@ import { type Scenario, scenario } from '../format/scenario.ts';
 import type { Report } from '../run/report.ts';
 import type { SeedFailure, SeedReport } from '../sim/fuzz/fuzz-seed.ts';
 import { countFault, type Tally } from '../sim/report.ts';
+import { settlePromises } from '../world/promises.ts';
 import { simulate } from '../world/simulate.ts';
 import { printYaml } from '../yaml-file.ts';
 import { drawLife, type Life } from './draw-life.ts';
@@ -38,13 +39,13 @@ async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
     const { read, reduce, samples } = store;
     return { ...store, read: counted(read), reduce: counted(reduce), samples: counted(samples) };
   };
-  // Such a rejection ends a real broker.
-  const rejections: unknown[] = [];
-  const note = (error: unknown) => void rejections.push(error);
-  process.on('unhandledRejection', note);
+  // Such an error ends a real broker. Here it must end only this life.
+  const uncaught: unknown[] = [];
+  const note = (error: unknown) => void uncaught.push(error);
+  process.on('uncaughtException', note);
   try {
     const report = await simulate(life, { aroundHistory });
-    if (rejections.length > 0) throw rejections[0];
+    if (uncaught.length > 0) throw uncaught[0];
     const unmet = report.expectations.find(({ isMet }) => !isMet);
     // The evidence of `matches-model` begins with the kind of mistake.
     const [, rule = unmet?.expectation ?? ''] = /^([a-z ]+):/.exec(unmet?.evidence ?? '') ?? [];
@@ -54,7 +55,8 @@ async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
     const message = `an exception: ${describeError(error)}\n${places.slice(0, 6).join(', ')}`;
     return { report: null, historyReads, failure: { rule: 'an exception', message } };
   } finally {
-    process.off('unhandledRejection', note);
+    await settlePromises();
+    process.off('uncaughtException', note);
   }
 }
 

@@ -64,7 +64,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     trust: () => raft.groups.forEach((group) => group.trust()),
   });
   stops.add(foundingWatch);
-  const membership = stops.add(followMembership({ self: id, control, identity, peers, left, say }));
+  const membership = stops.add(followMembership({ self: id, control, identity, peers, left, say, fail }));
   stops.add(followClusterId({ control, identity, cluster, peers, fail }));
   control.noteHello({ id, incarnation: identity.identity.incarnation, grpcAddress, httpAddress, zone });
   const mover = createShardMover({

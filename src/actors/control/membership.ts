@@ -21,6 +21,8 @@ export interface MembershipPorts {
   /** Called when this broker is no longer a member. */
   readonly left: () => void;
   readonly say: (message: string) => void;
+  /** Ends the broker, because its identity cannot be written. */
+  readonly fail: (error: unknown) => void;
 }
 
 export interface Membership {
@@ -29,8 +31,7 @@ export interface Membership {
   stop(): void;
 }
 
-/** Disk errors are not caught here, because the process must end then. */
-export function followMembership({ self, control, identity, peers, left, say }: MembershipPorts): Membership {
+export function followMembership({ self, control, identity, peers, left, say, fail }: MembershipPorts): Membership {
   const { state, raft } = control;
 
   /** The addresses in the last agreed list. */
@@ -44,7 +45,11 @@ export function followMembership({ self, control, identity, peers, left, say }: 
       const members = [...agreed].map(
         ([id, address]) => [id, before.get(id) === address ? (memberList.members[id] ?? address) : address] as const,
       );
-      identity.setMemberList({ index: state.membersIndex, members: Object.fromEntries(members) });
+      try {
+        identity.setMemberList({ index: state.membersIndex, members: Object.fromEntries(members) });
+      } catch (error) {
+        return fail(error);
+      }
       peers.setMembers(new Map(members));
     }
     before = agreed;
@@ -58,7 +63,11 @@ export function followMembership({ self, control, identity, peers, left, say }: 
 
   function leave(): void {
     if (identity.identity.removed) return;
-    identity.setRemoved();
+    try {
+      identity.setRemoved();
+    } catch (error) {
+      return fail(error);
+    }
     left();
   }
 
