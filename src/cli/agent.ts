@@ -27,6 +27,12 @@ export const scrapeFlag: Flag = {
   help: 'add the Prometheus metrics of a service on this host, such as db=http://127.0.0.1:9187/metrics',
 };
 
+export const programsFlag: Flag = {
+  value: 'on|off',
+  default: 'on',
+  help: 'report the busiest programs by name, and the disk I/O of units and containers',
+};
+
 export const agentCommand: Command = {
   name: 'agent',
   summary: 'collect metrics of this host and send them to the cluster',
@@ -39,6 +45,7 @@ export const agentCommand: Command = {
       help: 'host label for grouping and filtering, such as region=eu; can be repeated',
     },
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
+    programs: programsFlag,
     scrape: scrapeFlag,
     textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
     'scrape-interval': {
@@ -66,6 +73,7 @@ async function runAgent(values: Values): Promise<number> {
     throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
+  const hasPrograms = reportsPrograms(values);
   const targets = scrapeTargets(values);
   const textfile = values.optional('textfile');
   if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
@@ -98,6 +106,7 @@ async function runAgent(values: Values): Promise<number> {
         listContainers,
         listFailedUnits,
         isClockSynchronized,
+        hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`),
       }),
       ...(scraping && {
@@ -117,6 +126,14 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(disk, directory, warn),
     });
   });
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function reportsPrograms(values: Values): boolean {
+  const text = values.text('programs');
+  // Tools that know YAML 1.1 write `off` in a configuration file as `false`.
+  if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
+  throw invalidArgument('programs', `--programs must be on or off, not ${JSON.stringify(text)}`);
 }
 
 /** Any name works: one that cannot be an id as it is gets escapes (core/instances.ts). The id itself may be given, too. */

@@ -82,6 +82,10 @@ export const hostMetrics = {
   'hw.temperature': gauge('Cel', 1),
   'container.cpu.usage': gauge('{cpu}', 3),
   'container.memory.usage': gauge('By', 0),
+  'container.disk.io': counter('By'),
+  'systemd.unit.disk.io': counter('By'),
+  'process.cpu.usage': gauge('{cpu}', 3),
+  'process.memory.usage': gauge('By', 0),
   'vedette.agent.series.omitted': gauge('{series}', 0),
 } as const satisfies Record<string, MetricDefinition>;
 

@@ -32,6 +32,8 @@ import { parseArcstats } from '../../src/core/linux/memory.ts';
 import { filesystemsAmong, parseMounts } from '../../src/core/linux/mounts.ts';
 import { SteadyCounters } from '../../src/core/linux/steady-counters.ts';
 import { matchNames, matchSeries } from '../../src/core/names.ts';
+import { parseCgroupIo, parseOwnerCgroup, parseProcessStat } from '../../src/core/programs/process-files.ts';
+import { parseSharedPages, programName } from '../../src/core/programs/process-files.ts';
 import { parseStorageUrl } from '../../src/core/storage-url.ts';
 import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -166,9 +168,13 @@ export const diskParsers: readonly Parser[] = [
   }),
   ofFile(
     "the agent's schemas",
-    (disk) => openSchemaTable(disk, '/d', quiet).idOf([{ metric: 'a', labels: { b: 'c' }, unit: '1', kind: 'gauge' }]),
+    (disk) => {
+      const schemas = openSchemaTable(disk, '/d', quiet);
+      const named = (metric: string) => ({ metric, labels: { b: 'c' }, unit: '1', kind: 'gauge' }) as const;
+      for (const metrics of ['a', 'ab', 'cb']) schemas.idOf(Array.from(metrics, named));
+    },
     /schemas/,
-    (disk) => openSchemaTable(disk, '/d', quiet),
+    (disk) => openSchemaTable(disk, '/d', quiet).get(3),
   ),
   ofValues('backup.json', [manifest], (found) => {
     for (const { path } of parseManifest(found, '/d').files)
@@ -248,6 +254,8 @@ export const diskParsers: readonly Parser[] = [
       'Tcp: CurrEstab InSegs\nTcp: 1 2\nsome avg10=0 total=1\nsize 4 1',
       '[["sda",{"bytes":1},{"bytes":2}]]',
       '0::/system.slice/docker-0123456789abcdef.scope',
+      '7 (a) b) S 1 1 1 0 -1 0 0 0 0 0 5 6 7 8 20 0 1 0 9 9 10 0',
+      '8:0 rbytes=1 wbytes=2\n8:0 Read 3',
     ],
     (file) => {
       for (const parse of [
@@ -263,8 +271,13 @@ export const diskParsers: readonly Parser[] = [
         parseArcstats,
         parseContainerCgroup,
         parseContainerLog,
+        parseOwnerCgroup,
+        parseSharedPages,
       ])
         parse(file);
+      const process = parseProcessStat(file);
+      if (process !== null) programName(process);
+      parseCgroupIo(file, () => true);
       filesystemsAmong(parseMounts(file));
       new SteadyCounters(file).sum('all', ['sda'], 'bytes');
       parseStatValue(file, 'cpu');

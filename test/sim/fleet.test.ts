@@ -9,7 +9,7 @@ import type { AgentId } from '../../src/core/ids.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
-import { listHosts, readRows, started } from '../support/scenes.ts';
+import { answerOf, listHosts, readRows, started } from '../support/scenes.ts';
 
 const test = suite('fleet');
 
@@ -54,6 +54,22 @@ test('synthetic hosts are online, with names and labels; if their broker dies, n
   );
   assert.is(fleet.status.rejectedFrames, 0);
   assert.ok((times[0] ?? 0) <= startedAt - 290_000, 'they have a past');
+  fleet.stop();
+});
+
+test('the programs of the overloaded host show why it is overloaded', async () => {
+  const cluster = await started(3, 1, 1);
+  const fleet = startFleet(cluster, 3);
+  await cluster.advance(2_500);
+  const request = { hostId: 'web-3', metrics: ['process.cpu.usage', 'system.cpu.utilization'] };
+  const { frame } = await answerOf(cluster, 'its row', cluster.client(cluster.addresses[0] ?? '').getMetrics(request));
+  const cores = new Map(
+    frame?.columns?.map(({ labels, values }) => [labels?.['process.executable.name'], values?.at(-1) ?? 0]),
+  );
+  const busy = 4 * (cores.get(undefined) ?? 0);
+  cores.delete(undefined);
+  assert.ok((cores.get('convert') ?? 0) > busy / 2, JSON.stringify([...cores]));
+  assert.ok(Math.abs([...cores.values()].reduce((sum, one) => sum + one) / busy - 1) < 0.03);
   fleet.stop();
 });
 

@@ -5,6 +5,8 @@ import * as assert from 'uvu/assert';
 import { seriesBytes } from '../../src/core/series-codec.ts';
 import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
+import { createBatcher } from '../../src/actors/agent/batcher.ts';
+import { addToQueue } from '../../src/actors/agent/recorder.ts';
 import { createAgent } from '../../src/actors/agent/agent.ts';
 import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
@@ -14,8 +16,8 @@ import { limits } from '../../src/core/limits.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
-import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
-import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createVirtualClock, type VirtualClock } from '../../src/streams/virtual-clock.ts';
+import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 
 const test = suite('agent');
 
@@ -199,14 +201,72 @@ test('an agent that cannot reach the broker it was sent to returns, and is not s
   agent.stop();
 });
 
-test('the schema of queued rows is kept while it is in use, however many others come and go', () => {
-  const schemas = openSchemaTable(createMemoryDisk(createVirtualClock()), '/q', () => {});
-  const named = (metric: string) => [{ metric, labels: {}, unit: '1', kind: 'gauge' } as const];
-  const id = schemas.idOf(named('host'));
-  for (let service = 0; service <= limits.agent.schemasMax; service++) {
-    schemas.idOf(named(`service_${service}`));
-    assert.is(schemas.idOf(named('host')), id);
+const gauge = (metric: string) => ({ metric, labels: {}, unit: '1', kind: 'gauge' }) as const;
+const STEADY = Array.from({ length: 30 }, (_, at) => gauge(`steady.${at}`));
+
+/** The queue and the schemas of an agent. Its nth row has the series `program.n`, and the value n. */
+function openStore(disk: MemoryDisk, clock: VirtualClock) {
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
+  const queue = openQueue({ disk, directory: '/q', clock, crc32c, warn, limits: limits.agent });
+  const schemas = openSchemaTable(disk, '/q', warn);
+  schemas.follow(queue);
+  function record(n: number): void {
+    const series = [...STEADY, gauge(`program.${n}`)];
+    addToQueue({ queue, schemas }, { timestamp: n, series, values: new Float64Array(series.length).fill(n) });
   }
+  /** Acts as a broker. Returns the values of the rows that have their own series, and the sequences of the lost ones. */
+  function send() {
+    const [right, lost]: [number[], number[]] = [[], []];
+    const known = new Map<unknown, string>();
+    const batcher = createBatcher(queue, schemas, limits.agent, (sequence) => lost.push(sequence));
+    for (let next = batcher.next(); next !== null; next = batcher.next()) {
+      const { batch, throughSequence } = next;
+      assert.ok(vedette.v1.Batch.encode(batch).finish().length < 3 * limits.agent.batchBytesMax);
+      for (const { schemaId, series } of batch.schemas ?? [])
+        known.set(schemaId, series?.map(({ metric }) => metric).join() ?? '');
+      for (const { schemaId, timestampsMs } of batch.frames ?? [])
+        for (const n of timestampsMs ?? []) {
+          assert.is(known.get(schemaId), [...STEADY.map(({ metric }) => metric), `program.${n}`].join());
+          right.push(n);
+        }
+      for (const id of batch.retiredSchemaIds ?? []) known.delete(id);
+      assert.ok(known.size <= 1, 'the broker can forget the schemas');
+      queue.ackThrough(throughSequence);
+    }
+    return { right, lost };
+  }
+  return { record, send, warnings, close: () => queue.close() };
+}
+
+const upTo = (count: number) => Array.from({ length: count }, (_, at) => at + 1);
+
+test('thousands of lists of series without a broker cost no row, even across a restart, and then leave the disk', () => {
+  const clock = createVirtualClock();
+  const disk = createMemoryDisk(clock);
+  const first = openStore(disk, clock);
+  for (const n of upTo(5_000)) first.record(n);
+  assert.ok(disk.size('/q/schemas') < 100 * 5_000, `the file has ${disk.size('/q/schemas')} bytes`);
+  first.close();
+  const second = openStore(disk, clock);
+  for (let n = 5_001; n <= 7_200; n++) second.record(n);
+  assert.equal(second.send(), { right: upTo(7_200), lost: [] });
+  for (const n of [7_201, 7_202]) second.record(n);
+  assert.ok(disk.size('/q/schemas') < 2_000, `the file has ${disk.size('/q/schemas')} bytes`);
+  assert.equal(second.send().right, [7_201, 7_202]);
+});
+
+test('if the end of the file of schemas is damaged, its rows are counted as lost, and never get other series', () => {
+  const clock = createVirtualClock();
+  const disk = createMemoryDisk(clock);
+  const first = openStore(disk, clock);
+  for (const n of upTo(3)) first.record(n);
+  first.close();
+  disk.damage('/q/schemas', disk.size('/q/schemas') - 20, (byte) => byte ^ 1);
+  const second = openStore(disk, clock);
+  second.record(4);
+  assert.equal(second.send(), { right: [1, 2, 4], lost: [3] });
+  assert.match(second.warnings.join(), /schemas: ignored \d+ bytes/);
 });
 
 test('a host with too many series reports only the first ones, with one warning', () => {

@@ -54,6 +54,11 @@ test('only the agent may ask the kernel about the clock, and it cannot set it', 
   assert.match(unitOf('broker'), '\nProtectClock=yes\n');
 });
 
+test('the sandbox of an agent does not hide the processes of other users', () => {
+  const unit = textOf(planInstall('agent', new Map(), archive), '/etc/systemd/system/vedette-agent.service');
+  assert.not.match(unit, /ProtectProc|ProcSubset|PrivatePIDs|PrivateUsers/);
+});
+
 test('the unit may write to a data directory elsewhere, and may use a port below 1024', () => {
   const data = planInstall('broker', new Map([['data', '/srv/my disk']]), archive);
   assert.match(textOf(data, '/etc/systemd/system/vedette-broker.service'), 'ReadWritePaths="/srv/my disk"\n');

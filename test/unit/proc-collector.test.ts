@@ -21,7 +21,9 @@ test('all documented metrics are reported, with their units, kinds and labels, e
     sample = collector.collect(NOW);
     return ['system.filesystem.usage', 'hw.temperature'].every((name) => namesOf(sample).has(name));
   });
-  assert.equal([...namesOf(sample)].sort(), Object.keys(hostMetrics).sort());
+  // Only busy units and containers have their disk I/O (programs.test.ts).
+  const busy = ['container.disk.io', 'systemd.unit.disk.io'];
+  assert.equal([...namesOf(sample), ...busy].sort(), Object.keys(hostMetrics).sort());
   const seen = new Set<string>();
   for (const { metric, unit, kind, labels } of sample.series) {
     const documented = hostMetrics[metric as keyof typeof hostMetrics];

@@ -63,6 +63,14 @@ test('series of node_exporter keep their names', () => {
   assert.equal(toPromqlLabels(host, series), labels);
 });
 
+test("Micrometer's process_cpu_usage keeps its name, and only that of a program becomes the agent's", () => {
+  const metricOf = (labels: object) => fromPromqlLabels({ __name__: 'process_cpu_usage', ...labels }).series.metric;
+  assert.equal([{ job: 'shop' }, { process_executable_name: 'java' }].map(metricOf), [
+    'process_cpu_usage',
+    'process.cpu.usage',
+  ]);
+});
+
 test('all metrics of the agent can be told apart', () => {
   const names = Object.entries(hostMetrics).map(([metric, definition]) => promqlName({ metric, ...definition }));
   assert.is(new Set(names).size, names.length, names.join(' '));

@@ -58,6 +58,7 @@ export function createAgent(ports: AgentPorts): Agent {
     lostRows++;
   }
 
+  schemas.follow(queue);
   const link = openBrokerLink({
     ...ports,
     name: hostId,

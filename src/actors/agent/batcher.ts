@@ -1,7 +1,8 @@
 // Builds the batches of one session from the queued rows. Consecutive rows with the same schema (list of series) share a frame: one message
-// with their times and values. A schema is announced in the first batch that uses it.
+// with their times and values. A schema is announced in the first batch that uses it. All but the last one are retired with their batch, so
+// a session can see any number of them.
 import { vedette } from '../../core/proto.ts';
-import { seriesToProto } from '../../core/series-codec.ts';
+import { seriesBytes, seriesToProto } from '../../core/series-codec.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 import type { SchemaTable } from './schema-table.ts';
 
@@ -40,16 +41,6 @@ export function createBatcher(
   let nextRow = queue.firstSequence;
   let batchSequence = 0;
 
-  function announce(schemaId: number, announcements: vedette.v1.ISchema[]): boolean {
-    const series = schemas.get(schemaId);
-    if (series === undefined) return false;
-    if (!announced.has(schemaId)) {
-      announced.add(schemaId);
-      announcements.push({ schemaId, series: series.map(seriesToProto) });
-    }
-    return true;
-  }
-
   return {
     get backlog() {
       return nextRow < queue.nextSequence;
@@ -57,32 +48,44 @@ export function createBatcher(
     next() {
       nextRow = Math.max(nextRow, queue.firstSequence);
       const records = queue.readFrom(nextRow, batchBytesMax).slice(0, batchRowsMax);
-      const last = records.at(-1);
-      if (last === undefined) return null;
+      if (records.length === 0) return null;
       const announcements: vedette.v1.ISchema[] = [];
       const frames: vedette.v1.IHostFrame[] = [];
       let rows: Row[] = [];
       let schema = 0;
+      let [taken, schemaBytes] = [0, 0];
       const flush = () => {
         if (rows.length > 0) frames.push(frameOf(schema, rows));
         rows = [];
       };
       for (const { record, sequence } of records) {
+        if (schemaBytes >= batchBytesMax) break;
+        taken++;
+        nextRow = sequence + 1;
         const queued = vedette.v1.QueuedRow.decode(record);
         const previous = rows.at(-1);
         // Times must increase within a frame, but the clock may have been set back between two samples.
         if (queued.schemaId !== schema || (previous !== undefined && queued.timestampMs <= previous.timestamp)) flush();
         schema = queued.schemaId;
-        if (announce(schema, announcements)) rows.push({ timestamp: queued.timestampMs, packed: queued.packed });
-        else lostRow(sequence);
+        const series = schemas.get(schema);
+        if (series === undefined) {
+          lostRow(sequence);
+          continue;
+        }
+        rows.push({ timestamp: queued.timestampMs, packed: queued.packed });
+        if (announced.has(schema)) continue;
+        announced.add(schema);
+        announcements.push({ schemaId: schema, series: series.map(seriesToProto) });
+        schemaBytes += seriesBytes(series);
       }
       flush();
-      nextRow = last.sequence + 1;
+      const retiredSchemaIds = [...announced].filter((id) => id !== schema);
+      for (const id of retiredSchemaIds) announced.delete(id);
       batchSequence++;
       return {
-        batch: { sequence: batchSequence, frames, schemas: announcements },
-        throughSequence: last.sequence,
-        rows: records.length,
+        batch: { sequence: batchSequence, frames, schemas: announcements, retiredSchemaIds },
+        throughSequence: nextRow - 1,
+        rows: taken,
       };
     },
   };

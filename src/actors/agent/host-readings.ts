@@ -10,10 +10,13 @@ import {
 } from '../../core/linux-proc.ts';
 import { limits } from '../../core/limits.ts';
 import type { Memory } from '../../core/linux/memory.ts';
+import { sortedLabels } from '../../core/names.ts';
+import { CONTAINER_NAME } from '../../core/programs/program.ts';
 import type { ContainerUsage } from './host/containers.ts';
 import type { Disks, Interfaces } from './host/devices.ts';
 import type { Filesystem, FilesystemUsage } from './host/filesystem-usage.ts';
 import type { Temperature } from './host/temperatures.ts';
+import type { ProgramReadings } from './programs/programs.ts';
 import { labelSets, NO_LABELS as NONE, type SampleBuilder } from './sample-builder.ts';
 
 export type CpuReadings = Pick<KernelStat, 'cpu' | 'cores'>;
@@ -175,4 +178,16 @@ function addNetwork(builder: SampleBuilder, name: string, direction: string, cou
   builder.add('system.network.packet.count', labels, counters.packets);
   builder.add('system.network.packet.dropped', labels, counters.dropped);
   builder.add('system.network.errors', labels, counters.errors);
+}
+
+export function addPrograms(builder: SampleBuilder, { programs, io }: ProgramReadings): void {
+  for (const { labels, cores, bytes } of programs) {
+    builder.add('process.cpu.usage', labels, cores);
+    builder.add('process.memory.usage', labels, bytes);
+  }
+  for (const usage of io) {
+    const metric = Object.hasOwn(usage.place, CONTAINER_NAME) ? 'container.disk.io' : 'systemd.unit.disk.io';
+    for (const direction of ['read', 'write'] as const)
+      builder.add(metric, sortedLabels({ ...usage.place, 'disk.io.direction': direction }), usage[direction]);
+  }
 }

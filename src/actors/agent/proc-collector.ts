@@ -8,8 +8,8 @@ import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
 import type { Collector } from './collector.ts';
-import { addDiskTimes, addFilesystemState, addReadings, type CpuReadings } from './host-readings.ts';
-import type { ListContainers } from './host/container-names.ts';
+import { addDiskTimes, addFilesystemState, addPrograms, addReadings, type CpuReadings } from './host-readings.ts';
+import { findContainerNames, type ListContainers } from './host/container-names.ts';
 import { watchContainers } from './host/containers.ts';
 import type { CounterFile } from './host/counter-file.ts';
 import { watchDisks, watchInterfaces } from './host/devices.ts';
@@ -21,6 +21,7 @@ import { readEvery } from './host/less-often.ts';
 import { watchMemory } from './host/memory.ts';
 import { watchTemperatures } from './host/temperatures.ts';
 import { createProblemLog } from './problem-log.ts';
+import { watchPrograms } from './programs/programs.ts';
 import { createSampleBuilder, NO_LABELS } from './sample-builder.ts';
 
 export interface ProcCollectorPorts extends HealthPorts {
@@ -30,6 +31,8 @@ export interface ProcCollectorPorts extends HealthPorts {
   /** Without it, counters start again at the kernel's values with each agent. */
   readonly counterFile?: CounterFile;
   readonly reads?: IsolatedReads;
+  /** False leaves out the programs, and the disk I/O of units and containers. */
+  readonly hasPrograms?: boolean;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
 }
@@ -55,7 +58,9 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const readDisks = watchDisks(root, counters);
   const readInterfaces = watchInterfaces(root, counters);
   const readTemperatures = watchTemperatures(root, reads.numbers);
-  const containers = watchContainers(root, listContainers, warn);
+  const names = findContainerNames(root, listContainers);
+  const containers = watchContainers(root, names, warn);
+  const readPrograms = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);
   const addHealth = watchHealth(root, ports, builder);
   let cpuBefore: CpuReadings | null = null;
@@ -71,13 +76,17 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       const stat = readStat();
       const now = clock.monotonic();
       const { memory, arc } = readMemory(now);
+      const pids = listProcesses(path(''));
+      const disks = readDisks(now);
+      // The sooner after the host's CPU time the processes are read, the better the two agree.
+      const programs = readPrograms?.(now, { pids: pids ?? [], stat, memory, diskBytes: disks.total });
       const readings = {
         stat,
         load: parseLoadavg(readText(path('loadavg'))),
-        processes: countProcesses(path('')),
+        processes: pids?.length ?? Number.NaN,
         memory,
         filesystems: readFilesystems(now),
-        disks: readDisks(now),
+        disks,
         uptimeSeconds: parseUptime(readText(path('uptime'))),
         interfaces: readInterfaces(now),
         temperatures: readTemperatures(now),
@@ -91,6 +100,8 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);
       builder.addOmitted();
+      // They come last, so that a change of their list moves no other series.
+      if (programs !== undefined) addPrograms(builder, programs);
       counters.endSample();
       saveCounters(now);
       return builder.finish(timestamp);
@@ -98,13 +109,13 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
   };
 }
 
-/** The number of processes: directories in /proc whose names are numbers. */
-function countProcesses(procPath: string): number {
+/** The directories in /proc whose names are numbers. Null if it cannot be listed. */
+function listProcesses(procPath: string): number[] | null {
   const names = namesIn(procPath);
-  let count = 0;
+  const pids: number[] = [];
   for (const name of names) {
     const first = name.charCodeAt(0);
-    if (first >= 0x30 && first <= 0x39) count++;
+    if (first >= 0x30 && first <= 0x39) pids.push(Number(name));
   }
-  return names.length === 0 ? Number.NaN : count;
+  return names.length === 0 ? null : pids;
 }

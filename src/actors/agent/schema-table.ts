@@ -1,57 +1,116 @@
 // The schemas of the rows in the queue. A schema is the list of a row's series, so a queued row needs only numbers: 400 bytes instead of
-// 4,000. A row is written to disk only after its schema, so that it can be read after a restart.
+// 4,000. The list changes with the host's busiest programs, so a day without brokers may need thousands of schemas.
 //
-//   data/schemas   written as schemas.new, synced and renamed, so it is never incomplete
+//   data/schemas   a new schema is appended (schema-changes.ts). After a start, and when most of the file is no longer needed, it is written
+//                  as schemas.new, synced and renamed
+//
+// Invariants
+//   1. A schema is kept while a row in the queue has it.
+//   2. A row is written to disk only after its schema. An append is synced in the background, because a busy disk must not delay a sample.
+//      So a loss of power may cost the newest rows, as it may in the queue.
+//   3. An id that a row in the queue has is never given to another schema.
 import type { SeriesDefinition } from '../../core/frame.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
-import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { finish, joinBytes } from '../../core/work.ts';
 import type { Disk } from '../stores/disk.ts';
+import type { SampleQueue } from '../stores/queue.ts';
+import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
+import { isSameSchema, type KnownSchema, type StoredSchema } from './schema-changes.ts';
 
 export interface SchemaTable {
-  /** The id of this set of series. A new set gets a new id. */
+  /** From now on, the table forgets the schemas that no row in this queue has. */
+  follow(queue: SampleQueue): void;
+  /** The id for the next row of the queue. It is a new one if the series differ from those of the row before. */
   idOf(series: readonly SeriesDefinition[]): number;
-  /** True if the schema is on disk. Otherwise rows on disk must not use it, because its id may be reused after a restart. */
+  /** True if the schema is on disk. Otherwise rows on disk must not use it. */
   isDurable(id: number): boolean;
+  /** Fast for the same or the next id, as a reader of the queue needs them. */
   get(id: number): readonly SeriesDefinition[] | undefined;
 }
 
-const FORMAT = 1;
+interface Entry {
+  stored: StoredSchema;
+  /** The sequence of its last row in the queue. */
+  lastSequence: number;
+  /** The next one in the file. */
+  next: Entry | null;
+  before: Entry | null;
+}
 
 /** @throws VedetteError DATA_LOSS if the file is damaged; FAILED_PRECONDITION if it has another format. */
 export function openSchemaTable(disk: Disk, directory: string, warn: (message: string) => void): SchemaTable {
   const path = `${directory}/schemas`;
-  /** The least recently used one is first. */
-  const byId = new Map<number, readonly SeriesDefinition[]>();
-  const idByText = new Map<string, number>();
+  /** In the order of the file. The first one is whole. */
+  const entries = new Map<number, Entry>();
+  let newest: Entry | null = null;
+  let queue: SampleQueue | null = null;
   let nextId = 1;
+  let keptBytes = 0;
+  /** The schemas of the last row that was written, and of the last one that was read. */
+  let written: KnownSchema | null = null;
+  let read: KnownSchema | null = null;
+  /** Null until this process has written the file. */
+  let fileBytes: number | null = null;
   /** Schemas with lower ids are on disk. */
   let savedBelow = 1;
   let saveFailed = false;
-  let last: { series: readonly SeriesDefinition[]; id: number } | null = null;
 
-  function remember(id: number, series: readonly SeriesDefinition[]): void {
-    byId.set(id, series);
-    idByText.set(textOf(series), id);
+  function add(stored: StoredSchema): void {
+    const entry: Entry = { stored, lastSequence: 0, before: newest, next: null };
+    if (newest !== null) newest.next = entry;
+    newest = entry;
+    entries.set(stored.id, entry);
+    keptBytes += stored.bytes.length;
   }
 
   function load(): void {
     if (!disk.exists(path)) return;
     const file = disk.open(path, 'read');
     try {
-      const stored = decode(file.readSync(0, file.size()), path);
-      nextId = stored.nextId;
-      savedBelow = nextId;
-      for (const schema of stored.schemas) remember(schema.schemaId ?? 0, (schema.series ?? []).map(seriesFromProto));
+      const found = decodeFile(file.readSync(0, file.size()), path);
+      if (found.damagedBytes > 0) warn(`${path}: ignored ${found.damagedBytes} bytes at the end that are not valid`);
+      for (const schema of found.schemas) if (!entries.has(schema.id)) add(schema);
+      nextId = savedBelow = found.nextId;
     } finally {
       file.close();
     }
   }
 
-  function save(): void {
-    const schemas = [...byId].map(([schemaId, series]) => ({ schemaId, series: series.map(seriesToProto) }));
-    const bytes = vedette.v1.QueueSchemas.encode({ version: FORMAT, nextId, schemas }).finish();
+  function get(id: number): readonly SeriesDefinition[] | undefined {
+    if (id === written?.id) return written.series;
+    if (id === read?.id) return read.series;
+    const changes: StoredSchema[] = [];
+    for (let entry = entries.get(id) ?? null; entry !== null && entry.stored.id !== read?.id; entry = entry.before) {
+      changes.push(entry.stored);
+      if (entry.stored.baseId === 0) break;
+    }
+    if (changes.length === 0) return undefined;
+    read = { id, series: changes.reduceRight((base, change) => decodeSchema(change, base), read?.series ?? []) };
+    return read.series;
+  }
+
+  function forgetUnused(): void {
+    const firstSequence = queue?.firstSequence ?? 0;
+    const [oldest = null] = entries.values();
+    let first = oldest;
+    while (first?.next && first.lastSequence < firstSequence) first = first.next;
+    if (first === null || first === oldest) return;
+    const { id, bytes } = first.stored;
+    first.stored = encodeSchema({ id, series: get(id) ?? [] }, null);
+    keptBytes += first.stored.bytes.length - bytes.length;
+    for (let entry = first.before; entry !== null; entry = entry.before) {
+      entries.delete(entry.stored.id);
+      keptBytes -= entry.stored.bytes.length;
+    }
+    first.before = null;
+  }
+
+  function rewrite(): void {
+    forgetUnused();
+    const schemas = Array.from(entries.values(), ({ stored }) => stored);
+    const bytes = finish(joinBytes(encodeFile(schemas, nextId)));
     const newPath = `${path}.new`;
     if (disk.exists(newPath)) disk.remove(newPath);
     const file = disk.open(newPath, 'create');
@@ -61,15 +120,39 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     } finally {
       file.close();
     }
+    fileBytes = null;
     disk.rename(newPath, path);
     disk.syncDirectory(directory);
-    savedBelow = nextId;
+    fileBytes = bytes.length;
+  }
+
+  function append(position: number): void {
+    const parts: Uint8Array[] = [];
+    for (let entry = newest; entry !== null && entry.stored.id >= savedBelow; entry = entry.before)
+      parts.push(encodeAppended(entry.stored));
+    const bytes = finish(joinBytes(parts.reverse()));
+    const file = disk.open(path, 'readWrite');
+    try {
+      // A failed append may have left a part behind.
+      if (saveFailed) file.truncateSync(position);
+      file.writeSync(bytes, position);
+    } catch (error) {
+      file.close();
+      throw error;
+    }
+    fileBytes = position + bytes.length;
+    file.sync((error) => {
+      file.close();
+      if (error !== null) warn(`syncing ${path} failed: ${error.message}`);
+    });
   }
 
   /** After a failure, the next sample tries again. */
   function trySave(): void {
     try {
-      save();
+      if (fileBytes === null || fileBytes > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
+      else append(fileBytes);
+      savedBelow = nextId;
       if (saveFailed) warn(`${path} can be saved again`);
       saveFailed = false;
     } catch (error) {
@@ -78,50 +161,47 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     }
   }
 
+  function noteRow(id: number, sequence: number): void {
+    const entry = entries.get(id);
+    if (entry !== undefined) entry.lastSequence = sequence;
+  }
+
+  /** The last schema from before a restart. */
+  function lastSaved(): KnownSchema | null {
+    const id = newest?.stored.id;
+    return id === undefined ? null : { id, series: get(id) ?? [] };
+  }
+
   load();
   return {
-    idOf(series) {
-      if (savedBelow < nextId) trySave();
-      if (last?.series === series) return last.id;
-      let id = idByText.get(textOf(series));
-      if (id === undefined) {
-        id = nextId++;
-        remember(id, series);
-        // Remove the least recently used schema. Queued rows rarely still need it: only if this host's series change every few minutes.
-        for (const oldest of byId.keys()) {
-          if (byId.size <= limits.agent.schemasMax) break;
-          idByText.delete(textOf(byId.get(oldest) ?? []));
-          byId.delete(oldest);
+    follow(rows) {
+      queue = rows;
+      for (let from = rows.firstSequence; from < rows.nextSequence; ) {
+        const records = rows.readFrom(from, limits.agent.batchBytesMax);
+        for (const { record, sequence } of records) {
+          const { schemaId } = vedette.v1.QueuedRow.decode(record);
+          noteRow(schemaId, sequence);
+          nextId = Math.max(nextId, schemaId + 1);
         }
-        trySave();
-      } else {
-        byId.delete(id);
-        byId.set(id, series);
+        from = (records.at(-1)?.sequence ?? rows.nextSequence) + 1;
       }
-      last = { series, id };
-      return id;
+    },
+    idOf(series) {
+      const before = written ?? lastSaved();
+      if (before !== null && (before.series === series || isSameSchema(before.series, series))) {
+        written = before.series === series ? before : { id: before.id, series };
+      } else {
+        const schema = { id: nextId++, series };
+        add(encodeSchema(schema, before));
+        written = schema;
+      }
+      noteRow(written.id, queue?.nextSequence ?? 0);
+      // Saving comes first, because forgetting may turn the new schema from a small change into a whole one.
+      if (savedBelow <= written.id) trySave();
+      forgetUnused();
+      return written.id;
     },
     isDurable: (id) => id < savedBelow,
-    get: (id) => byId.get(id),
+    get,
   };
-}
-
-function decode(bytes: Uint8Array, path: string): vedette.v1.QueueSchemas {
-  try {
-    const stored = vedette.v1.QueueSchemas.decode(bytes);
-    if (stored.version === FORMAT) return stored;
-    throw new VedetteError(
-      'FAILED_PRECONDITION',
-      `${path} has format ${stored.version}; this version supports ${FORMAT}`,
-    );
-  } catch (error) {
-    if (error instanceof VedetteError) throw error;
-    throw new VedetteError('DATA_LOSS', `${path} is damaged. Delete it together with the agent's queue`, {
-      cause: error,
-    });
-  }
-}
-
-function textOf(series: readonly SeriesDefinition[]): string {
-  return JSON.stringify(series.map(({ metric, labels, unit, kind }) => [metric, labels, unit, kind]));
 }

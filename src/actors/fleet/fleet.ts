@@ -7,11 +7,12 @@ import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { Timer } from '../../streams/clock.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from '../agent/broker-link.ts';
-import { addReadings } from '../agent/host-readings.ts';
+import { addPrograms, addReadings } from '../agent/host-readings.ts';
 import { createSampleBuilder, type SampleBuilder } from '../agent/sample-builder.ts';
 import { createPastSamples } from './past-samples.ts';
 import { createRoster, type Role, type SyntheticHost } from './roster.ts';
 import { createHostModel, type HostModel } from './synthetic-host.ts';
+import { createProgramModel } from './synthetic-programs.ts';
 import { createWaitingSamples } from './waiting-samples.ts';
 
 export interface FleetPorts extends ReporterPorts {
@@ -86,12 +87,15 @@ export function createFleet(ports: FleetPorts): Fleet {
 }
 
 function createMember(host: SyntheticHost, model: HostModel, builder: SampleBuilder) {
+  const programsOf = createProgramModel(host);
   return {
     host,
     isUp: model.isUp,
     sampleAt(second: number) {
       if (!model.isUp(second)) return null;
-      addReadings(builder, model.readings(second), model.isUp(second - 1) ? model.cpu(second - 1) : null);
+      const [readings, before] = [model.readings(second), model.isUp(second - 1) ? model.cpu(second - 1) : null];
+      addReadings(builder, readings, before);
+      addPrograms(builder, programsOf(readings, before, model.burstCores(second)));
       return builder.finish(second * SECOND);
     },
   };

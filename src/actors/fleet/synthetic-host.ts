@@ -11,6 +11,8 @@ export interface HostModel {
   isUp(seconds: number): boolean;
   readings(seconds: number): HostReadings;
   cpu(seconds: number): CpuReadings;
+  /** The cores that bursts of work have used in the second before this time. */
+  burstCores(seconds: number): number;
 }
 
 const GIB = 2 ** 30;
@@ -18,6 +20,8 @@ const PAGE = 4_096;
 /** Kernels count memory and disk space in pages and blocks. */
 const inPages = (bytes: number): number => Math.round(bytes / PAGE) * PAGE;
 const DAY = 86_400;
+/** The share of a core's work that follows that of the whole host. */
+const COMMON_WORK = 0.6;
 /** A `failing` host fails once every `every` seconds, and is down for `downFor` seconds. Other hosts restart every few weeks. */
 const FAILING = { every: 5 * 60, downFor: 50 };
 
@@ -25,9 +29,10 @@ export function createHostModel({ role, behaviour, peakAt, random }: SyntheticHo
   const workShape = workOf(role, behaviour, peakAt, random.fork('share of the work').next());
   /** The seconds for which an average core has been busy. Load, memory and temperature depend on it. */
   const work = createFlow(random.fork('work'), workShape);
+  const bursts = createFlow(random.fork('work'), { ...workShape, mean: 0 });
   const coreWork = Array.from({ length: role.cores }, (_, core) => {
     const own = createFlow(random.fork(`core ${core}`), workShape);
-    return (seconds: number) => 0.6 * work(seconds) + 0.4 * own(seconds);
+    return (seconds: number) => COMMON_WORK * work(seconds) + (1 - COMMON_WORK) * own(seconds);
   });
   const traffic = (name: string, megabytes: number): Flow => {
     const mean = 1e6 * megabytes;
@@ -139,6 +144,7 @@ export function createHostModel({ role, behaviour, peakAt, random }: SyntheticHo
   return {
     isUp: (seconds) => sinceStart(seconds) >= downFor,
     cpu,
+    burstCores: (seconds) => COMMON_WORK * role.cores * (bursts(seconds) - bursts(seconds - 1)),
     readings(seconds) {
       const up = uptime(seconds);
       const since = seconds - up;

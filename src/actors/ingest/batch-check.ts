@@ -111,6 +111,13 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
     return null;
   }
 
+  function retireSchema(id: number): void {
+    const retired = schemas.get(id);
+    if (retired !== undefined) schemaBytes -= seriesBytes(retired.schema.series);
+    schemas.delete(id);
+    badSchemas.delete(id);
+  }
+
   return {
     check(batch, hello) {
       const config = ports.config();
@@ -156,6 +163,7 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
         rows += timestamps.length;
         bytes += recordBytes(checked.rows);
       }
+      for (const id of batch.retiredSchemaIds ?? []) retireSchema(id);
       return { parts: split.finish(), rows, bytes, rejections, unknownSchemas };
     },
   };

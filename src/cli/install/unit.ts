@@ -17,7 +17,10 @@ export interface UnitOptions {
   readonly listens: readonly string[];
 }
 
-/** The agent runs without these settings, because it measures all file systems, and asks the kernel about the clock. */
+/**
+ * The agent runs without these settings, because it measures all file systems, and asks the kernel about the clock. It must never get
+ * ProtectProc or PrivatePIDs, which would hide the programs of other users.
+ */
 const HIDE_HOST = ['ProtectHome=yes', 'PrivateTmp=yes', 'PrivateDevices=yes', 'ProtectClock=yes'];
 /** Without CAP_SYS_TIME, these calls can only read. */
 const CLOCK_CALLS = ' adjtimex clock_adjtime clock_adjtime64';

@@ -27,7 +27,7 @@ import {
   type Values,
 } from '../common/flags.ts';
 import { logFormatFlag } from '../common/log.ts';
-import { scrapeFlag, scrapeTargets } from '../agent.ts';
+import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, hint, randomName, stopSignal } from '../common/process.ts';
 import { watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
@@ -52,6 +52,7 @@ export const upCommand: Command = {
     storage: storageFlag,
     'remote-write': remoteWriteFlag,
     scrape: scrapeFlag,
+    programs: programsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
     insecure: insecureFlag,
@@ -119,6 +120,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
     scrapeTargets(values);
     process.env['VEDETTE_SCRAPE'] = scrape;
   }
+  process.env['VEDETTE_PROGRAMS'] = reportsPrograms(values) ? 'on' : 'off';
   process.env['VEDETTE_LOG_FORMAT'] = values.text('log-format');
   const founders = Array.from({ length: count }, (_, at) => ({
     id: `broker-${at + 1}`,

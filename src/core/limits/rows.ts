@@ -99,7 +99,7 @@ export const ingest = {
   arrivedMax: 128,
   /** Open sessions at one broker. More are refused with RESOURCE_EXHAUSTED. */
   sessionsMax: 20_000,
-  /** Schemas that one session may announce, and their size. Beyond this, the session ends with RESOURCE_EXHAUSTED. */
+  /** Schemas that one session has announced and not retired, and their size. Beyond this, the session ends with RESOURCE_EXHAUSTED. */
   schemasPerSessionMax: 10_000,
   schemaBytesPerSessionMax: 64 * MIB,
   /** Hosts in one heartbeat of a forwarder, which reports many hosts. Beyond this, the session ends with INVALID_ARGUMENT. */
@@ -126,7 +126,7 @@ export const ingest = {
 export const agent = {
   /** Rows in one batch. More are split. */
   batchRowsMax: 600,
-  /** Bytes of queued rows in one batch. */
+  /** Bytes of queued rows in one batch. It also ends after this many bytes of new schemas. */
   batchBytesMax: 256 * KIB,
   /** Older rows are dropped from the queue, and counted. */
   queueAgeMaxMs: 24 * 60 * 60 * 1000,
@@ -143,8 +143,13 @@ export const agent = {
   failedUnitsMax: 100,
   /** Cgroups that are searched for containers. */
   cgroupsMax: 2_000,
-  /** Schemas kept for rows in the queue. Beyond this, the least recently used is dropped; rows that need it are dropped and counted. */
-  schemasMax: 256,
+  /** Programs that are reported by name, and units and containers whose disk I/O is. The busiest ones get the places. */
+  programsMax: 40,
+  diskUsersMax: 20,
+  /** Files of processes that stay open. The others are opened for each read. */
+  processFilesMax: 4_096,
+  /** The file of schemas is written anew when it is this much larger than twice the schemas that rows still need. */
+  unusedSchemaBytesMax: 256 * KIB,
   /** If a broker has not responded to the Hello by then, the agent tries the next one. */
   connectTimeoutMs: 2_000,
   /** If a broker acknowledges nothing for this time while batches wait, the agent tries the next one. */

@@ -3,6 +3,7 @@ import type { SeriesDefinition, SeriesKind } from '../frame.ts';
 import { type HostMetric, hostMetrics } from '../host-metrics.ts';
 import { instanceName, isInstance, NO_HOST } from '../instances.ts';
 import { isVerbatim, labelOf, VERBATIM } from '../names.ts';
+import { PROGRAM_NAME } from '../programs/program.ts';
 import { prometheusName, promqlLabel, promqlName } from './names.ts';
 
 export type PromqlLabels = Readonly<Record<string, string>>;
@@ -46,7 +47,9 @@ export function fromPromqlLabels(
   const isClassic = (name === '' || CLASSIC_METRIC.test(name)) && given.every(([label]) => isClassicLabel(label));
   if (!isClassic) given.push([VERBATIM, 'true']);
   if (!isInstance(instance)) given.push(['instance', instance]);
-  const ownMetric = isClassic ? OWN_METRICS.get(name) : undefined;
+  // Micrometer has a `process_cpu_usage`, too, which is a share.
+  const isForeign = name.startsWith('process_') && !Object.hasOwn(others, promqlLabel(PROGRAM_NAME));
+  const ownMetric = isClassic && !isForeign ? OWN_METRICS.get(name) : undefined;
   const own = given
     .map(([label, value]) => [ownMetric === undefined ? label : (OWN_LABELS.get(label) ?? label), value] as const)
     .sort(([a], [b]) => (a === b ? 0 : a < b ? -1 : 1));
@@ -75,7 +78,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['network.interface.name', 'network.io.direction', 'network.connection.state', 'network.transport'],
     ...['system.paging.direction', 'system.paging.fault.type', 'system.pressure.kind', 'system.pressure.resource'],
     ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
-    ...['systemd.unit.active_state', 'systemd.unit.name'],
+    ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
   ].map((label) => [promqlLabel(label), label]),
 );
 

@@ -11,6 +11,8 @@ export interface ContainerNames {
   of(id: string, now: Millis): string | undefined;
 }
 
+/** A container without a name is called by this many digits of its id. */
+export const SHORT_ID = 12;
 const CACHE_MAX = 1_000;
 /** A name may come later than its container. Some never come, so the pause between attempts doubles. */
 const [RETRY_MIN_MS, RETRY_MAX_MS] = [5_000, 60_000];

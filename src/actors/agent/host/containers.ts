@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { type ContainerCgroup, parseContainerCgroup, parseStatValue } from '../../../core/linux-containers.ts';
-import { findContainerNames, type ListContainers } from './container-names.ts';
+import { type ContainerNames, SHORT_ID } from './container-names.ts';
 import { directoriesIn, readText } from './files.ts';
 
 export interface ContainerUsage {
@@ -44,20 +44,14 @@ interface Watched {
 
 const SEARCH_EVERY_MS = 10_000;
 const DEPTH_MAX = 8;
-const SHORT_ID = 12;
 const { containersMax, cgroupsMax } = limits.agent;
 
-/** @param root the directory with /sys, /run and /var. @param listContainers asks Docker and Podman for names. */
-export function watchContainers(
-  root: string,
-  listContainers: ListContainers,
-  warn: (message: string) => void,
-): ContainerWatch {
+/** @param root the directory with /sys. */
+export function watchContainers(root: string, names: ContainerNames, warn: (message: string) => void): ContainerWatch {
   const hierarchy = findHierarchy(`${root}/sys/fs/cgroup`);
   // A system without cgroups has no containers.
   if (hierarchy === null) return { usage: () => [] };
   const { cpuRoot, cpuFile, cpuSeconds, memoryRoot, memoryFile, cache } = hierarchy;
-  const names = findContainerNames(root, listContainers);
   let watched = new Map<string, Watched>();
   let searchedAt = Number.NEGATIVE_INFINITY;
   let hasWarned = false;

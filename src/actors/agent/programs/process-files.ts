@@ -1,0 +1,40 @@
+// Reads the files of processes. /proc/PID/stat stays open, which halves the cost of a read.
+import { closeSync, openSync, readSync } from 'node:fs';
+import { limits } from '../../../core/limits.ts';
+import type { ProcessFiles } from '../../../core/programs/process-table.ts';
+import { readText } from '../host/files.ts';
+
+/** Sockets and the queue need descriptors, too. */
+const DESCRIPTORS_SHARE = 0.25;
+
+export function openProcessFiles(root: string): ProcessFiles {
+  const allowed = Number(/^Max open files +(\d+)/m.exec(readText(`${root}/proc/self/limits`))?.[1] ?? 1024);
+  const keptMax = Math.min(limits.agent.processFilesMax, DESCRIPTORS_SHARE * allowed);
+  const kept = new Map<number, number>();
+  const buffer = Buffer.alloc(8192);
+
+  function read(pid: number, name: string): string {
+    const isStat = name === 'stat';
+    let descriptor = isStat ? kept.get(pid) : undefined;
+    try {
+      descriptor ??= openSync(`${root}/proc/${pid}/${name}`, 'r');
+      if (isStat && kept.size < keptMax) kept.set(pid, descriptor);
+      // This fails once the process has ended, even if another one has its PID.
+      return buffer.toString(isStat ? 'latin1' : 'utf8', 0, readSync(descriptor, buffer, 0, buffer.length, 0));
+    } catch {
+      return '';
+    } finally {
+      if (descriptor !== undefined && kept.get(pid) !== descriptor) closeSync(descriptor);
+    }
+  }
+
+  return {
+    stat: (pid) => read(pid, 'stat'),
+    read,
+    forget(pid) {
+      const descriptor = kept.get(pid);
+      if (descriptor !== undefined) closeSync(descriptor);
+      kept.delete(pid);
+    },
+  };
+}

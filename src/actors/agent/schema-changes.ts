@@ -1,0 +1,116 @@
+// The file of an agent's schemas (QueueSchemas in agent.proto). The series of a host change little, so most schemas are stored as the change
+// from the one before. Protobuf joins messages that follow each other, so a change is appended as a message of its own.
+import protobuf from 'protobufjs/minimal.js';
+import { crc32c } from '../../core/crc32c.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
+import { vedette } from '../../core/proto.ts';
+import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+
+export interface StoredSchema {
+  readonly id: number;
+  /** The id of the schema that it changes, which is the one before it; 0 if it is whole. */
+  readonly baseId: number;
+  /** A QueueSchemaChange. */
+  readonly bytes: Uint8Array;
+}
+
+export interface KnownSchema {
+  readonly id: number;
+  readonly series: readonly SeriesDefinition[];
+}
+
+const { QueueSchemas, QueueSchemaChange } = vedette.v1;
+const FORMAT = 1;
+
+const textOf = ({ metric, labels, unit, kind }: SeriesDefinition): string =>
+  JSON.stringify([metric, labels, unit, kind]);
+
+export const isSameSchema = (a: readonly SeriesDefinition[], b: readonly SeriesDefinition[]): boolean =>
+  a.length === b.length && a.every((one, at) => one === b[at] || textOf(one) === textOf(b[at] ?? one));
+
+export function encodeSchema({ id, series }: KnownSchema, base: KnownSchema | null): StoredSchema {
+  const old = base?.series ?? [];
+  const positions = new Map(old.map((definition, at) => [textOf(definition), at]));
+  const added: vedette.v1.ISeries[] = [];
+  const runs: number[] = [];
+  let [start, end] = [0, 0];
+  for (const definition of series) {
+    const position = positions.get(textOf(definition)) ?? old.length + added.push(seriesToProto(definition)) - 1;
+    if (position !== end) {
+      runs.push(start, end);
+      start = position;
+    }
+    end = position + 1;
+  }
+  return stored({ schemaId: id, baseId: base?.id ?? 0, added, runs: [...runs, start, end] });
+}
+
+const stored = (change: vedette.v1.IQueueSchemaChange): StoredSchema => ({
+  id: change.schemaId ?? 0,
+  baseId: change.baseId ?? 0,
+  // A copy, because the encoder's result may keep a larger buffer alive.
+  bytes: new Uint8Array(QueueSchemaChange.encode(change).finish()),
+});
+
+/** @param base the series of the schema before it. */
+export function decodeSchema({ baseId, bytes }: StoredSchema, base: readonly SeriesDefinition[]): SeriesDefinition[] {
+  const { added, runs } = QueueSchemaChange.decode(bytes);
+  const pool = (baseId === 0 ? [] : base).concat(added.map(seriesFromProto));
+  const series: SeriesDefinition[] = [];
+  for (let at = 0; at < runs.length; at += 2) series.push(...pool.slice(runs[at], runs[at + 1]));
+  return series;
+}
+
+/** The bytes to append to a file. */
+export const encodeAppended = ({ id, bytes }: StoredSchema): Uint8Array =>
+  QueueSchemas.encode({ nextId: id + 1, changes: [{ change: bytes, checksum: crc32c(bytes) }] }).finish();
+
+/** The parts of a whole file. */
+export function encodeFile(schemas: Iterable<StoredSchema>, nextId: number): Uint8Array[] {
+  const parts = Array.from(schemas, (schema) => {
+    if (schema.baseId !== 0) return encodeAppended(schema);
+    const series = decodeSchema(schema, []).map(seriesToProto);
+    return QueueSchemas.encode({ schemas: [{ schemaId: schema.id, series }] }).finish();
+  });
+  return [QueueSchemas.encode({ version: FORMAT, nextId }).finish(), ...parts];
+}
+
+export interface SchemaFile {
+  readonly schemas: readonly StoredSchema[];
+  readonly nextId: number;
+  /** The bytes at the end that are not valid, as after a loss of power. */
+  readonly damagedBytes: number;
+}
+
+/** @throws VedetteError DATA_LOSS if it is no such file; FAILED_PRECONDITION if it has another format. */
+export function decodeFile(bytes: Uint8Array, path: string): SchemaFile {
+  const schemas: StoredSchema[] = [];
+  const reader = protobuf.Reader.create(bytes);
+  let [version, nextId, end] = [0, 0, 0];
+  try {
+    for (; end < bytes.length; end = reader.pos) {
+      reader.skipType(reader.uint32() & 7);
+      const field = QueueSchemas.decode(bytes.subarray(end, reader.pos));
+      version ||= field.version;
+      // The later ones are for release 0.1.0, and have no checksum.
+      nextId ||= field.nextId;
+      for (const { schemaId, series } of field.schemas)
+        schemas.push(stored({ schemaId: schemaId ?? 0, added: series ?? [], runs: [0, series?.length ?? 0] }));
+      for (const { change, checksum } of field.changes) {
+        const copy = new Uint8Array(change ?? []);
+        const { schemaId: id, baseId } = QueueSchemaChange.decode(copy);
+        if (crc32c(copy) !== checksum || (baseId !== 0 && baseId !== schemas.at(-1)?.id)) throw new Error('damaged');
+        schemas.push({ id, baseId, bytes: copy });
+      }
+    }
+  } catch {
+    // The schemas before the damage are right.
+  }
+  if (version === 0)
+    throw new VedetteError('DATA_LOSS', `${path} is damaged. Delete it together with the agent's queue`);
+  if (version !== FORMAT)
+    throw new VedetteError('FAILED_PRECONDITION', `${path} has format ${version}; this version supports ${FORMAT}`);
+  nextId = schemas.reduce((next, { id }) => Math.max(next, id + 1), Math.max(1, nextId));
+  return { schemas, nextId, damagedBytes: bytes.length - end };
+}

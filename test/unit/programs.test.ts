@@ -1,0 +1,309 @@
+// The programs that the real collector reports for a made-up /proc.
+import { readdirSync, writeFileSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Sample } from '../../src/actors/agent/collector.ts';
+import type { ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
+import { limits } from '../../src/core/limits.ts';
+import { placeName, PROGRAM_NAME } from '../../src/core/programs/program.ts';
+import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('programs');
+const MIB = 2 ** 20;
+
+interface Process {
+  readonly pid: number;
+  name: string | Buffer;
+  parent: Process | null;
+  cgroup: string;
+  flags: number;
+  start: number;
+  own: number;
+  children: number;
+  mib: number;
+  sharedMib: number;
+}
+
+/** A host whose processes behave as the kernel's do. Times are ticks of 10 ms. */
+function machine(ports: Partial<ProcCollectorPorts> = {}) {
+  const host = fakeHost();
+  for (const pid of [1, 2, 30, 31, 32]) host.remove(`proc/${pid}`);
+  const processes = new Set<Process>();
+  let [now, hostTicks, nextPid] = [0, 0, 1];
+  let collector: ReturnType<typeof collectorOf> | null = null;
+
+  function set(process: Process, changes: Partial<Process> = {}): void {
+    const { pid, name, parent, flags, own, children, start, mib, sharedMib, cgroup } = Object.assign(process, changes);
+    host.write(`proc/${pid}/cgroup`, cgroup);
+    host.write(`proc/${pid}/statm`, `9 ${mib * 256} ${sharedMib * 256} 1 0 1 0\n`);
+    const rest = `) S ${parent?.pid ?? 0} 1 1 0 -1 ${flags} 0 0 0 0 ${own} 0 ${children} 0 20 0 1 0 ${start} 9 ${mib * 256} 0\n`;
+    writeFileSync(
+      `${host.root}/proc/${pid}/stat`,
+      Buffer.concat([`${pid} (`, name, rest].map((part) => Buffer.from(part))),
+    );
+  }
+
+  function start(name: Process['name'], more: Partial<Process> = {}): Process {
+    const [init = null] = processes;
+    const process = { pid: nextPid++, name, parent: init, cgroup: '0::/\n', flags: 0, start: 5_000 + now / 10 };
+    const whole = { ...process, own: 0, children: 0, mib: 1, sharedMib: 0, ...more };
+    processes.add(whole);
+    set(whole);
+    return whole;
+  }
+
+  function burn(process: Process | null, ticks: number): void {
+    hostTicks += ticks;
+    if (process !== null) set(process, { own: process.own + ticks });
+  }
+
+  function end(process: Process, reaper = process.parent): void {
+    processes.delete(process);
+    host.remove(`proc/${process.pid}`);
+    if (reaper !== null) set(reaper, { children: reaper.children + process.own + process.children });
+    for (const orphan of processes) if (orphan.parent === process) set(orphan, { parent: init });
+  }
+
+  /** Lets time pass, and returns the programs as `name` or `name in place`. */
+  function after(seconds = 1) {
+    host.write('proc/stat', STAT(500 + hostTicks, 4_000));
+    collector ??= collectorOf(host.root, () => now, ports);
+    now += 1_000 * seconds;
+    const sample = collector.collect(NOW + now);
+    return {
+      sample,
+      cores: byProgram(sample, 'process.cpu.usage'),
+      mib: byProgram(sample, 'process.memory.usage', MIB),
+    };
+  }
+
+  /** The programs that have used CPU time in the next second. */
+  const busy = () => Object.fromEntries(Object.entries(after().cores).filter(([, cores]) => cores !== 0));
+
+  const init = start('init', { start: 1, mib: 0 });
+  return { host, init, start, set, burn, end, after, busy };
+}
+
+function byProgram({ series, values }: Sample, name: string, unit = 1): Record<string, number> {
+  const found = series.flatMap(({ metric, labels }, at) => {
+    const shown = [labels[PROGRAM_NAME], placeName(labels)].filter(Boolean).join(' in ');
+    return metric === name ? [[shown, (values[at] ?? 0) / unit] as const] : [];
+  });
+  return Object.fromEntries(found);
+}
+
+test('processes are grouped by name and by unit or container, and the rest of the host is `other`', async () => {
+  const id = 'a'.repeat(64);
+  const { start, burn, after } = machine({ listContainers: async () => [{ id, name: 'shop' }] });
+  const database = { cgroup: '0::/system.slice/postgresql.service/workers\n', mib: 1_100, sharedMib: 1_000 };
+  const all = [
+    start('postgres', database),
+    start('postgres', database),
+    start('postgres', { cgroup: `0::/system.slice/docker-${id}.scope/system.slice/db.service\n`, mib: 300 }),
+    start('vim', { cgroup: '0::/user.slice/user-1000.slice/user@1000.service/app.slice/terminal.scope\n' }),
+    start('exim', { cgroup: '4:memory:/system.slice\n1:name=systemd:/system.slice/exim4.service\n0::/\n' }),
+    start('dovecot', { cgroup: '0::/lxc.payload.mail/init.scope\n' }),
+  ];
+  await until('the container has its name', () => 'postgres in shop' in after().mib);
+  for (const process of all) burn(process, 25);
+  burn(null, 7);
+  const { cores, mib, sample } = after();
+  assert.equal(cores, {
+    'postgres in postgresql.service': 0.5,
+    'postgres in shop': 0.25,
+    'vim in terminal.scope': 0.25,
+    'exim in exim4.service': 0.25,
+    'dovecot in mail': 0.25,
+    other: 0.07,
+  });
+  assert.is(mib['postgres in postgresql.service'], 1_200, 'shared buffers count once');
+  assert.ok(valuesBySeries(sample).has('process.cpu.usage{container.name=shop,process.executable.name=postgres}'));
+});
+
+test('any bytes work as a name, and the threads of the kernel lose their numbers', () => {
+  const { start, burn, after, busy } = machine();
+  const names = ['a) S 1 (b', 'two\nlines', 'Web Content', '', 'other', Buffer.of(0x61, 0xff, 0x62)];
+  const all = [
+    ...[...names, Buffer.from('データベース').subarray(0, 15), Buffer.from('aデータベース').subarray(0, 15)].map(
+      (name) => start(name),
+    ),
+    ...['kworker/3:1', 'kworker/u8:2-events_unbound', 'kswapd0'].map((name) =>
+      start(name, { flags: 0x200040, mib: 0 }),
+    ),
+    start('python3'),
+  ];
+  after();
+  for (const process of all) burn(process, 20);
+  const plain = [
+    'a) S 1 (b',
+    'two\nlines',
+    'Web Content',
+    '(unnamed)',
+    'other (program)',
+    'a\ufffdb',
+    'データベー',
+    'aデータベ',
+  ];
+  assert.equal(busy(), {
+    ...Object.fromEntries(plain.map((name) => [name, 0.2])),
+    kworker: 0.4,
+    kswapd: 0.2,
+    python3: 0.2,
+  });
+});
+
+test('children that no scan sees count for their parent', () => {
+  const { start, burn, end, after, busy } = machine();
+  const make = start('make');
+  after();
+  for (let second = 0; second < 3; second++) {
+    for (let count = 0; count < 4; count++) {
+      const child = start('cc', { parent: make });
+      burn(child, 20);
+      end(child);
+    }
+    assert.equal(busy(), { make: 0.8 });
+  }
+});
+
+for (const kind of ['child', 'orphan', 'grandchild'])
+  test(`a long ${kind} that ends makes no spike, and its last ticks are its own`, () => {
+    const { init, start, burn, end, after, busy } = machine();
+    const shell = start('bash');
+    const wrapper = kind === 'child' ? shell : start('sh', { parent: shell });
+    const job = start('pg_dump', { parent: wrapper, own: 90_000 });
+    after();
+    for (let second = 0; second < 15; second++) {
+      burn(job, 100);
+      assert.equal(busy(), { pg_dump: 1 });
+    }
+    burn(job, 60);
+    // No scan sees that the orphan has a new parent.
+    if (kind === 'orphan') end(wrapper);
+    end(job, kind === 'orphan' ? init : wrapper);
+    if (kind === 'grandchild') end(wrapper);
+    assert.equal(busy(), { pg_dump: 0.6 });
+    for (let second = 0; second < 12; second++) assert.equal(busy(), {});
+  });
+
+test('a program that wakes up shows at once; one that does little makes no spike when it is read', () => {
+  const { start, burn, after, busy } = machine();
+  const [loud, quiet] = [start('loud'), start('quiet')];
+  for (let second = 0; second < 15; second++) after();
+  burn(loud, 30);
+  assert.equal(busy(), { loud: 0.3 });
+  for (let second = 0; second < 25; second++) {
+    burn(quiet, 6);
+    for (const [name, cores] of Object.entries(busy())) assert.ok(cores < 0.13, `${name} uses ${cores} cores`);
+  }
+  burn(quiet, 6);
+  assert.equal(busy(), { quiet: 0.06 });
+});
+
+test('a PID that is used again, and a process that runs another program, get their new names', () => {
+  const { start, set, burn, end, after, busy } = machine();
+  const old = start('old', { own: 5_000 });
+  after();
+  burn(old, 50);
+  after();
+  // The files stay, as they would for an agent that opens them for each read.
+  set(old, { name: 'new', own: 0, start: 9_000 });
+  after();
+  after();
+  burn(old, 40);
+  assert.equal(busy(), { new: 0.4 });
+  set(old, { name: 'gzip', cgroup: '0::/system.slice/logrotate.service\n' });
+  burn(old, 70);
+  assert.equal(busy(), { 'gzip in logrotate.service': 0.7 });
+  end(old);
+  assert.equal(busy(), {});
+});
+
+test('with hidepid, the agent warns, and the hidden programs count as `other`, also when their time appears', () => {
+  const warnings: string[] = [];
+  const { host, start, set, burn, after, busy } = machine({ warn: (message) => warnings.push(message) });
+  const own = start('node');
+  host.write('proc/self/mounts', 'proc /proc proc rw,hidepid=invisible 0 0\n');
+  host.remove('proc/1/stat');
+  after();
+  assert.match(warnings.join(), 'hidepid');
+  burn(own, 20);
+  burn(null, 150);
+  assert.equal(busy(), { node: 0.2, other: 1.5 });
+  set(own, { children: 60_000 });
+  start('revealed', { start: 2, own: 70_000 });
+  for (const [name, cores] of Object.entries(busy())) assert.ok(cores < 0.1, `${name} uses ${cores} cores`);
+});
+
+test('a program stays in the list for five to ten minutes after its last work', () => {
+  const { start, burn, end, after } = machine();
+  after();
+  const job = start('backup');
+  burn(job, 50);
+  const { sample } = after();
+  end(job);
+  for (let minute = 1; minute <= 5; minute++) assert.equal(after(60).mib['backup'], 0);
+  assert.ok(sample.series.some(({ labels }) => labels[PROGRAM_NAME] === 'backup'));
+  assert.equal(Object.keys(after(300).cores), ['other']);
+});
+
+test('a full list stays the same among equals, but has room for a hog; only some files stay open', () => {
+  const { host, start, burn, after } = machine();
+  host.write('proc/self/limits', 'Max open files            40                   40                   files\n');
+  const all = Array.from({ length: 60 }, (_, at) => start(`worker-${at}`));
+  const descriptors = () => readdirSync('/proc/self/fd').length;
+  after();
+  const open = descriptors();
+  const work = (second: number) => all.forEach((process, at) => burn(process, 20 + ((at + second) % 3)));
+  const lists = [0, 1, 2].map((second) => (work(second), Object.keys(after().cores).join()));
+  assert.is(new Set(lists).size, 1);
+  work(3);
+  burn(start('hog'), 100);
+  for (let count = 0; count < 30; count++) start('idle');
+  const { cores } = after();
+  assert.equal([Object.keys(cores).length, cores['hog']], [limits.agent.programsMax + 1, 1]);
+  assert.is(Math.round(100 * Object.values(cores).reduce((sum, one) => sum + one)), 60 * 21 + 100);
+  assert.ok(descriptors() < open + 10, `${descriptors() - open} more descriptors`);
+});
+
+test('units and containers have their disk I/O, each byte once, and it goes on after a restart', () => {
+  const { host, start, after } = machine();
+  start('restic', { cgroup: '0::/system.slice/backup.service\n' });
+  start('dovecot', { cgroup: '0::/lxc.payload.mail/init.scope\n' });
+  start('cron', { cgroup: '0::/system.slice/cron.service\n' });
+  host.write('sys/block/vda/dev', '254:0\n');
+  for (const [name, text] of [
+    ['dev', '253:0\n'],
+    ['slaves/vda', ''],
+  ] as const)
+    host.write(`sys/block/dm-0/${name}`, text);
+  let hostMib = 0;
+  function written(mib: number, ofBackup: number, ofMail: number) {
+    hostMib += mib;
+    host.write('proc/diskstats', ` 254 0 vda 1 0 8 1 1 0 ${hostMib * 2048} 1 0 1 1 0 0 0 0\n`);
+    for (const [path, own] of [
+      ['system.slice/backup.service', ofBackup],
+      ['lxc.payload.mail', ofMail],
+    ] as const) {
+      const lines = ['253:0', '254:0'].map((device) => `${device} rbytes=0 wbytes=${own * MIB} rios=0 wios=1\n`);
+      host.write(`sys/fs/cgroup/${path}/io.stat`, lines.join(''));
+    }
+    const io = [...valuesBySeries(after(3).sample)].filter(([name]) => /^(container|systemd).*=write/.test(name));
+    return Object.fromEntries(io.map(([name, bytes]) => [name, bytes / MIB]));
+  }
+  const backup = 'systemd.unit.disk.io{disk.io.direction=write,systemd.unit=backup.service}';
+  const mail = 'container.disk.io{container.name=mail,disk.io.direction=write}';
+  assert.equal(written(0, 500, 500), {});
+  assert.equal(written(10, 510, 500), { [backup]: 0 });
+  assert.equal(written(15, 520, 505), { [mail]: 0, [backup]: 20 });
+  assert.equal(written(4, 4, 505), { [mail]: 5, [backup]: 24 });
+});
+
+test('with --programs off, no process is named', () => {
+  const { start, after } = machine({ hasPrograms: false });
+  start('secret', { mib: 900 });
+  assert.equal(after().mib, {});
+});
+
+test.run();
