@@ -20,6 +20,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   push: 'live rows to browsers',
   redis: 'rows into Redis',
   inspector: 'cost of the inspector while nobody uses it',
+  programs: 'cost and accuracy of the record of programs, with 500 processes',
   // This one is last, because it fails without root, and a failure stops the run.
   'weak-network': 'live rows over a network that loses packets',
 };

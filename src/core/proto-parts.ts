@@ -1,5 +1,6 @@
 // Encodes and decodes large messages part by part (core/work.ts). Their list must be field 1. Protobuf allows this: messages that follow each
 // other are one message, with all their lists joined.
+import protobuf from 'protobufjs/minimal.js';
 import { joinBytes, SLICE, type Work } from './work.ts';
 
 export interface MessageType<Plain, Full> {
@@ -64,4 +65,13 @@ function endOfItem(bytes: Uint8Array, start: number): number {
     if (byte < 0x80) break;
   }
   return at + length;
+}
+
+/** Yields each field of a message, which is a message by itself. @throws Error at a field that is incomplete or not valid. */
+export function* fieldsOf(bytes: Uint8Array): Generator<Uint8Array> {
+  const reader = protobuf.Reader.create(bytes);
+  for (let start = 0; start < bytes.length; start = reader.pos) {
+    reader.skipType(reader.uint32() & 7);
+    yield bytes.subarray(start, reader.pos);
+  }
 }

@@ -1,10 +1,10 @@
 // The file of an agent's schemas (QueueSchemas in agent.proto). The series of a host change little, so most schemas are stored as the change
 // from the one before. Protobuf joins messages that follow each other, so a change is appended as a message of its own.
-import protobuf from 'protobufjs/minimal.js';
 import { crc32c } from '../../core/crc32c.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { vedette } from '../../core/proto.ts';
+import { fieldsOf } from '../../core/proto-parts.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 
 export interface StoredSchema {
@@ -86,12 +86,10 @@ export interface SchemaFile {
 /** @throws VedetteError DATA_LOSS if it is no such file; FAILED_PRECONDITION if it has another format. */
 export function decodeFile(bytes: Uint8Array, path: string): SchemaFile {
   const schemas: StoredSchema[] = [];
-  const reader = protobuf.Reader.create(bytes);
   let [version, nextId, end] = [0, 0, 0];
   try {
-    for (; end < bytes.length; end = reader.pos) {
-      reader.skipType(reader.uint32() & 7);
-      const field = QueueSchemas.decode(bytes.subarray(end, reader.pos));
+    for (const part of fieldsOf(bytes)) {
+      const field = QueueSchemas.decode(part);
       version ||= field.version;
       // The later ones are for release 0.1.0, and have no checksum.
       nextId ||= field.nextId;
@@ -103,6 +101,7 @@ export function decodeFile(bytes: Uint8Array, path: string): SchemaFile {
         if (crc32c(copy) !== checksum || (baseId !== 0 && baseId !== schemas.at(-1)?.id)) throw new Error('damaged');
         schemas.push({ id, baseId, bytes: copy });
       }
+      end += part.length;
     }
   } catch {
     // The schemas before the damage are right.

@@ -34,13 +34,14 @@ export interface Usage {
   sharedPages: number;
 }
 
-class Process {
+/** A process, in the kernel's word. */
+class Task {
   readonly pid: number;
   text = '';
   /** Null while the process cannot be read. */
   stat: ProcessStat | null = null;
   identity: Identity = { key: '', name: '', cgroup: null };
-  parent: Process | undefined = undefined;
+  parent: Task | undefined = undefined;
   sharedPages = 0;
   /** The resident pages at the time of `sharedPages`. */
   measuredPages = 0;
@@ -87,12 +88,12 @@ const START_SLACK_TICKS = 100;
 
 export class ProcessTable {
   readonly #files: ProcessFiles;
-  readonly #known = new Map<number, Process>();
+  readonly #known = new Map<number, Task>();
   #scan = 0;
   /** The processes that this scan has found changed. */
-  #changed = new Set<Process>();
+  #changed = new Set<Task>();
   /** Processes whose time has not yet appeared at an ancestor. */
-  #ended: Process[] = [];
+  #ended: Task[] = [];
   /** The last ticks of the processes that have ended. */
   #lastTicks: { readonly identity: Identity; readonly ticks: number }[] = [];
   /** The start of the youngest process: so far, and before this scan. */
@@ -116,15 +117,15 @@ export class ProcessTable {
     this.#changed = new Set();
     this.#lastTicks = [];
     for (const pid of pids) {
-      let process = this.#known.get(pid);
-      if (process === undefined) this.#known.set(pid, (process = new Process(pid, scan)));
-      process.listedAt = scan;
+      let task = this.#known.get(pid);
+      if (task === undefined) this.#known.set(pid, (task = new Task(pid, scan)));
+      task.listedAt = scan;
     }
-    for (const process of this.#known.values()) {
-      const every = process.stat === null ? HIDDEN_SCANS : idleScans;
-      if (process.listedAt !== scan) this.#end(process);
-      else if (process.foundAt === scan || process.busyUntil >= scan || (process.pid + scan) % every === 0)
-        this.#read(process, idleScans);
+    for (const task of this.#known.values()) {
+      const every = task.stat === null ? HIDDEN_SCANS : idleScans;
+      if (task.listedAt !== scan) this.#end(task);
+      else if (task.foundAt === scan || task.busyUntil >= scan || (task.pid + scan) % every === 0)
+        this.#read(task, idleScans);
     }
     this.#settle(idleScans);
     this.#sweepIfUnexplained(hostTicks, idleScans);
@@ -132,80 +133,80 @@ export class ProcessTable {
     return this.#usage(hostTicks);
   }
 
-  #end(process: Process): void {
-    this.#files.forget(process.pid);
-    this.#known.delete(process.pid);
-    process.endedAt = this.#scan;
-    if (process.totalTicks > 0) this.#ended.push(process);
+  #end(task: Task): void {
+    this.#files.forget(task.pid);
+    this.#known.delete(task.pid);
+    task.endedAt = this.#scan;
+    if (task.totalTicks > 0) this.#ended.push(task);
   }
 
-  #read(process: Process, idleScans: number): void {
+  #read(task: Task, idleScans: number): void {
     const scan = this.#scan;
-    const before = process.stat;
-    const text = this.#files.stat(process.pid);
+    const before = task.stat;
+    const text = this.#files.stat(task.pid);
     // Most lines do not change, and parsing one costs more than reading it.
-    const stat = text === process.text ? before : parseProcessStat(text);
-    if (before !== null && stat?.startTicks !== before.startTicks) return this.#end(process);
-    if (process.readAt !== scan) {
-      process.isLate = before !== null && process.readAt < scan - 1;
-      process.ownTicks = process.childTicks = 0;
-      process.readAt = scan;
+    const stat = text === task.text ? before : parseProcessStat(text);
+    if (before !== null && stat?.startTicks !== before.startTicks) return this.#end(task);
+    if (task.readAt !== scan) {
+      task.isLate = before !== null && task.readAt < scan - 1;
+      task.ownTicks = task.childTicks = 0;
+      task.readAt = scan;
     }
     if (stat === null || stat === before) return;
-    process.text = text;
-    process.stat = stat;
-    this.#changed.add(process);
+    task.text = text;
+    task.stat = stat;
+    this.#changed.add(task);
     this.#newestStart = Math.max(this.#newestStart, stat.startTicks);
     // An older process was hidden until now, or the agent has just started.
     if (before !== null || stat.startTicks >= this.#newestStartBefore - START_SLACK_TICKS) {
-      process.ownTicks += Math.max(0, stat.ownTicks - (before?.ownTicks ?? 0));
-      process.childTicks += Math.max(0, stat.childTicks - (before?.childTicks ?? 0));
-      if (process.ownTicks + process.childTicks > 0 || stat.residentPages !== before?.residentPages)
-        process.busyUntil = scan + idleScans;
+      task.ownTicks += Math.max(0, stat.ownTicks - (before?.ownTicks ?? 0));
+      task.childTicks += Math.max(0, stat.childTicks - (before?.childTicks ?? 0));
+      if (task.ownTicks + task.childTicks > 0 || stat.residentPages !== before?.residentPages)
+        task.busyUntil = scan + idleScans;
     }
-    this.#describe(process, stat, stat.rawName !== before?.rawName);
+    this.#describe(task, stat, stat.rawName !== before?.rawName);
   }
 
-  #describe(process: Process, stat: ProcessStat, isRenamed: boolean): void {
-    const { pid, placedAt, foundAt, measuredPages } = process;
+  #describe(task: Task, stat: ProcessStat, isRenamed: boolean): void {
+    const { pid, placedAt, foundAt, measuredPages } = task;
     if (isRenamed || this.#scan - placedAt > Math.min(PLACE_SCANS, placedAt - foundAt)) {
-      const name = isRenamed ? programName(stat) : process.identity.name;
+      const name = isRenamed ? programName(stat) : task.identity.name;
       const text = stat.isKernelThread ? '' : this.#files.read(pid, 'cgroup');
       // A process that has just ended keeps its place.
-      const cgroup = text === '' ? process.identity.cgroup : parseOwnerCgroup(text);
-      process.identity = { key: `${cgroup?.path ?? ''}\0${name}`, name, cgroup };
-      process.placedAt = this.#scan;
+      const cgroup = text === '' ? task.identity.cgroup : parseOwnerCgroup(text);
+      task.identity = { key: `${cgroup?.path ?? ''}\0${name}`, name, cgroup };
+      task.placedAt = this.#scan;
     }
     if (Math.abs(stat.residentPages - measuredPages) > measuredPages / 100) {
-      process.sharedPages = parseSharedPages(this.#files.read(pid, 'statm'));
-      process.measuredPages = stat.residentPages;
+      task.sharedPages = parseSharedPages(this.#files.read(pid, 'statm'));
+      task.measuredPages = stat.residentPages;
     }
   }
 
   /** Keeps invariant 1. */
   #settle(idleScans: number): void {
     let hasReaped = false;
-    for (const process of this.#changed) {
-      process.parent = this.#known.get(process.stat?.parentPid ?? 0) ?? process.parent;
-      hasReaped ||= process.childTicks > 0;
+    for (const task of this.#changed) {
+      task.parent = this.#known.get(task.stat?.parentPid ?? 0) ?? task.parent;
+      hasReaped ||= task.childTicks > 0;
     }
     // A child may have ended after it was listed or read, and before its parent was read.
     if (hasReaped)
-      for (const process of this.#known.values()) {
-        const { parent } = process;
+      for (const task of this.#known.values()) {
+        const { parent } = task;
         if (parent?.readAt !== this.#scan || parent.childTicks === 0) continue;
-        const ticks = process.totalTicks;
-        if (ticks > ROUNDING_TICKS && parent.childTicks >= ticks - ROUNDING_TICKS) this.#read(process, idleScans);
+        const ticks = task.totalTicks;
+        if (ticks > ROUNDING_TICKS && parent.childTicks >= ticks - ROUNDING_TICKS) this.#read(task, idleScans);
       }
     const ended = this.#ended.sort((a, b) => b.totalTicks - a.totalTicks);
     this.#ended = [];
-    const reaped: (readonly [Process, Process])[] = [];
-    for (const process of ended) {
-      const reaper = this.#reaperOf(process, idleScans);
+    const reaped: (readonly [Task, Task])[] = [];
+    for (const task of ended) {
+      const reaper = this.#reaperOf(task, idleScans);
       if (reaper !== undefined) {
-        reaper.childTicks = Math.max(0, reaper.childTicks - process.totalTicks);
-        reaped.push([process, reaper]);
-      } else if (this.#scan - process.endedAt < SETTLE_SCANS) this.#ended.push(process);
+        reaper.childTicks = Math.max(0, reaper.childTicks - task.totalTicks);
+        reaped.push([task, reaper]);
+      } else if (this.#scan - task.endedAt < SETTLE_SCANS) this.#ended.push(task);
     }
     // A process has gone on from its last scan to its end, probably at the same rate. These ticks are not its parent's.
     for (const [{ identity, ownTicks, childTicks }, reaper] of reaped) {
@@ -216,9 +217,9 @@ export class ProcessTable {
   }
 
   /** The nearest ancestor whose children's time has grown enough. An orphan goes to init or to a subreaper, which are ancestors, too. */
-  #reaperOf(process: Process, idleScans: number): Process | undefined {
-    const ticks = process.totalTicks - ROUNDING_TICKS;
-    let ancestor = process.parent;
+  #reaperOf(task: Task, idleScans: number): Task | undefined {
+    const ticks = task.totalTicks - ROUNDING_TICKS;
+    let ancestor = task.parent;
     for (let depth = 0; ancestor !== undefined && depth < ANCESTORS_MAX; depth++, ancestor = ancestor.parent) {
       if (ancestor.endedAt > 0 || ancestor.stat === null) continue;
       if (ancestor.readAt !== this.#scan || ancestor.childTicks < ticks) this.#read(ancestor, idleScans);
@@ -239,8 +240,8 @@ export class ProcessTable {
     this.#excess = Math.max(0, this.#excess / 2 + unusual);
     this.#usualGap += unusual / 10;
     if (!(this.#excess > SWEEP_TICKS + NOISE_SHARE * hostTicks)) return;
-    for (const process of this.#known.values())
-      if (process.readAt !== this.#scan && process.stat !== null) this.#read(process, idleScans);
+    for (const task of this.#known.values())
+      if (task.readAt !== this.#scan && task.stat !== null) this.#read(task, idleScans);
     this.#settle(idleScans);
     this.#excess = 0;
     this.#usualGap = gap();

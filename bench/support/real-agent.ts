@@ -1,0 +1,24 @@
+// Starts the agent of this machine as users do, and reads what a broker has stored of it.
+import type { ChildProcess } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { packageRoot } from '../../src/actors/stores/package-root.ts';
+import { start } from './children.ts';
+
+/** The script sets the agent's flags for V8. */
+const script = fileURLToPath(new URL('bin/vedette', packageRoot));
+
+/** @param port that of `startBrokers`. */
+export function startAgent(directory: string, port: number, host: string, ...flags: string[]): ChildProcess {
+  const common = ['--brokers', `127.0.0.1:${port}`, '--host-id', host, '--data', `${directory}/${host}`];
+  return start(script, ['agent', ...common, ...flags], `${directory}/${host}.log`);
+}
+
+export async function askBroker<Answer>(port: number, path: string, query: Record<string, string>): Promise<Answer> {
+  const response = await fetch(`http://127.0.0.1:${port + 1}/api/v1/${path}?${new URLSearchParams(query).toString()}`);
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return (await response.json()) as Answer;
+}
+
+export const readHost = (port: number, host: string, metrics: string, startMs: number, endMs: number) =>
+  askBroker<Json<'HostMetrics'>>(port, `hosts/${host}/metrics`, { metrics, start: `${startMs}`, end: `${endMs}` });
