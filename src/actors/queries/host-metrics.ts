@@ -159,6 +159,7 @@ function* tableOf(series: vedette.v1.AggregateResponse['series'], valuesMax: num
 function createMerge(valuesMax: number) {
   const rowOf = new Map<number, number>();
   const columns = new Map<string, Column>();
+  let received = 0;
   return {
     *add(frame: vedette.v1.IHostFrame): Work<void> {
       const rows = (frame.timestampsMs ?? []).map((time) => cached(rowOf, time, () => rowOf.size));
@@ -166,7 +167,8 @@ function createMerge(valuesMax: number) {
         const series = seriesFromProto(sent);
         const key = JSON.stringify([series.metric, Object.entries(series.labels)]);
         const { values } = cached(columns, key, () => ({ ...series, values: [] }));
-        if (rowOf.size * columns.size > valuesMax) throw tooManyValues(valuesMax);
+        received += rows.length;
+        if (Math.max(received, rowOf.size * columns.size) > valuesMax) throw tooManyValues(valuesMax);
         const added = rowOf.size - values.length;
         while (values.length < rowOf.size) values.push(Number.NaN);
         rows.forEach((row, at) => {
