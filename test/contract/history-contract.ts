@@ -401,6 +401,20 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
       assert.is((await selected(store, { samplesMax, recent })).length, lines, `at most ${samplesMax} samples`);
   });
 
+  check('PromQL finds a metric whose name has other separators, or its words in another order', async ({ store }) => {
+    const names = [
+      [series('db.total.queries', {}, 'counter'), 'db_queries_bytes_total'],
+      [series('cache.ratio.hits'), 'cache_hits_ratio'],
+      [series('indices._all.docs'), 'indices_all_docs_ratio'],
+      [series('_private.size.'), 'private_size_ratio'],
+      [series('a-b/c'), 'a_b_c'],
+    ] as const;
+    const records = names.map(([one]) => recordOf('a', one, [0, 1], [1, STALE]));
+    await store.store(0, { first: 1, last: 1 }, oneChunk(records));
+    for (const [{ metric }, name] of names)
+      assert.equal(await selected(store, { matchers: [named(name)] }), [`a ${metric} 0=1 1=stale`]);
+  });
+
   check('only PromQL sees stale markers and NaN, also in merged files', async (tested) => {
     const never = series('never');
     await tested.store.store(0, { first: 1, last: 1 }, oneChunk([recordOf('a', UP, [0, 1], [1, Number.NaN], [2, 3])]));

@@ -136,17 +136,3 @@ const identities = new WeakMap<SeriesDefinition, string>();
 /** A text that is equal for the definitions of one series. Another unit or kind makes another series only if it changes the name. */
 export const identityOf = (series: SeriesDefinition): string =>
   cached(identities, series, () => `${labelsOf(series)['__name__']} ${seriesKey(series)}`);
-
-/**
- * Patterns for the names that a metric may have in rows. A name in PromQL begins with the words of that one, and may have more for its unit and
- * kind: `system_cpu_time_seconds_total` may be `system.cpu.time`. Empty for all metrics.
- */
-export function metricsOf(matchers: readonly Matcher[]): readonly string[] {
-  const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
-  if (name === undefined) return [];
-  // Only a verbatim name has other characters. Those that mean something in a pattern or end a statement of SQL match any.
-  if (!/^[\w:]+$/.test(name)) return [name.replaceAll(/[{*]|\p{Cc}/gu, '?') || '?'];
-  // A name that is translated has at most 200 characters.
-  const words = name.slice(0, 200).split('_');
-  return [name, ...words.map((_, at) => words.slice(0, at + 1).join('?'))];
-}

@@ -18,14 +18,12 @@ import {
 import { type RunDefinition, type SeriesRun, seriesRuns } from '../../../core/history/series-runs.ts';
 import { ROLLUP_FIELDS } from '../../../core/history/summaries.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
-import { matchNames } from '../../../core/names.ts';
-import { metricsOf } from '../../../core/prometheus/selector.ts';
+import { OUTSIDE_STEM, stemOf } from '../../../core/prometheus/names.ts';
 import type { KeptFiles, SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
 import { keptMarksIn, type VisitExtent, visitSeries } from './catalog.ts';
 import { checkedFiles, filesBetween } from './check-files.ts';
 import { loadTable, quoted } from './database.ts';
 import { unpackMarks } from './marks.ts';
-import { metricCondition } from './selection.ts';
 import { SAMPLE_COLUMNS, scanRows } from './stored-runs.ts';
 
 const ROLLUP_COLUMNS = {
@@ -155,7 +153,7 @@ async function visitMatching(
       endMs + 1,
     );
     signal.throwIfAborted();
-    const where = `${metricCondition(metricsOf(query.matchers))} and ${labelCondition(query)}`;
+    const where = `${nameCondition(query)} and ${labelCondition(query)}`;
     const asked = { level, paths, where, hosts: [...hosts.keys()] };
     await visitSeries(connection, asked, (host, definition, extent) => {
       const selected = hosts.get(host);
@@ -180,7 +178,20 @@ async function minuteCondition(connection: DuckDBConnection, minutes: Minutes | 
   return 'epoch_ms(time) // 60000 in (select (minute / 60000)::bigint from minutes)';
 }
 
-/** The condition may select more than the matchers do. */
+/** Undefined if the matchers allow several names. */
+const nameIn = ({ matchers }: Selection): string | undefined =>
+  matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
+
+/** This condition and the next one may select more than the matchers do. */
+function nameCondition(query: Selection): string {
+  const name = nameIn(query);
+  if (name === undefined) return 'true';
+  // Other names are not translated. This test is much faster than the regular expression.
+  const isTranslated = `contains(metric, '.') or contains(metric, '-') or contains(metric, '/')`;
+  const stem = `regexp_replace(metric, ${quoted(OUTSIDE_STEM)}, '', 'g')`;
+  return `(metric = ${quoted(name)} or (${isTranslated}) and starts_with(${quoted(stemOf(name))}, ${stem}))`;
+}
+
 function labelCondition({ matchers }: Selection): string {
   // PromQL may have another name for a label, but it has the same value, unless it joins several with `;`.
   const values = matchers
@@ -198,9 +209,12 @@ async function marksOf(
   query: Selection,
   signal: AbortSignal,
 ): Promise<SeriesRun[]> {
-  const mayMatch = matchNames(metricsOf(query.matchers));
+  const name = nameIn(query);
+  const stem = name === undefined ? null : stemOf(name);
   try {
-    const packed = (await keptMarksIn(connection, paths)).filter(([metric]) => mayMatch(metric));
+    const packed = (await keptMarksIn(connection, paths)).filter(
+      ([metric]) => stem?.startsWith(stemOf(metric)) ?? true,
+    );
     return selectRuns(packed.flatMap(unpackMarks), query);
   } catch (error) {
     signal.throwIfAborted();
