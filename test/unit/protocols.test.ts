@@ -132,6 +132,51 @@ test('OTLP: gauges, sums, histograms and summaries; host and service come from t
   assert.match(report.reason, /^changes has only the change .*TEMPORALITY_PREFERENCE=cumulative/);
 });
 
+/** The series of resources that have one gauge each, without `target_info`. */
+function keysOfGauges(...resources: (readonly [ofResource: object, ofPoint: object])[]): string[] {
+  const attributes = (all: object) =>
+    Object.entries(all).map(([key, value]) => ({
+      key,
+      value: typeof value === 'string' ? { stringValue: value } : value,
+    }));
+  const resourceMetrics = resources.map(([ofResource, ofPoint]) => ({
+    resource: { attributes: attributes({ 'host.name': 'web-1', ...ofResource }) },
+    scopeMetrics: [
+      { metrics: [{ name: 'm', gauge: { dataPoints: [{ attributes: attributes(ofPoint), asInt: 1 }] } }] },
+    ],
+  }));
+  const { series } = finish(reportFromOtlp(ExportMetricsServiceRequest.fromObject({ resourceMetrics })));
+  return series.flatMap(({ definition }) => (definition.metric === 'm' ? seriesKey(definition) : []));
+}
+
+test('OTLP: an attribute called job does not join the series of different resources', () => {
+  assert.deepEqual(
+    keysOfGauges(
+      [{ 'service.name': 'shop' }, { job: 'mail' }],
+      [{ 'service.name': 'blog' }, { job: 'mail' }],
+      [{ 'service.name': 'mail' }, { job: 'mail' }],
+      [{ 'service.name': 'cron', job: 'backup' }, {}],
+    ),
+    [
+      'm{job=mail,resource.job=shop}',
+      'm{job=mail,resource.job=blog}',
+      'm{job=mail}',
+      'm{job=cron,resource.job=backup}',
+    ],
+  );
+});
+
+test('OTLP: maps, bytes and nested lists in attributes become texts', () => {
+  const nested = (depth: number): object =>
+    depth === 0 ? { intValue: 1 } : { arrayValue: { values: [nested(depth - 1)] } };
+  const map = { kvlistValue: { values: ['z', 'y'].map((key) => ({ key, value: nested(0) })) } };
+  assert.deepEqual(keysOfGauges([{}, { a: map }], [{}, { a: { bytesValue: 'AP8=' } }], [{}, { a: nested(12) }]), [
+    'm{a={"y":"1","z":"1"}}',
+    'm{a=AP8=}',
+    `m{a=${'['.repeat(12)}"1"${']'.repeat(12)}}`,
+  ]);
+});
+
 function requestOf(rows: readonly HostRows[]): Uint8Array {
   const draft = new WriteRequestDraft();
   new SentSeries(0).addEntry({ stampMs: 0, rows, samples: [], hosts: [] }, draft);

@@ -124,7 +124,12 @@ class ResourceReader {
   addInfo(): void {
     const { service, info } = this.#resource;
     if (this.#infoTimes.size === 0 || Object.keys(info).every((name) => name === 'host.name')) return;
-    const definition = { metric: 'target_info', labels: labelsOf(info, service), unit: '', kind: 'gauge' } as const;
+    const definition = {
+      metric: 'target_info',
+      labels: labelsOf(overlaid(info, service)),
+      unit: '',
+      kind: 'gauge',
+    } as const;
     const times = [...this.#infoTimes.values()].sort((a, b) => a - b);
     if (problemWithSeries(definition) === '')
       this.#draft.series.push({ host: this.#host, definition, times, values: times.map(() => 1), isUncounted: true });
@@ -133,13 +138,7 @@ class ResourceReader {
   /** Adds all samples of a point, or none. */
   *#add(point: DataPoint, samples: readonly Sample[], histogram?: () => ClassicHistogram): Work<void> {
     const { service, identity } = this.#resource;
-    const own = attributesOf(point.attributes);
-    // An attribute of the point must not hide the one that keeps its resource apart.
-    const kept = Object.entries(identity).map(([name, text]) => [
-      (labelOf(own, name) ?? text) === text ? name : `resource.${name}`,
-      text,
-    ]);
-    const common: Labels = { ...Object.fromEntries(kept), ...service, ...own };
+    const common = overlaid(identity, overlaid(service, attributesOf(point.attributes)));
     const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
     const units = unitsOf(common);
     const all: ReportedSeries[] = [];
@@ -165,8 +164,17 @@ class ResourceReader {
   }
 }
 
+/** A label that would be hidden gets the prefix `resource.`, because it may be all that keeps two resources apart. */
+function overlaid(ofResource: Labels, others: Labels): Labels {
+  const kept = Object.entries(ofResource).map(([name, text]) => [
+    (labelOf(others, name) ?? text) === text ? name : `resource.${name}`,
+    text,
+  ]);
+  return { ...Object.fromEntries(kept), ...others };
+}
+
 /** In PromQL, an empty label is the same as none. */
-const labelsOf = (some: Labels, more: Labels): Labels =>
+const labelsOf = (some: Labels, more: Labels = {}): Labels =>
   Object.fromEntries(
     Object.entries({ ...some, ...more })
       .filter(([, text]) => text !== '')

@@ -10,9 +10,10 @@ import { hash32 } from '../hash.ts';
 import { isInstance } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { isLabelName, isUnicode, labelOf, sortedLabels } from '../names.ts';
-import type { opentelemetry } from '../proto.ts';
+import { opentelemetry } from '../proto.ts';
 import { each, mapped, type Work } from '../work.ts';
 
+const { AnyValue } = opentelemetry.proto.collector.metrics.v1;
 type ResourceMetrics = opentelemetry.proto.collector.metrics.v1.IResourceMetrics;
 type AnyValue = opentelemetry.proto.collector.metrics.v1.IAnyValue;
 type Labels = Readonly<Record<string, string>>;
@@ -148,8 +149,19 @@ const labelName = (key: string): string =>
     .replace(/^(?=[^A-Za-z_])/, '_')
     .replace(/^(?=__(?:name|utf8|proto)__$)/, 'exported_');
 
+/** Lists and maps become JSON in one step. Text within text would double its escapes at each level. */
 function textOf(value: AnyValue | null | undefined): string {
-  const { stringValue, boolValue, intValue, doubleValue, arrayValue } = value ?? {};
-  if (arrayValue) return JSON.stringify((arrayValue.values ?? []).map(textOf));
+  const plain = plainOf(value);
+  return typeof plain === 'string' ? plain : JSON.stringify(plain);
+}
+
+function plainOf(value: AnyValue | null | undefined): string | object {
+  const { stringValue, boolValue, intValue, doubleValue, bytesValue, arrayValue, kvlistValue } = value ?? {};
+  if (arrayValue) return (arrayValue.values ?? []).map(plainOf);
+  if (kvlistValue) {
+    const entries = (kvlistValue.values ?? []).map((entry) => [entry.key ?? '', plainOf(entry.value)] as const);
+    return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
+  }
+  if (bytesValue) return String(AnyValue.toObject(AnyValue.create({ bytesValue }), { bytes: String })['bytesValue']);
   return String(stringValue ?? boolValue ?? intValue ?? doubleValue ?? '');
 }
