@@ -152,6 +152,19 @@ test('a relative path is not taken for a home directory or a URL', async () => {
   }
 });
 
+test('a read of a host with many series gives only the values that fit into a page', async () => {
+  const store = open(tempDirectory('wide'));
+  const series = Array.from({ length: 2_500 }, (_, at) => gauge({ n: `${at}` }));
+  const times = Array.from({ length: 420 }, (_, row) => START + 15_000 * row);
+  await write(store, 1, hostRows(host, series, times, new Float64Array(series.length * times.length)));
+  const query = { shard: 0, host, startMs: START, endMs: END, metrics: [], maxRows: 10_000, recent: [] };
+  const { timestamps, columns, more } = await store.read(query);
+  assert.equal([[...timestamps], columns.length, more], [times.slice(0, 100), 2_500, true]);
+
+  const half = await store.read({ ...query, startMs: times[270] ?? 0, group: { index: 0, count: 2 } });
+  assert.equal([[...half.timestamps], half.more], [times.slice(270), false]);
+});
+
 async function sql(data: string): Promise<string> {
   const query = 'select host, sum(value) as sum from samples group by host';
   const { child, output } = startVedette('sql', '--data', data, '--json', query);

@@ -19,6 +19,7 @@ import type {
 } from '../../core/history/found-series.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
+import type { SeriesGroup } from '../../core/series/series-index.ts';
 import type { WindowRead } from '../shard/shard.ts';
 
 /** Returns the next blocks of a part, in the order of the log; null at its end. */
@@ -52,7 +53,10 @@ export interface HistoryRead {
   readonly startMs: Millis;
   readonly endMs: Millis;
   readonly metrics: readonly string[];
+  /** The result may end earlier, when it has the values for one response. */
   readonly maxRows: number;
+  /** The result may lack the series of other groups. */
+  readonly group?: SeriesGroup | undefined;
   /** Rows that may not be stored yet. */
   readonly recent: readonly Block[];
 }

@@ -4,6 +4,7 @@ import type { FoundSamples } from '../../core/history/found-series.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
+import { storedHosts } from '../reader/sources.ts';
 import type { Gap } from '../shard/shard-reader.ts';
 import type { Shard } from '../shard/shard.ts';
 
@@ -43,12 +44,7 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     if (startMs > lastMs) return null;
     // A new leader may repeat samples from before the gap. They have slices of their own, so a refusal costs no others.
     const endMs = Math.min(startMs + lengthMs - 1, startMs <= gap.fromMs ? gap.fromMs : lastMs);
-    const hosts = [...shard.hosts.values()]
-      .filter(({ state }) => state !== 'retired')
-      .map(({ host, forgottenIndex, firstSeenMs }) => ({
-        host,
-        sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
-      }));
+    const hosts = storedHosts([shard], []);
     const isShortest = lengthMs <= sliceMinMs;
     const max = isShortest ? limits.history.samplesMax : sliceSamples;
     const query = { shards: [shard.id], hosts, matchers: [], startMs, endMs, seriesMax: max, samplesMax: max };

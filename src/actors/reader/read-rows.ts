@@ -103,7 +103,7 @@ function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuer
       // Memory does not wait for the files, because more rows may leave it meanwhile.
       const [newer, older] = await Promise.all([
         inMemory(floor + 1),
-        files.read({ shard: shard.id, host, ...range, metrics, maxRows }),
+        files.read({ shard: shard.id, host, ...range, metrics, maxRows, group: query.group }),
       ]);
       return join(onlyGroup(older, query.group), newer, maxRows);
     },

@@ -15,6 +15,7 @@ import type { Detail } from '../../core/history/detail.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import type { SeriesSelector } from '../../core/prometheus/selector.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
+import type { SeriesGroup } from '../../core/series/series-index.ts';
 import type { Pace } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 
@@ -24,12 +25,6 @@ export type ReadableShard = Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | '
 export interface TimeRange {
   readonly startMs: Millis;
   readonly endMs: Millis;
-}
-
-/** One of `count` groups of a host's series (series-groups.ts). */
-export interface SeriesGroup {
-  readonly index: number;
-  readonly count: number;
 }
 
 export interface RowQuery extends TimeRange {

@@ -1,13 +1,11 @@
 // The labels of a large host do not fit into one response, even with a single row. Its series are then read in groups. A hash of the series
 // decides its group, so all brokers agree on that, and series that come or go move no other one.
 import { limits } from '../../core/limits.ts';
-import { identityHash } from '../../core/series/series-index.ts';
+import { identityHash, isInGroup, type SeriesGroup } from '../../core/series/series-index.ts';
 import { each, type Work } from '../../core/work.ts';
 import type { WindowRead } from '../shard/shard.ts';
 import { addMetrics, foundHost } from './find-series.ts';
-import type { ReadableShard, RowQuery, SeriesGroup } from './reader.ts';
-
-export const isInGroup = (hash: number, { index, count }: SeriesGroup): boolean => hash % count === index;
+import type { ReadableShard, RowQuery } from './reader.ts';
 
 export const onlyGroup = (read: WindowRead, group: SeriesGroup | undefined): WindowRead =>
   group === undefined

@@ -62,7 +62,10 @@ export async function filesOrMemory<Result>(
 }
 
 /** The matching hosts, without deleted ones. */
-export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
+export function storedHosts(
+  shards: readonly Pick<ReadableShard, 'hosts'>[],
+  patterns: readonly string[],
+): StoredHost[] {
   const isWanted = matchNames(patterns);
   return shards.flatMap(({ hosts }) =>
     [...hosts.values()]

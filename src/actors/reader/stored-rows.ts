@@ -4,6 +4,7 @@ import { cached } from '../../core/cached.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, seriesKey } from '../../core/names.ts';
+import { isInGroup } from '../../core/series/series-index.ts';
 import { each, type Work } from '../../core/work.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
 import type { WindowColumn, WindowRead } from '../shard/shard.ts';
@@ -11,7 +12,6 @@ import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost
 import { missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
 import type { ReadableShard, RowQuery, TimeRange } from './reader.ts';
-import { isInGroup } from './series-groups.ts';
 
 const ALL_TIMES: TimeRange = { startMs: Number.NEGATIVE_INFINITY, endMs: Number.POSITIVE_INFINITY };
 

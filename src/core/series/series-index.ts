@@ -26,6 +26,14 @@ export interface Indexed<Series> {
 /** The same on all brokers. It has 30 bits, which V8 keeps as a small integer. */
 export const identityHash = (definition: SeriesDefinition): number => hash32(identityOf(definition)) >>> 2;
 
+/** One of `count` groups of a host's series (actors/reader/series-groups.ts). */
+export interface SeriesGroup {
+  readonly index: number;
+  readonly count: number;
+}
+
+export const isInGroup = (hash: number, { index, count }: SeriesGroup): boolean => hash % count === index;
+
 export class SeriesIndex<Series> {
   readonly #byIdentity = new Map<string, Indexed<Series>>();
   readonly #postings = new Map<string, Map<string, Indexed<Series>[]>>();
