@@ -29,6 +29,7 @@ export function benchFlags<Numbers extends { readonly seconds: number }>(
   const numbers = Object.fromEntries(
     Object.entries(defaults).map(([flag, preset]) => {
       const text = Reflect.get(values, flag) as string | undefined;
+      if (typeof preset === 'string') return [flag, text ?? preset];
       const value = Number(text ?? preset);
       if (value > 0 || (value === 0 && preset === 0)) return [flag, value];
       throw new RangeError(`--${flag} must be a number above 0, not ${text}`);

@@ -15,6 +15,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
   query: 'aggregates and the top k',
+  explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
   history: 'queries over files on disk',
   push: 'live rows to browsers',
@@ -31,9 +32,12 @@ const V8: Readonly<Record<string, readonly string[]>> = { sim: SIMULATOR_V8 };
 const CLUSTER_FLAGS = {
   hosts: {
     value: 'N',
-    help: 'ingest, ingest-history, query, push, history, exporters: hosts (default 1000; push 100; exporters 30)',
+    help: 'ingest, ingest-history, query, push, history, exporters, explain: hosts (default 1000; push 100; exporters 30; explain 20)',
   },
-  metrics: { value: 'N', help: 'ingest, query, push, history: metrics of each host (default 60; push and history 10)' },
+  metrics: {
+    value: 'N',
+    help: 'ingest, query, push, history, explain: metrics of each host (default 60; push and history 10; explain 200)',
+  },
   shards: { value: 'N', help: 'ingest, query, push, history, exporters: shards of the cluster (default 16)' },
 } satisfies Flags;
 const INGEST_FLAGS: Flags = {
@@ -46,16 +50,21 @@ const EXPORTER_FLAGS: Flags = {
   minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
 };
+const EXPLAIN_FLAGS: Flags = {
+  faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS },
   query: CLUSTER_FLAGS,
+  explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
-const SOME_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS };
+const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS };
+const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...EXPLAIN_FLAGS };
 
 export const benchCommand: Command = {
   name: 'bench',
@@ -84,7 +93,7 @@ async function runBench(values: Values): Promise<number> {
       `there is no benchmark ${JSON.stringify(word)}; there are ${names.join(', ')}${didYouMean(word, names, '')}`,
     );
   }
-  for (const flag of ['seconds', ...Object.keys(SOME_FLAGS)]) {
+  for (const flag of ['seconds', ...Object.keys(NUMBER_FLAGS)]) {
     const value = values.optional(flag);
     if (value !== undefined && !(Number(value) >= 0))
       throw invalidArgument(flag, `--${flag} must be a number, not ${JSON.stringify(value)}`);

@@ -4,6 +4,7 @@ import './host.css';
 import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import { createTimeView } from '../../charts/time-view.ts';
+import { WhatChanged } from '../../explain/what-changed.tsx';
 import { go } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { DayChooser } from '../../parts/day-chooser.tsx';
@@ -288,6 +289,9 @@ function HostView(props: { id: string }) {
             onAlert={setWatching}
           />
         )}
+      </Show>
+      <Show when={!source.isUnknown()}>
+        <WhatChanged view={view} hosts={[props.id]} />
       </Show>
     </>
   );

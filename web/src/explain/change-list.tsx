@@ -1,0 +1,99 @@
+// The series that changed, in order, each with a small chart and its means before and during the range.
+import { For, Show } from 'solid-js';
+import { hostPath } from '../frame/address.ts';
+import { bytes, percent, shortNumber } from '../parts/format.ts';
+import type { Json } from '../parts/api.ts';
+import { hostName } from '../store/host.ts';
+
+type Change = Json<'Explanation'>['changes'][number];
+
+const PROGRAM = 'process.executable.name';
+const RESOURCES = new Map([
+  ['process.cpu.usage', 'CPU'],
+  ['process.memory.usage', 'memory'],
+]);
+/** Labels that do not tell the series of a host apart. */
+const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__', 'job'];
+
+/** A program is named first, and then its resource. Other series have their metric first. */
+function namesOf({ metric, labels }: Change): { readonly title: string; readonly detail: string } {
+  const { [PROGRAM]: program, ...others } = labels;
+  const valuesOf = (some: Change['labels']) =>
+    Object.entries(some).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value));
+  const resource = RESOURCES.get(metric);
+  if (program === undefined || resource === undefined) return { title: metric, detail: valuesOf(labels).join(' · ') };
+  return { title: program, detail: [resource, ...valuesOf(others)].join(' · ') };
+}
+
+function valueText(value: number, { metric, unit }: Change): string {
+  const signed = (format: (size: number) => string) => `${value < 0 ? '-' : ''}${format(Math.abs(value))}`;
+  if (unit === 'By' || unit === 'By/s') return `${signed(bytes)}${unit.slice(2)}`;
+  if (unit === '1' && /[._](utilization|ratio)$/.test(metric)) return signed(percent);
+  if (unit === '{cpu}') return `${value.toFixed(2)} cores`;
+  const plain = unit.replace(/\{.*?\}/g, '').replace(/^1(?=$|\/)/, '');
+  return `${shortNumber(value)}${plain === '' || plain.startsWith('/') ? '' : ' '}${plain === 'Cel' ? '°C' : plain}`;
+}
+
+export function ChangeList(props: { changes: readonly Change[]; showsHosts: boolean }) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>Series</th>
+          <th class="trend">
+            <span class="unseen">Trend</span>
+          </th>
+          <th class="number">Before</th>
+          <th class="number">During</th>
+          <th class="number wide-only">Score</th>
+        </tr>
+      </thead>
+      <tbody>
+        <For each={props.changes}>
+          {(change) => (
+            <tr data-notable={change.notable}>
+              <th scope="row" title={change.metric}>
+                <Show when={props.showsHosts}>
+                  <a href={hostPath(change.hostId) + location.search}>{hostName(change.hostId)}</a>{' '}
+                </Show>
+                <bdi>{namesOf(change).title}</bdi> <bdi class="muted">{namesOf(change).detail}</bdi>
+              </th>
+              <td class="trend">
+                <Trend change={change} />
+              </td>
+              <td class="number muted">{valueText(change.before, change)}</td>
+              <td class="number">{valueText(change.during, change)}</td>
+              <td class="number muted wide-only">{change.score.toFixed(change.score < 10 ? 1 : 0)}</td>
+            </tr>
+          )}
+        </For>
+      </tbody>
+    </table>
+  );
+}
+
+const [WIDTH, HEIGHT] = [180, 26];
+/** The range always has the last third, so that a short one can be seen. */
+const BORDER = 120;
+
+function Trend(props: { change: Change }) {
+  const { before, during } = props.change.trend;
+  const values = [...before, ...during].filter((value) => value !== null);
+  const [low, high] = [Math.min(0, ...values), Math.max(0, ...values)];
+  const y = (value: number) => HEIGHT - 2 - ((value - low) / (high - low || 1)) * (HEIGHT - 4);
+  /** Parts without samples are passed over, because most are only the time between two scrapes. */
+  const points = (parts: typeof before, from: number, to: number) =>
+    parts.flatMap((value, at) => {
+      const x = (part: number) => from + ((to - from) * part) / parts.length;
+      return value === null ? [] : [`${x(at + 0.25)},${y(value)}`, `${x(at + 0.75)},${y(value)}`];
+    });
+  const [earlier, later] = [points(before, 0, BORDER), points(during, BORDER, WIDTH)];
+  return (
+    <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img">
+      <title>The time before, and the range</title>
+      <rect x={BORDER} width={WIDTH - BORDER} height={HEIGHT} />
+      <polyline points={earlier.join(' ')} />
+      <polyline class="during" points={[...earlier.slice(-1), ...later].join(' ')} />
+    </svg>
+  );
+}

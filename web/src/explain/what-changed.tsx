@@ -1,0 +1,132 @@
+// The button "What changed?" and its answer, for any page with a `TimeView`. It appears when the charts are held or zoomed, and stays at the
+// lower edge of the window, so it is in reach from every chart. The address has the range (time-view.ts), and `explain=1` while it is open.
+import { createEffect, createMemo, createResource, createSignal, For, Show } from 'solid-js';
+import type { TimeView } from '../charts/time-view.ts';
+import { query, setQuery } from '../frame/address.ts';
+import { type Json, messageOf, request } from '../parts/api.ts';
+import { count, dayAndTime, day, timeOfDay } from '../parts/format.ts';
+import { ChangeList } from './change-list.tsx';
+import './explain.css';
+
+type Outcome = { readonly answer?: Json<'Explanation'>; readonly problem?: string };
+
+const SERIES = 30;
+/** A change with a lower score is within the usual spread. */
+const SHOWN_SCORE = 1;
+
+const momentText = (ms: number): string => (day(ms) === day(Date.now()) ? timeOfDay(ms) : dayAndTime(ms));
+const rangeText = (fromMs: number, toMs: number): string => `${momentText(fromMs)} to ${momentText(toMs)}`;
+
+/** The query for a link to the answer about a range. */
+export const explainQuery = (fromMs: number, toMs: number): string => `?from=${fromMs}&to=${toMs}&explain=1`;
+
+export function WhatChanged(props: {
+  view: TimeView;
+  /** Names or globs. Empty for all hosts. */
+  hosts: readonly string[];
+}) {
+  const isOpen = () => query('explain') !== null;
+  const range = () => props.view.range().map((seconds) => Math.round(seconds * 1000)) as [number, number];
+  createEffect(() => {
+    if (props.view.isLive()) setQuery({ explain: null }, 'replace');
+  });
+  return (
+    <Show when={!props.view.isLive()}>
+      <Show
+        when={isOpen()}
+        fallback={
+          <div class="ask-changes">
+            <button
+              type="button"
+              class="primary"
+              title={`Compare ${rangeText(...range())} with the time before`}
+              onClick={() => setQuery({ explain: '1' })}
+            >
+              What changed?
+            </button>
+          </div>
+        }
+      >
+        <Answer range={range()} hosts={props.hosts} onClose={() => setQuery({ explain: null })} />
+      </Show>
+    </Show>
+  );
+}
+
+function Answer(props: { range: readonly [number, number]; hosts: readonly string[]; onClose: () => void }) {
+  const asked = createMemo(() => JSON.stringify([...props.range, props.hosts]));
+  const [outcome, { refetch }] = createResource(asked, (): Promise<Outcome> => {
+    const [start, end] = props.range;
+    const parameters = { start: String(start), end: String(end), hosts: props.hosts.join(), k: String(SERIES) };
+    return request('GET /api/v1/explain', { query: parameters }).then(
+      (answer) => ({ answer }),
+      (error: unknown) => ({ problem: messageOf(error) }),
+    );
+  });
+  const current = (): Outcome => (outcome.loading ? {} : (outcome.latest ?? {}));
+  const isOneHost = () => props.hosts.length === 1 && !/[*?]/.test(props.hosts.join());
+  return (
+    <section class="card changes" aria-label="Changes" aria-busy={outcome.loading}>
+      <header>
+        <h2>Changes from {rangeText(...props.range)}</h2>
+        <button type="button" class="plain" onClick={() => props.onClose()}>
+          Close
+        </button>
+      </header>
+      <div class="answer">
+        <Show when={outcome.loading}>
+          <p class="muted">Comparing …</p>
+        </Show>
+        <Show when={current().problem}>
+          {(problem) => (
+            <p class="notice" data-tone="bad" role="alert">
+              {problem()}{' '}
+              <button type="button" onClick={() => void refetch()}>
+                Try again
+              </button>
+            </p>
+          )}
+        </Show>
+        <Show when={current().answer} keyed>
+          {(answer) => <Ranking answer={answer} showsHosts={!isOneHost()} />}
+        </Show>
+      </div>
+    </section>
+  );
+}
+
+function Ranking(props: { answer: Json<'Explanation'>; showsHosts: boolean }) {
+  const { changes, seriesCompared, beforeMs, startMs, incompleteReason, warnings = [] } = props.answer;
+  const [showsAll, setShowsAll] = createSignal(false);
+  const notable = changes.filter((change) => change.notable);
+  const moved = changes.filter(({ score }) => score >= SHOWN_SCORE);
+  const shown = () => (showsAll() || notable.length === 0 ? moved : notable);
+  return (
+    <>
+      <For each={[...(incompleteReason === undefined ? [] : [`Incomplete: ${incompleteReason}`]), ...warnings]}>
+        {(text) => (
+          <p class="notice" role="status">
+            {text}
+          </p>
+        )}
+      </For>
+      <Show when={notable.length === 0}>
+        <p>
+          {seriesCompared === 0 ? 'No series has samples both in this range and before it.' : 'Nothing stands out.'}
+        </p>
+      </Show>
+      <Show when={shown().length > 0}>
+        <ChangeList changes={shown()} showsHosts={props.showsHosts} />
+      </Show>
+      <p class="muted small">
+        {count(seriesCompared, 'series', 'series')} compared with {rangeText(beforeMs, startMs)}. A change stands out
+        from a score of 5.{' '}
+        <Show when={shown().length < moved.length}>
+          <button type="button" class="plain" onClick={() => setShowsAll(true)}>
+            Show {count(moved.length - notable.length, 'smaller change')}
+          </button>
+        </Show>
+      </p>
+    </>
+  );
+}
