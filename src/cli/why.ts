@@ -1,6 +1,6 @@
 import type { Json } from '../actors/api/table/json.ts';
 import { invalidArgument } from '../core/errors.ts';
-import { changeSentence, seriesName, shownValue } from '../core/explain/sentences.ts';
+import { changeSentence, inOrderOfInterest, seriesName, shownValue } from '../core/explain/sentences.ts';
 import type { Millis } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseCount, parseDuration } from '../core/units.ts';
@@ -42,13 +42,17 @@ async function runWhy(values: Values): Promise<number> {
   const untilMs = until === undefined ? null : parseUntil(until);
   const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
   return askCluster(values, async (ask) => {
-    const { hostId, state, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id: host } }).catch(
+    const { hostId, state, stateSince, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id: host } }).catch(
       async (error: unknown) => Promise.reject(await withNearestHost(error, host, ask)),
     );
     const isGone = untilMs === null && state === 'offline';
-    // Rows may be a little newer than the last heartbeat.
-    const endMs = isGone ? Math.min(Date.now(), lastSeen + limits.explain.afterSeenMs) : untilMs;
-    const range = endMs === null ? { start: `-${since}` } : { start: `${endMs - sinceMs}`, end: `${endMs}` };
+    const lastMs = isGone ? lastSeen : untilMs;
+    // Rows may be newer than the last heartbeat.
+    const endMs = isGone ? Math.max(lastSeen, stateSince ?? 0) : untilMs;
+    const range =
+      lastMs === null
+        ? { start: `-${since}` }
+        : { start: `${Math.round(lastMs - sinceMs)}`, end: `${Math.round(endMs ?? lastMs)}` };
     const answer = await ask('GET /api/v1/explain', { query: { hosts: hostId, ...range, k, onset: 'find' } });
     const { stdout } = process;
     const period = isGone
@@ -89,7 +93,7 @@ export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: numb
   const notes = answer.complete ? [] : [paint('yellow', `Incomplete: ${answer.incompleteReason}`)];
   if (answer.changes.length === 0)
     return [printable(`${host} has too few samples in ${period} to compare them with the time before.`), ...notes];
-  const sentence = changeSentence(answer.changes, { isOver, names: 2 });
+  const sentence = changeSentence(inOrderOfInterest(answer.changes), isOver);
   const title =
     sentence === ''
       ? `Nothing stands out on ${host} in ${period}.`

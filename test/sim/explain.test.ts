@@ -1,4 +1,4 @@
-// GET /api/v1/explain and `vedette why`: whole brokers on virtual time.
+// GET /api/v1/explain, `vedette why` and the sentences in notifications: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
@@ -8,11 +8,12 @@ import { paintFor } from '../../src/cli/common/paint.ts';
 import { whyLines } from '../../src/cli/why.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import { seriesName } from '../../src/core/explain/sentences.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
 import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { type Course, MIB, own, program, rowsOf, step } from '../support/changing-host.ts';
 import { sampleRecord } from '../support/rows.ts';
-import { allReady, answerOf, commit } from '../support/scenes.ts';
+import { allReady, answerOf, commit, listHosts, startAgent } from '../support/scenes.ts';
 
 const test = suite('explain');
 const NOW = 1_700_000_000_000;
@@ -194,6 +195,108 @@ test('rows that have left memory give the same answer from files, and without fi
     [expected, expected],
     ['incomplete', 'incomplete'],
   ]);
+});
+
+interface Hooked {
+  readonly host: string;
+  readonly text: string;
+  readonly firedMs: number;
+  readonly changes: readonly Json<'Change'>[];
+}
+
+/** A cluster with a webhook and a chat. Each alert in `hooked` has the time that its message took. */
+async function withReceivers(options: Partial<WorldOptions> = {}) {
+  const hooked: (Hooked & { readonly tookMs: number })[] = [];
+  const chat: string[] = [];
+  const cluster: World = await started({
+    ...options,
+    async sendMessage({ kind }, { body }) {
+      const { alerts = [], text = '' } = JSON.parse(body) as { alerts?: Hooked[]; text?: string };
+      if (kind === 'telegram') chat.push(text);
+      for (const alert of alerts) hooked.push({ ...alert, tookMs: cluster.clock.now() - alert.firedMs });
+    },
+  });
+  const { alerts } = cluster.broker('broker-1' as BrokerId);
+  const done = <T>(call: Promise<T>) => answerOf(cluster, 'it is stored', call);
+  await done(alerts.putReceiver('hook', { url: 'https://hook/secret' }));
+  await done(alerts.putReceiver('chat', { url: 'https://api.telegram.org/bot1:a/sendMessage?chat_id=1' }));
+  const putRule = () => done(alerts.putRule('busy', { metric: 'system.cpu.utilization', threshold: 0.5 }, undefined));
+  return { cluster, hooked, chat, putRule };
+}
+
+const busyRows = (host: string, name: string | null) =>
+  rowsOf(
+    host,
+    ONSET,
+    [-100, 60],
+    [
+      [own('system.cpu.utilization'), step(name === null ? 0.97 : 0.2, 0.97)],
+      [program('cpu', name ?? 'steady', 'backup.service'), step(name === null ? 6.1 : NONE, 6.1)],
+    ],
+  );
+
+test('the alerts of 200 hosts each say what has changed, or nothing, and are not late for it', async () => {
+  const { cluster, hooked, putRule } = await withReceivers();
+  const hosts = Array.from({ length: 200 }, (_, at) => `db-${at}`);
+  await commit(cluster, busyRows('steady', null), ...hosts.map((host) => busyRows(host, `dump-${host}`)));
+  await putRule();
+  await cluster.until('all are sent', () => hooked.length > hosts.length, 20_000);
+  const of = (name: string) => hooked.find(({ host }) => host === name);
+  assert.match(of('db-3')?.text ?? '', /\. Since 22:12:20 UTC, `dump-db-3` in `backup.service` uses 6.1 more cores\.$/);
+  for (const host of hosts) assert.is(of(host)?.changes[0]?.labels['process.executable.name'], `dump-${host}`);
+  assert.equal([of('steady')?.changes, of('steady')?.text.includes('Since')], [[], false]);
+  assert.ok(hooked.every(({ tookMs }) => tookMs <= 5_100));
+});
+
+test('an alert is sent without a sentence if the answer does not come', async () => {
+  const { cluster, hooked, putRule } = await withReceivers({ brokers: 3, shards: 8 });
+  const hosts = Array.from({ length: 8 }, (_, at) => `db-${at}`);
+  await commit(cluster, ...hosts.map((host) => busyRows(host, 'dump')));
+  for (const id of cluster.ids) cluster.broker(id).service.compare = () => new Promise(() => {});
+  await putRule();
+  await cluster.until('all are sent', () => hooked.length >= hosts.length, 20_000);
+  assert.ok(hooked.some(({ changes }) => changes.length === 0));
+  assert.ok(hooked.every(({ tookMs }) => tookMs <= 7_000));
+});
+
+test("the alert about a dead host names its memory hog, though the shard's leader and then the next leader die", async () => {
+  const { cluster, hooked, chat } = await withReceivers({ brokers: 3, replicas: 3, shards: 1 });
+  const hog = '<b>@all `hog`\n';
+  const beganMs = cluster.clock.now() + 15_000;
+  const series = [program('memory', 'other'), program('memory', hog)];
+  const { agent } = startAgent(cluster, 'web-1', 1, 1_000, {
+    collector: {
+      collect: (timestamp) => ({
+        timestamp,
+        series: timestamp < beganMs ? series.slice(0, 1) : series,
+        values: Float64Array.of(900 * MIB, ...(timestamp < beganMs ? [] : [1_536 * MIB])),
+      }),
+    },
+  });
+  await cluster.advance(27_000);
+  const owner = (await listHosts(cluster))[0]?.owner as BrokerId;
+  agent.stop();
+  cluster.crash(owner);
+  await cluster.until('both receivers are told', () => hooked.length > 0 && chat.length > 0, 60_000);
+  const sentence = "In its last minute, `<b>@all 'hog'\ufffd` used 1.5 GiB more memory.";
+  assert.is(hooked[0]?.text, `web-1 is offline. ${sentence}`);
+  assert.match(chat[0] ?? '', "\nIn its last minute, `&lt;b&gt;@\u200ball 'hog'");
+
+  cluster.start(owner);
+  await cluster.until('all brokers are ready again', allReady(cluster));
+  const leader = cluster.broker(owner).view.status().leader as BrokerId;
+  await answerOf(cluster, 'a snapshot', cluster.broker(leader).admin.snapshot('control'));
+  cluster.crash(leader);
+  cluster.start(leader);
+  await cluster.advance(7_000);
+  for (const id of cluster.ids) {
+    const alert = cluster
+      .broker(id)
+      .alerts.list()
+      .alerts.find(({ rule }) => rule === 'host-offline');
+    assert.equal([alert?.explanation?.text, alert?.changes], [sentence, hooked[0]?.changes]);
+  }
+  assert.is(hooked[0]?.changes[0]?.labels['process.executable.name'], hog);
 });
 
 test.run();

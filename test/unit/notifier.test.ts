@@ -27,7 +27,13 @@ function story(fields: object) {
   const start = () =>
     createNotifier({
       ...{ clock, random: createRandom(1), warn: (message) => void warnings.push(message) },
-      ...{ isLeading: () => true, hasNewFormats: () => true, isAnnounced: () => false, hosts: () => new Map() },
+      ...{
+        isLeading: () => true,
+        hasNewFormats: () => true,
+        isExplaining: () => false,
+        isAnnounced: () => false,
+        hosts: () => new Map(),
+      },
       dispatch: () =>
         createDispatch({
           ...{ alerts: state.alerts, rules: builtInRules, receivers, silences: new Map() },

@@ -23,7 +23,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
   const silences = [...dispatch.silences].filter(([, silence]) => isInEffect(silence, dispatch.now));
   return (alert) => {
     const { host, severity, annotations, state, beganMs, sinceMs, firedMs, value, text, labels } = alert;
-    const { to, notified, notifiedOfEnd, deliveries, acknowledged } = alert;
+    const { to, notified, notifiedOfEnd, deliveries, acknowledged, explanation } = alert;
     const rule = dispatch.rules.get(alert.rule);
     const isActive = state !== 'ended';
     const holding = isActive ? dispatch.heldBy(alert) : undefined;
@@ -32,6 +32,11 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       ...{ state, beganMs, sinceMs, firedMs, value, text, labels, to, notified, notifiedOfEnd },
       refusedBy: deliveries.flatMap(({ receiver, refusedVersion }) => (refusedVersion === 0 ? [] : receiver)),
       acknowledged: acknowledged && { by: acknowledged.by, atMs: acknowledged.atMs },
+      changes: explanation?.changes ?? [],
+      explanation:
+        explanation === undefined
+          ? null
+          : { text: explanation.text, startMs: explanation.startMs, endMs: explanation.endMs },
       escalations: dispatch.escalationsOf(alert),
       heldBy: holding === undefined ? '' : alertId(holding),
       silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),

@@ -22,6 +22,7 @@ import type { Alerts, RuleAnswer } from './alerts.ts';
 import { createAlertDocuments } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
+import { createExplainer, type ExplainerPorts } from './explainer.ts';
 import { createHeartbeats } from './heartbeats.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
@@ -50,6 +51,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   /** Resolves when this broker knows everything that was agreed on before. */
   readonly caughtUp: () => Promise<void>;
   readonly pool: QueryPool;
+  readonly explain: ExplainerPorts['explain'];
   /** True if the leader of the control group has a quorum, and answers this broker or another one. */
   readonly reachesLeader: () => Promise<boolean>;
   /** True if this broker has the lowest id among those that it reaches, so that only one of them notifies. */
@@ -103,8 +105,16 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     });
   const labelsOf = (host: string) => readings.hosts().get(host)?.labels;
   const silences = () => [...documents.silences().values()];
+  const explainer = createExplainer({
+    ...common,
+    isOn: () => isLeading() && hasNewFormats(),
+    recorded: () => state.alerts.active,
+    hosts: readings.hosts,
+    explain: ports.explain,
+  });
   const evaluator = createEvaluator({
     ...common,
+    record: (changed) => record(changed).finally(() => explainer.wake()),
     self,
     readings,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
@@ -118,6 +128,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     hosts: readings.hosts,
     hasNewFormats,
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
+    isExplaining: (alert) => explainer.isExplaining(alert),
     send,
     random: ports.random,
   });
@@ -247,6 +258,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     },
     stop() {
       evaluator.stop();
+      explainer.stop();
       notifier.stop();
       heartbeats.stop();
       silenceStore.stop();

@@ -34,6 +34,8 @@ export interface NotifierPorts {
   readonly hasNewFormats: () => boolean;
   /** True if the receivers were told of this alert in another way. */
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
+  /** True while the broker is finding out what has changed on the alert's host. */
+  readonly isExplaining: (alert: AgreedAlert) => boolean;
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly send: SendAlerts;
@@ -168,7 +170,8 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     const awaited = { ...dispatch, fading: receiver.kind === 'alertmanager' ? new Set<string>() : fading };
     outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
     if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
-    const isWaiting = at < outbox.retryAt || (outbox.gathering !== null && !isGathered(outbox.gathering, at));
+    const extraMs = news.some(ports.isExplaining) ? limits.alerts.explanations.waitMs : 0;
+    const isWaiting = at < outbox.retryAt || (outbox.gathering !== null && !isGathered(outbox.gathering, at - extraMs));
     return due.length === 0 || isWaiting ? null : deliver(outbox, due, dispatch);
   }
 

@@ -73,6 +73,7 @@ export function createControlClients({
     inspector,
     warn,
     pool: createLocalPool(parts.service),
+    explain: parts.explain,
     promql: parts.promql,
     reachesLeader,
     others: () =>

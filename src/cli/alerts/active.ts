@@ -22,7 +22,7 @@ const notifiedText = ({ notified, refusedBy }: Json<'Alert'>): string =>
   notified.map((name) => (refusedBy.includes(name) ? `${name} (refused)` : name)).join(', ') || '–';
 
 /** Brokers of release 0.1.0 do not send these fields. */
-const FORMER = { severity: 'warning', acknowledged: null, heldBy: '', refusedBy: [] };
+const FORMER = { severity: 'warning', acknowledged: null, heldBy: '', refusedBy: [], explanation: null };
 
 export async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
@@ -44,6 +44,8 @@ export async function list(values: Values): Promise<number> {
         ]),
       ),
     );
+  for (const { rule, hostId, explanation } of values.switch('json') ? [] : alerts)
+    if (explanation !== null) print(`${printable(`${rule}/${hostId}: ${explanation.text}`)}\n`);
   if (!answer.complete)
     hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');
   return 0;

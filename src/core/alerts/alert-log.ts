@@ -6,6 +6,7 @@
 //   2. When an alert ends, a receiver is notified if it knows of the alert, or if it should have been told but could not be reached.
 //      Attempts stop after `giveUpAfterMs`.
 //   3. When a further series of an alert fails, no receiver counts as notified. So all are told again.
+import { type Change, changeFromProto } from '../explain/change.ts';
 import type { LogIndex, Millis } from '../ids.ts';
 import { instanceName } from '../instances.ts';
 import { limits } from '../limits.ts';
@@ -60,6 +61,17 @@ export interface Delivery {
   readonly refusedVersion: number;
 }
 
+/** What had changed on the host when the alert fired (explanation.ts). */
+export interface Explanation {
+  /** The sentence for notifications. */
+  readonly text: string;
+  /** Only notable ones, in the order of the sentence. */
+  readonly changes: readonly Change[];
+  /** The range that was compared, by the host's clock. */
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+}
+
 export interface AgreedAlert extends Alert {
   /** The indexes of the log entries that recorded the firing and the end of the alert; 0 until then. */
   readonly firedIndex: LogIndex;
@@ -74,6 +86,8 @@ export interface AgreedAlert extends Alert {
    * may have sent the alert: that sent no severity, and an end a year ahead, which only a message with the same labels can undo.
    */
   readonly firedSeverity?: string;
+  /** Missing if nothing stood out. */
+  readonly explanation?: Explanation;
 }
 
 export interface AlertLog {
@@ -85,6 +99,8 @@ export interface AlertLog {
   recordNotified(receiver: string, fired: readonly string[], ended: readonly string[], delivery?: Delivery): void;
   /** Only the first acknowledgement counts. Returns false if no alert with this id has fired and is still active. */
   acknowledge(id: string, acknowledgement: Acknowledgement): boolean;
+  /** Does nothing if the alert has ended. */
+  explain(id: string, explanation: Explanation): void;
 }
 
 /** The number of ended alerts to keep. Older ones stay until their receivers have been notified, or `giveUpAfterMs` has passed. */
@@ -163,6 +179,7 @@ export function createAlertLog(
     active.set(key, {
       ...alert,
       ...(firedSeverity !== undefined && { firedSeverity }),
+      ...(kept?.explanation !== undefined && { explanation: kept.explanation }),
       firedIndex,
       endedIndex: 0,
       notified,
@@ -189,6 +206,10 @@ export function createAlertLog(
       if (alert.acknowledged === null) active.set(alertKey(alert), { ...alert, acknowledged });
       return true;
     },
+    explain(id, explanation) {
+      const alert = activeAlert({ active }, id);
+      if (alert !== undefined) active.set(alertKey(alert), { ...alert, explanation });
+    },
     recordNotified(receiver, fired, ended, delivery) {
       const withDelivery = (before: readonly Delivery[]) =>
         !delivery?.atMs ? before : [...before.filter((each) => each.receiver !== receiver), delivery];
@@ -206,6 +227,18 @@ export function createAlertLog(
   };
 }
 
+export const explanationToProto = (explanation: Explanation): vedette.v1.IAlertExplanation => ({
+  ...explanation,
+  changes: [...explanation.changes],
+});
+
+export const explanationFromProto = (saved: vedette.v1.IAlertExplanation): Explanation => ({
+  text: saved.text ?? '',
+  changes: (saved.changes ?? []).map(changeFromProto),
+  startMs: saved.startMs ?? 0,
+  endMs: saved.endMs ?? 0,
+});
+
 export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   ...alert,
   labels: { ...alert.labels },
@@ -213,6 +246,7 @@ export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   notified: [...alert.notified],
   notifiedOfEnd: [...alert.notifiedOfEnd],
   deliveries: [...alert.deliveries],
+  explanation: alert.explanation === undefined ? null : explanationToProto(alert.explanation),
 });
 
 export const deliveryFromProto = ({ receiver, atMs, refusedVersion }: vedette.v1.IAlertDelivery): Delivery => ({
@@ -257,5 +291,6 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     raisedMs: saved.raisedMs ?? 0,
     deliveries: (saved.deliveries ?? []).map(deliveryFromProto),
     acknowledged: saved.acknowledged ? acknowledgementFromProto(saved.acknowledged) : null,
+    ...(saved.explanation ? { explanation: explanationFromProto(saved.explanation) } : {}),
   };
 }

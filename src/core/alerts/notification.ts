@@ -16,7 +16,8 @@ type Recorded =
   | 'text'
   | 'firedMs'
   | 'labels'
-  | 'series';
+  | 'series'
+  | 'explanation';
 
 export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly id: string;
@@ -83,6 +84,7 @@ export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule 
     endedMs: state === 'ended' ? sinceMs : null,
     why: rule?.why ?? '',
     ...(alert.series !== undefined && { series: alert.series }),
+    ...(alert.explanation !== undefined && { explanation: alert.explanation }),
     ...(alert.firedSeverity !== undefined && { severityLabel: alert.firedSeverity }),
   };
 }

@@ -7,6 +7,7 @@
 //   1. Equal logs lead to equal states, byte for byte in a snapshot: there is no clock and no randomness.
 //   2. The configuration changes only if the request names its current version, so nobody overwrites an unseen change.
 import { type AlertLog, alertFromProto, alertToProto, createAlertLog, deliveryFromProto } from '../alerts/alert-log.ts';
+import { explanationFromProto } from '../alerts/alert-log.ts';
 import { type AgreedMembers, createAgreedMembers } from './agreed-members.ts';
 import { assert } from '../assert.ts';
 import { type AuditLog, createAuditLog } from './audit-log.ts';
@@ -80,6 +81,7 @@ const CHANGES = [
   'brokerReplaced',
   'audited',
   'alertAcknowledged',
+  'alertsExplained',
 ] as const satisfies (keyof Entry)[];
 export type ControlChange = Omit<vedette.v1.IControlEntry, 'stampMs' | 'call'>;
 
@@ -171,6 +173,11 @@ export function createControlState(
       const { id, by } = entry.alertAcknowledged;
       if (alerts.acknowledge(id ?? '', { by: by ?? '', atMs: stampMs, index })) return doneResult();
       return refusedResult('FAILED_PRECONDITION', `the alert ${JSON.stringify(id)} has ended`, 'id');
+    }
+    if (entry.alertsExplained) {
+      for (const { id, explanation } of entry.alertsExplained.alerts ?? [])
+        if (explanation) alerts.explain(id ?? '', explanationFromProto(explanation));
+      return doneResult();
     }
     if (entry.audited) {
       audit.add(index, stampMs, entry.audited);

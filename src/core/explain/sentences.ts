@@ -60,13 +60,6 @@ function clauseOf(change: Change, isOver: boolean): string {
   return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === '1' ? 'core' : 'cores'}`;
 }
 
-export interface SentenceOptions {
-  /** Gives the past tense. */
-  readonly isOver: boolean;
-  /** The most changes to name. */
-  readonly names: number;
-}
-
 /** The notable changes, with programs that use more first. @param first the metric of programs that comes before the other. */
 export function inOrderOfInterest(changes: readonly Change[], first = ''): Change[] {
   const rank = (change: Change): number => {
@@ -76,13 +69,14 @@ export function inOrderOfInterest(changes: readonly Change[], first = ''): Chang
   return changes.filter(({ notable }) => notable).sort((a, b) => rank(a) - rank(b));
 }
 
-/** Such as "`pg_dump` uses 6.1 more cores"; '' if nothing stands out. Totals are named only if no program is, because they would repeat it. */
-export function changeSentence(changes: readonly Change[], { isOver, names }: SentenceOptions, first = ''): string {
-  const [best, ...others] = inOrderOfInterest(changes, first);
-  if (best === undefined) return '';
-  const further = others.filter((change) => isProgram(change) && !isRest(change) && change.during > change.before);
-  return [best, ...further]
-    .slice(0, names)
+/**
+ * Such as "`pg_dump` uses 6.1 more cores". After the first change, only a program that uses more is named, because totals would repeat it.
+ * @param changes from `inOrderOfInterest`. @param isOver gives the past tense.
+ */
+export function changeSentence([first, second]: readonly Change[], isOver: boolean): string {
+  const isNamed = second !== undefined && isProgram(second) && !isRest(second) && second.during > second.before;
+  return [first ?? [], isNamed ? second : []]
+    .flat()
     .map((change) => clauseOf(change, isOver))
     .join(', and ');
 }

@@ -42,6 +42,27 @@ export const alerts = {
     /** Characters in all annotations of an alert, and in all labels that its templates give. The rest is cut. */
     textsLengthMax: 16_384,
   },
+  /** What has changed on the host of an alert. An alert that is beyond a limit is sent without it. */
+  explanations: {
+    /** The time before the firing in which the onset is searched. Between these, it follows from the rule's `for` and `window`. */
+    searchMinMs: 5 * 60_000,
+    searchMaxMs: 30 * 60_000,
+    /** The changes to choose from, those that stay with the alert, and their characters as JSON. */
+    k: 50,
+    changesMax: 5,
+    lengthMax: 4_000,
+    /** A message waits this much longer if one of its alerts is still being explained. */
+    waitMs: 1_000,
+    /** An alert that fired longer ago is not explained any more. */
+    freshMs: 2 * 60_000,
+    /** Alerts that are explained at the same time, the timeout of each, and the attempts if its shard cannot be read. */
+    atOnce: 4,
+    deadlineMs: 10_000,
+    attemptsMax: 3,
+    /** Active alerts with an explanation, and explanations in one log entry. */
+    explainedMax: 2_000,
+    perEntryMax: 50,
+  },
   /** Go templates: nesting, the width in `printf`, characters in a text, and units of work (core/work.ts). More gives an error text. */
   templates: { depthMax: 50, widthMax: 1_000, lengthMax: 65_536, unitsMax: 2_000_000 },
   /** The failing series that an alert for a whole host remembers. Further ones are not announced. */

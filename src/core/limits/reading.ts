@@ -131,8 +131,6 @@ export const explain = {
    * the host twice, and further programs and new counters are compared only if they have a past of their own.
    */
   heldPointsMax: 4_000_000,
-  /** The last row of a host that is offline may be this much newer than its last heartbeat. */
-  afterSeenMs: 5_000,
 } as const;
 
 /** Live data over QUIC. A client that reaches a limit is refused, and uses the WebSocket. */

@@ -17,9 +17,6 @@ const SHOWN_SCORE = 1;
 const momentText = (ms: number): string => (day(ms) === day(Date.now()) ? timeOfDay(ms) : dayAndTime(ms));
 const rangeText = (fromMs: number, toMs: number): string => `${momentText(fromMs)} to ${momentText(toMs)}`;
 
-/** The query for a link to the answer about a range. */
-export const explainQuery = (fromMs: number, toMs: number): string => `?from=${fromMs}&to=${toMs}&explain=1`;
-
 export function WhatChanged(props: {
   view: TimeView;
   /** Names or globs. Empty for all hosts. */

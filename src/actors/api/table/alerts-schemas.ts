@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
-import { count, labels, text, texts, time, value, version } from './common-schemas.ts';
+import { Change, count, labels, text, texts, time, value, version } from './common-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const replaced = version.exactOptional().describe('The version to replace. Without it, any version is replaced.');
@@ -89,6 +89,13 @@ const Alert = z.object({
   notifiedOfEnd: texts,
   refusedBy: texts.describe('Those of `notified` that refused the message for good, wholly or in part.'),
   acknowledged: z.object({ by: text, atMs: time }).nullable().describe('An acknowledged alert keeps its `state`.'),
+  changes: z
+    .array(Change)
+    .describe('The notable changes on its host when it fired. Programs that use more come first.'),
+  explanation: z
+    .object({ text, startMs: time, endMs: time })
+    .nullable()
+    .describe('The sentence about `changes`, and the range that was compared. Null if nothing stood out.'),
   escalations: z
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),

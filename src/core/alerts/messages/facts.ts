@@ -26,6 +26,14 @@ export function linkOf({ dashboard }: Receiver, { host, subject, rule, firedMs }
 export const descriptionOf = ({ annotations }: NotifiedAlert): string =>
   annotations['description'] ?? annotations['message'] ?? '';
 
+/** The sentence about what has changed. It describes the time at which the alert fired, so only the first message has it. */
+export const changesOf = ({ explanation, endedMs, lastSentMs }: NotifiedAlert): string =>
+  endedMs === null && lastSentMs === undefined ? (explanation?.text ?? '') : '';
+
+/** The text of an alert, and then what has changed. */
+export const explainedText = (alert: NotifiedAlert): string =>
+  changesOf(alert) === '' ? alert.text : `${alert.text}${/[.!?]$/.test(alert.text) ? '' : '.'} ${changesOf(alert)}`;
+
 export const runbookOf = ({ annotations }: NotifiedAlert): string =>
   (annotations['runbook_url'] ?? annotations['runbook'] ?? '').trim();
 

@@ -10,7 +10,7 @@ import { shownName } from '../../own-hosts.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
-import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, URGENCIES, urgencyOf } from './facts.ts';
+import { changesOf, descriptionOf, linkOf, occasionOf, runbookOf, safeLink, URGENCIES, urgencyOf } from './facts.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
 export interface Entry {
@@ -112,7 +112,7 @@ export function messageText(
   function details({ alert, headline, hosts }: Entry, length: number, told: Set<string>): string[] {
     const isFiring = alert.endedMs === null;
     const runbook = isFiring ? runbookOf(alert) : '';
-    const own = hosts.length === 0 ? [alert.annotations['summary'] ?? '', descriptionOf(alert)] : [];
+    const own = hosts.length === 0 ? [changesOf(alert), alert.annotations['summary'] ?? '', descriptionOf(alert)] : [];
     const by = alert.acknowledged ? `Acknowledged by ${alert.acknowledged.by}` : '';
     const why = told.has(alert.why) ? '' : alert.why;
     if (isFiring) told.add(alert.why);

@@ -8,7 +8,17 @@ import { MINUTE_MS } from '../../units.ts';
 import { alertLabels, hostOrSubject, isFromPrometheus } from '../alert-log.ts';
 import { type NotifiedAlert, oldestFirst, TEST_RULE } from '../notification.ts';
 import { type Receiver, routingKeyOf } from '../receiver.ts';
-import { descriptionOf, linkOf, occasionOf, runbookOf, safeLink, type Urgency, urgencyOf } from './facts.ts';
+import {
+  changesOf,
+  descriptionOf,
+  explainedText,
+  linkOf,
+  occasionOf,
+  runbookOf,
+  safeLink,
+  type Urgency,
+  urgencyOf,
+} from './facts.ts';
 import { card, clip, cut, dingtalk, html, markdown, oneLine, plain, slack, tagged } from './markup.ts';
 import { type Entry, entriesOf, messageText, type TextFormat, titleOf } from './message-text.ts';
 
@@ -69,11 +79,12 @@ const messageId = (alerts: readonly NotifiedAlert[]): string =>
   ).toString(16);
 
 function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
-  const { id, rule, severity, text, why, value, labels, annotations, firedMs, endedMs } = alert;
+  const { id, rule, severity, why, value, labels, annotations, firedMs, endedMs } = alert;
   return {
     ...{ id, rule, host: hostOrSubject(alert), state: endedMs === null ? 'firing' : 'ended', severity },
-    ...{ text, why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
+    ...{ text: explainedText(alert), why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
     ...{ acknowledged: alert.acknowledged ?? null, occasion: alert.occasion ?? null },
+    changes: alert.explanation?.changes ?? [],
   };
 }
 
@@ -87,10 +98,12 @@ function alertmanagerAlert(receiver: Receiver, alert: NotifiedAlert, now: Millis
       ...(severityLabel !== undefined && !isFromPrometheus(alert) && { severity: severityLabel }),
       ...Object.fromEntries(labels),
     },
-    annotations:
-      Object.keys(annotations).length > 0 || isFromPrometheus(alert)
+    annotations: {
+      ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
+      ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
         ? annotations
-        : { summary: text, ...(why === '' ? {} : { description: why }) },
+        : { summary: text, ...(why === '' ? {} : { description: why }) }),
+    },
     startsAt: time(firedMs),
     // Alertmanager ends an alert by itself unless it is sent again. No message says that a test has ended.
     endsAt: time(Math.max(firedMs, endedMs ?? now + (rule === TEST_RULE ? MINUTE_MS : limits.alerts.validMs))),
@@ -108,7 +121,7 @@ function shortened(texts: Readonly<Record<string, string>>): Readonly<Record<str
 
 /** An event of the Events API v2. */
 function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
-  const { id, rule, text, why, value, severity, labels, annotations, firedMs, endedMs } = alert;
+  const { id, rule, why, value, severity, labels, annotations, firedMs, endedMs } = alert;
   const key = bytesOf(id) <= KEY_LENGTH_MAX ? id : `${clip(rule, 60)}/${hash32(id).toString(16)}/${firedMs}`;
   const event = { routing_key: routingKeyOf(receiver), dedup_key: key };
   if (endedMs !== null) return { ...event, event_action: 'resolve' };
@@ -124,7 +137,7 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
     ...(receiver.dashboard === '' ? {} : { client_url: `${receiver.dashboard}/alerts` }),
     links: links.filter(({ href }) => href !== ''),
     payload: {
-      summary: clip(oneLine(text), SUMMARY_LENGTH_MAX) || rule,
+      summary: clip(oneLine(explainedText(alert)), SUMMARY_LENGTH_MAX) || rule,
       source: clip(shownName(hostOrSubject(alert)), KEY_LENGTH_MAX),
       severity: urgencyOf(alert),
       timestamp: time(firedMs),

@@ -1,6 +1,7 @@
 // The card of an active alert: the problem, its start, who knows of it, and the values that led to it.
 import { createMemo, createResource, createSignal, For, onCleanup, Show } from 'solid-js';
 import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
+import { AlertChanges } from '../../explain/alert-changes.tsx';
 import { hostPath } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { spanText, whenText } from '../../parts/format.ts';
@@ -111,6 +112,7 @@ export function AlertCard(props: {
         <h2>
           <a href={linkOf(props.alert)}>{props.alert.text}</a> <Severity of={props.alert.severity} />
         </h2>
+        <AlertChanges alert={props.alert} />
         <Annotations alert={props.alert} />
         <p class="muted small" title={props.alert.why}>
           {props.alert.rule} since {whenText(props.alert.firedMs || props.alert.beganMs)} ·{' '}

@@ -1,0 +1,132 @@
+// Finds out what has changed on the host of each alert that has just fired, and records it with the alert (core/alerts/explanation.ts).
+//
+// Invariant: an alert is recorded and sent without it. The work fits into the time for which a message waits for more alerts anyway, and
+// the notifier adds at most `waitMs`.
+import { type AgreedAlert, alertId, explanationToProto } from '../../core/alerts/alert-log.ts';
+import { explanationOf, type HostTimes, isExplainable, questionAbout } from '../../core/alerts/explanation.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import { cached } from '../../core/cached.ts';
+import type { ControlChange } from '../../core/control/control-state.ts';
+import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import type { vedette } from '../../core/proto.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { repeat } from '../../streams/repeat.ts';
+import { withDeadline } from '../../streams/run-work.ts';
+import type { Explain } from '../explain/explain.ts';
+
+export interface ExplainerPorts {
+  /** True if this broker leads the control group, and the cluster can record explanations. */
+  readonly isOn: () => boolean;
+  readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
+  readonly rules: () => ReadonlyMap<string, Rule>;
+  readonly hosts: () => ReadonlyMap<string, HostTimes>;
+  readonly explain: Pick<Explain, 'find'>;
+  /** Resolves to false if the change was not made, or may not have been. */
+  readonly record: (change: ControlChange) => Promise<boolean>;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+}
+
+export interface Explainer {
+  /** Looks for alerts that have fired. It also does so every second. */
+  wake(): void;
+  isExplaining(alert: AgreedAlert): boolean;
+  stop(): void;
+}
+
+interface Task {
+  readonly alert: AgreedAlert;
+  readonly rule: Rule;
+  state: 'waiting' | 'asked' | 'failed' | 'done';
+  attempts: number;
+}
+
+const { freshMs, atOnce, deadlineMs, attemptsMax, explainedMax, perEntryMax } = limits.alerts.explanations;
+const CHECK_EVERY_MS = 1_000;
+
+export function createExplainer(ports: ExplainerPorts): Explainer {
+  const { clock } = ports;
+  /** The alerts that have fired within `freshMs` and have no explanation, by id. */
+  const tasks = new Map<string, Task>();
+  const unrecorded: { readonly task: Task; readonly explained: vedette.v1.IAlertExplained }[] = [];
+  let workers = 0;
+  let isRecording = false;
+  let isStopped = false;
+  const isOn = () => !isStopped && ports.isOn();
+
+  const fail = (task: Task) => {
+    task.state = ++task.attempts < attemptsMax ? 'failed' : 'done';
+  };
+
+  async function recordAll(): Promise<void> {
+    if (isRecording) return;
+    isRecording = true;
+    while (unrecorded.length > 0) {
+      const some = unrecorded.splice(0, perEntryMax);
+      const alerts = some.map(({ explained }) => explained);
+      const isRecorded = isOn() && (await ports.record({ alertsExplained: { alerts } }));
+      for (const { task } of some)
+        if (isRecorded) task.state = 'done';
+        else fail(task);
+    }
+    isRecording = false;
+  }
+
+  async function explain(task: Task): Promise<void> {
+    const { alert, rule } = task;
+    task.state = 'asked';
+    const question = questionAbout(alert, rule, ports.hosts().get(alert.host));
+    const deadline = { timeoutMs: deadlineMs, timedOut: () => unavailable('no answer in time') };
+    try {
+      const answer = await withDeadline(clock, deadline, (signal) => ports.explain.find(question, signal));
+      const explanation = explanationOf(rule, answer);
+      if (explanation !== null) {
+        unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
+        void recordAll();
+      } else if (answer.complete === true) task.state = 'done';
+      else fail(task);
+    } catch (error) {
+      if (!(error instanceof VedetteError))
+        ports.warn(`${alertId(alert)} cannot be explained: ${describeError(error)}`);
+      fail(task);
+    }
+  }
+
+  async function work(): Promise<void> {
+    workers++;
+    // The loop also finds the tasks that are added meanwhile.
+    for (const task of tasks.values()) if (task.state === 'waiting' && isOn()) await explain(task);
+    workers--;
+  }
+
+  function wake(): void {
+    const alerts = isOn() ? [...ports.recorded().values()] : [];
+    const now = clock.now();
+    const fresh = alerts.filter(({ firedMs, explanation }) => firedMs > now - freshMs && explanation === undefined);
+    if (fresh.length === 0) return tasks.clear();
+    const room = explainedMax - alerts.filter(({ explanation }) => explanation !== undefined).length;
+    const rules = ports.rules();
+    const ids = new Set<string>();
+    for (const alert of fresh) {
+      const rule = rules.get(alert.rule);
+      if (ids.size >= room || rule === undefined || !isExplainable(alert, rule)) continue;
+      ids.add(alertId(alert));
+      const task = cached(tasks, alertId(alert), (): Task => ({ alert, rule, state: 'waiting', attempts: 0 }));
+      if (task.state === 'failed') task.state = 'waiting';
+    }
+    for (const id of tasks.keys()) if (!ids.has(id)) tasks.delete(id);
+    const waiting = [...tasks.values()].filter(({ state }) => state === 'waiting').length;
+    for (let more = Math.min(waiting, atOnce - workers); more > 0; more--) void work();
+  }
+
+  const timer = repeat(clock, CHECK_EVERY_MS, wake);
+  return {
+    wake,
+    isExplaining: (alert) => (tasks.get(alertId(alert))?.state ?? 'done') !== 'done',
+    stop() {
+      isStopped = true;
+      timer.cancel();
+    },
+  };
+}

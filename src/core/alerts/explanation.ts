@@ -1,0 +1,66 @@
+// What had changed on a host when one of its alerts fired: the question for Explain (core/explain), and the answer that stays with the alert.
+import { changeFromProto, type ExplainRequest } from '../explain/change.ts';
+import { PROGRAM_CPU, PROGRAM_MEMORY } from '../explain/programs.ts';
+import { changeSentence, inOrderOfInterest } from '../explain/sentences.ts';
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { isOwnHost } from '../own-hosts.ts';
+import type { vedette } from '../proto.ts';
+import { MINUTE_MS } from '../units.ts';
+import type { Alert, Explanation } from './alert-log.ts';
+import { isBuiltInMetric } from './built-in.ts';
+import { watchesOffline } from './dispatch.ts';
+import type { Rule } from './rule.ts';
+
+/** The times of a host, by the brokers' clock. */
+export interface HostTimes {
+  readonly lastSeen: Millis;
+  readonly stateSince: Millis | null;
+  readonly clockSkewMs: Millis;
+}
+
+const { searchMinMs, searchMaxMs, k, changesMax, lengthMax } = limits.alerts.explanations;
+
+/** The samples of a host say nothing about its clock, or about the agents that use its name. */
+export const isExplainable = ({ host }: Alert, rule: Rule): boolean =>
+  host !== '' && !isOwnHost(host) && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
+
+/** The metric of the programs that matter most for a rule; '' if none does. */
+function resourceOf(rule: Rule): string {
+  const watched = rule.promql || rule.metric;
+  if (watchesOffline(rule) || /mem|oom|swap|paging/i.test(watched)) return PROGRAM_MEMORY;
+  return /cpu|load/i.test(watched) ? PROGRAM_CPU : '';
+}
+
+/** The range does not depend on the time of the call, so a new leader asks the same. */
+export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undefined): ExplainRequest {
+  const { host, beganMs, firedMs } = alert;
+  const skewMs = Math.round(times?.clockSkewMs ?? 0);
+  const question = (startMs: Millis, endMs: Millis, onsetMetrics: readonly string[]): ExplainRequest => ({
+    ...{ hosts: [host], startMs: Math.round(startMs + skewMs), endMs: Math.round(endMs + skewMs) },
+    ...{ k, findsOnset: true, onsetMetrics: onsetMetrics.filter((metric) => metric !== '') },
+  });
+  if (watchesOffline(rule)) {
+    const silentMs = Math.min(beganMs, times?.stateSince ?? beganMs);
+    return question(Math.min(silentMs, times?.lastSeen ?? silentMs) - MINUTE_MS, silentMs, [
+      PROGRAM_MEMORY,
+      PROGRAM_CPU,
+    ]);
+  }
+  const searchMs = Math.min(searchMaxMs, Math.max(searchMinMs, firedMs - beganMs + rule.windowMs + MINUTE_MS));
+  return question(firedMs - searchMs, firedMs, [rule.promql === '' ? rule.metric : '', resourceOf(rule)]);
+}
+
+/** Null if nothing stands out. */
+export function explanationOf(rule: Rule, answer: vedette.v1.IExplainResponse): Explanation | null {
+  let length = 0;
+  const changes = inOrderOfInterest((answer.changes ?? []).map(changeFromProto), resourceOf(rule))
+    .filter((change) => JSON.stringify(change).length <= lengthMax)
+    .filter((change, at) => at < changesMax && (length += JSON.stringify(change).length) <= lengthMax);
+  if (changes.length === 0) return null;
+  const [startMs, endMs] = [answer.startMs ?? 0, answer.endMs ?? 0];
+  const isOver = watchesOffline(rule);
+  const when = isOver ? 'In its last minute' : `Since ${new Date(startMs).toISOString().slice(11, 19)} UTC`;
+  const note = answer.complete === true ? '' : ' Some of its rows could not be compared.';
+  return { text: `${when}, ${changeSentence(changes, isOver)}.${note}`, changes, startMs, endMs };
+}

@@ -1,0 +1,27 @@
+// The sentence about what had changed on a host when its alert fired, with a link to the whole answer.
+import { For, Show } from 'solid-js';
+import { hostPath } from '../frame/address.ts';
+import type { Json } from '../parts/api.ts';
+import { timeOfDay } from '../parts/format.ts';
+import './explain.css';
+
+export function AlertChanges(props: { alert: Json<'Alert'> }) {
+  return (
+    <Show when={props.alert.explanation}>
+      {(explanation) => {
+        // Brokers do not know the reader's time zone. Names are in backticks, and have none themselves.
+        const parts = () =>
+          explanation()
+            .text.replace(/^Since \S+ UTC/, `Since ${timeOfDay(explanation().startMs)}`)
+            .split('`');
+        const range = () => `?from=${explanation().startMs}&to=${explanation().endMs}&explain=1`;
+        return (
+          <p class="alert-changes">
+            <For each={parts()}>{(part, at) => <>{at() % 2 === 0 ? part : <code>{part}</code>}</>}</For>{' '}
+            <a href={hostPath(props.alert.host) + range()}>All changes</a>
+          </p>
+        );
+      }}
+    </Show>
+  );
+}
