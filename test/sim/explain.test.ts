@@ -239,12 +239,21 @@ test('the alerts of 200 hosts each say what has changed, or nothing, and are not
   const { cluster, hooked, putRule } = await withReceivers();
   const hosts = Array.from({ length: 200 }, (_, at) => `db-${at}`);
   await commit(cluster, busyRows('steady', null), ...hosts.map((host) => busyRows(host, `dump-${host}`)));
+  const written = own('systemd.unit.disk.io', { 'disk.io.direction': 'write', 'systemd.unit': 'log.service' });
+  const busy: Course = [own('system.cpu.utilization'), step(0.2, 0.97)];
+  await commit(
+    cluster,
+    rowsOf('writer', ONSET, [-100, 60], [busy, [written, (at) => (at < -1 ? NONE : 80 * MIB * (at + 1))]]),
+  );
+  await commit(cluster, rowsOf('only-total', ONSET, [-100, 60], [busy]));
   await putRule();
   await cluster.until('all are sent', () => hooked.length > hosts.length, 20_000);
   const of = (name: string) => hooked.find(({ host }) => host === name);
   assert.match(of('db-3')?.text ?? '', /\. Since 22:12:20 UTC, `dump-db-3` in `backup.service` uses 6.1 more cores\.$/);
   for (const host of hosts) assert.is(of(host)?.changes[0]?.labels['process.executable.name'], `dump-${host}`);
   assert.equal([of('steady')?.changes, of('steady')?.text.includes('Since')], [[], false]);
+  assert.equal([of('only-total')?.changes.length, of('only-total')?.text.includes('Since')], [1, false]);
+  assert.match(of('writer')?.text ?? '', ', `log.service` writes 80 MiB/s more.');
   assert.ok(hooked.every(({ tookMs }) => tookMs <= 5_100));
 });
 

@@ -34,7 +34,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
       acknowledged: acknowledged && { by: acknowledged.by, atMs: acknowledged.atMs },
       changes: explanation?.changes ?? [],
       explanation:
-        explanation === undefined
+        explanation === undefined || explanation.text === ''
           ? null
           : { text: explanation.text, startMs: explanation.startMs, endMs: explanation.endMs },
       escalations: dispatch.escalationsOf(alert),

@@ -63,7 +63,7 @@ export interface Delivery {
 
 /** What had changed on the host when the alert fired (explanation.ts). */
 export interface Explanation {
-  /** The sentence for notifications. */
+  /** The sentence for notifications; '' if only the series of the rule itself have changed. */
   readonly text: string;
   /** Only notable ones, in the order of the sentence. */
   readonly changes: readonly Change[];

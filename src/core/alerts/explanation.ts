@@ -1,10 +1,12 @@
 // What had changed on a host when one of its alerts fired: the question for Explain (core/explain), and the answer that stays with the alert.
-import { changeFromProto, type ExplainRequest } from '../explain/change.ts';
-import { PROGRAM_CPU, PROGRAM_MEMORY } from '../explain/programs.ts';
+import { type Change, changeFromProto, type ExplainRequest } from '../explain/change.ts';
+import { isProgram } from '../explain/programs.ts';
 import { changeSentence, inOrderOfInterest } from '../explain/sentences.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { matchSeries } from '../names.ts';
 import { isOwnHost } from '../own-hosts.ts';
+import { PROGRAM_CPU, PROGRAM_MEMORY } from '../programs/program.ts';
 import type { vedette } from '../proto.ts';
 import { MINUTE_MS } from '../units.ts';
 import type { Alert, Explanation } from './alert-log.ts';
@@ -51,6 +53,17 @@ export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undef
   return question(firedMs - searchMs, firedMs, [rule.promql === '' ? rule.metric : '', resourceOf(rule)]);
 }
 
+/** True if the text of the alert is about this series already. */
+function isWatched({ promql, metric }: Rule, change: Change): boolean {
+  if (isProgram(change)) return false;
+  if (promql === '') return matchSeries([metric])({ ...change, kind: 'gauge' });
+  // PromQL adds the unit to a name with dots.
+  const name = change.metric.replaceAll('.', '_');
+  return promql
+    .split(/[^\w:]+/)
+    .some((word) => word === name || (name !== change.metric && word.startsWith(`${name}_`)));
+}
+
 /** Null if nothing stands out. */
 export function explanationOf(rule: Rule, answer: vedette.v1.IExplainResponse): Explanation | null {
   let length = 0;
@@ -62,5 +75,9 @@ export function explanationOf(rule: Rule, answer: vedette.v1.IExplainResponse): 
   const isOver = watchesOffline(rule);
   const when = isOver ? 'In its last minute' : `Since ${new Date(startMs).toISOString().slice(11, 19)} UTC`;
   const note = answer.complete === true ? '' : ' Some of its rows could not be compared.';
-  return { text: `${when}, ${changeSentence(changes, isOver)}.${note}`, changes, startMs, endMs };
+  const sentence = changeSentence(
+    changes.filter((change) => !isWatched(rule, change)),
+    isOver,
+  );
+  return { text: sentence === '' ? '' : `${when}, ${sentence}.${note}`, changes, startMs, endMs };
 }

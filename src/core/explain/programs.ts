@@ -8,22 +8,16 @@ import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import { firstAtLeast } from '../history/series-runs.ts';
 import type { Millis } from '../ids.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, placeName } from '../programs/program.ts';
 import type { Work } from '../work.ts';
 import type { Measured } from './points.ts';
-
-export const PROGRAM_CPU = 'process.cpu.usage';
-export const PROGRAM_MEMORY = 'process.memory.usage';
-export const PROGRAM_NAME = 'process.executable.name';
 
 type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
 
 export const isProgram = ({ metric, labels }: Named): boolean =>
   (metric === PROGRAM_CPU || metric === PROGRAM_MEMORY) && Object.hasOwn(labels, PROGRAM_NAME);
 
-export const isRest = ({ labels }: Named): boolean =>
-  labels[PROGRAM_NAME] === 'other' &&
-  !Object.hasOwn(labels, 'systemd.unit') &&
-  !Object.hasOwn(labels, 'container.name');
+export const isRest = ({ labels }: Named): boolean => labels[PROGRAM_NAME] === OTHER && placeName(labels) === '';
 
 /** Shorter times without samples are gaps: the program was in the list. */
 const ABSENT_AT_EDGE_MS = 5_000;

@@ -15,8 +15,8 @@ const DURING_PARTS = 15;
 const MAD_FACTOR = 1.48;
 /** The spread is at least this share of the median. */
 const MEDIAN_SHARE = 0.05;
-/** Fewer points before the range say nothing about the spread, so their change is never notable. */
-const BEFORE_POINTS_MIN = 3;
+/** A shorter past says too little about the spread, so its change is never notable. A past of a minute needs fewer points. */
+const PAST_MIN = { points: 8, slowPoints: 3, slowMs: 60_000 };
 /** An onset is at least this long before the last point. Otherwise it would often be a blip at the end. */
 const ONSET_AGE_MS = 4_000;
 
@@ -47,7 +47,13 @@ export function compare(points: Measured, { beforeMs, startMs, endMs }: Periods)
   const distance = Math.max(0, during - Math.max(median, mean), Math.min(median, mean) - during);
   const score = Math.round((1000 * distance) / spread) / 1000;
   if (!Number.isFinite(score + mean + during)) return null;
-  return { score, notable: score >= NOTABLE_SCORE && start - first >= BEFORE_POINTS_MIN, before: mean, during };
+  return { score, notable: score >= NOTABLE_SCORE && start >= endOfPast(times, first), before: mean, during };
+}
+
+/** The first position that has enough of a past. */
+function endOfPast(times: Float64Array, first: number): number {
+  const afterMinute = firstAtLeast(times, (times[first] ?? 0) + PAST_MIN.slowMs);
+  return Math.min(first + PAST_MIN.points, Math.max(first + PAST_MIN.slowPoints, afterMinute));
 }
 
 function levelOf(points: Measured, first: number, start: number, end: number): Level {
@@ -83,7 +89,7 @@ function medianOf(numbers: Float64Array): number {
 export function onsetOf(points: Measured, { startMs }: Periods): Millis | null {
   const { times, values, weights } = points;
   const { length } = times;
-  const earliest = Math.max(BEFORE_POINTS_MIN, firstAtLeast(times, startMs));
+  const earliest = Math.max(endOfPast(times, 0), firstAtLeast(times, startMs));
   const latest = firstAtLeast(times, (times[length - 1] ?? 0) - ONSET_AGE_MS + 1) - 1;
   const [total, mean] = [weightOf(weights, 0, length), meanOf(points, 0, length)];
   // The best split has the greatest (difference of the means)² × n₁n₂/n.

@@ -1,9 +1,10 @@
 // Puts changes into words. They say what changed, never what caused it. The names in them are users' text.
 import { DERIVED_FROM } from '../host-figures/derived.ts';
-import { labelOf, VERBATIM } from '../names.ts';
+import { VERBATIM } from '../names.ts';
+import { PROGRAM_CPU, PROGRAM_NAME, placeName } from '../programs/program.ts';
 import { sizeText } from '../units.ts';
 import type { Change } from './change.ts';
-import { isProgram, isRest, PROGRAM_CPU, PROGRAM_NAME } from './programs.ts';
+import { isProgram, isRest } from './programs.ts';
 
 type Series = Pick<Change, 'metric' | 'labels'>;
 
@@ -11,19 +12,24 @@ type Series = Pick<Change, 'metric' | 'labels'>;
 const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM, 'job'];
 const NAME_LENGTH_MAX = 100;
 
-const placeOf = ({ labels }: Series): string | undefined =>
-  labelOf(labels, 'container.name') ?? labelOf(labels, 'systemd.unit');
+/** The disk I/O of a unit or a container. */
+const isPlaceIo = ({ metric, labels }: Series): boolean =>
+  (metric === 'container.disk.io' || metric === 'systemd.unit.disk.io') && placeName(labels) !== '';
+
+/** True if the change names somebody who uses more than before. */
+const isUserOfMore = (change: Change): boolean =>
+  change.during > change.before && (isPlaceIo(change) || (isProgram(change) && !isRest(change)));
 
 /** `CPU of pg_dump in backup.service`, or the metric with the values of its labels. */
 export function seriesName(series: Series): string {
   const { metric, labels } = series;
-  const place = placeOf(series);
+  const place = placeName(labels);
   if (!isProgram(series))
     return [metric, ...Object.entries(labels).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value))].join(
       ' ',
     );
   const program = isRest(series) ? 'other programs' : labels[PROGRAM_NAME];
-  return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === undefined ? '' : ` in ${place}`}`;
+  return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === '' ? '' : ` in ${place}`}`;
 }
 
 const rounded = (value: number, digits = 3): string =>
@@ -47,14 +53,18 @@ function quoted(name: string): string {
 function clauseOf(change: Change, isOver: boolean): string {
   const { before, during, metric } = change;
   const isUp = during > before;
+  const amount = Math.abs(during - before);
+  const place = placeName(change.labels);
+  if (isPlaceIo(change)) {
+    const [now, past] = change.labels['disk.io.direction'] === 'read' ? ['reads', 'read'] : ['writes', 'wrote'];
+    return `${quoted(place)} ${isOver ? past : now} ${shownValue(amount, change)} ${isUp ? 'more' : 'less'}`;
+  }
   if (!isProgram(change)) {
     const verb = isOver ? (isUp ? 'rose' : 'fell') : isUp ? 'is up' : 'is down';
     return `${quoted(seriesName(change))} ${verb} from ${shownValue(before, change)} to ${shownValue(during, change)}`;
   }
-  const place = placeOf(change);
-  const program = `${quoted(change.labels[PROGRAM_NAME] ?? '')}${place === undefined ? '' : ` in ${quoted(place)}`}`;
+  const program = `${quoted(change.labels[PROGRAM_NAME] ?? '')}${place === '' ? '' : ` in ${quoted(place)}`}`;
   const who = isRest(change) ? `other programs ${isOver ? 'used' : 'use'}` : `${program} ${isOver ? 'used' : 'uses'}`;
-  const amount = Math.abs(during - before);
   if (metric !== PROGRAM_CPU) return `${who} ${sizeText(Math.round(amount))} ${isUp ? 'more' : 'less'} memory`;
   const cores = rounded(amount, amount < 10 ? 2 : 3);
   return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === '1' ? 'core' : 'cores'}`;
@@ -63,8 +73,8 @@ function clauseOf(change: Change, isOver: boolean): string {
 /** The notable changes, with programs that use more first. @param first the metric of programs that comes before the other. */
 export function inOrderOfInterest(changes: readonly Change[], first = ''): Change[] {
   const rank = (change: Change): number => {
-    if (!isProgram(change) || change.during < change.before) return 3;
-    return isRest(change) ? 2 : change.metric === first ? 0 : 1;
+    if (isUserOfMore(change)) return change.metric === first ? 0 : 1;
+    return isRest(change) && change.during > change.before ? 2 : 3;
   };
   return changes.filter(({ notable }) => notable).sort((a, b) => rank(a) - rank(b));
 }
@@ -74,7 +84,7 @@ export function inOrderOfInterest(changes: readonly Change[], first = ''): Chang
  * @param changes from `inOrderOfInterest`. @param isOver gives the past tense.
  */
 export function changeSentence([first, second]: readonly Change[], isOver: boolean): string {
-  const isNamed = second !== undefined && isProgram(second) && !isRest(second) && second.during > second.before;
+  const isNamed = second !== undefined && isUserOfMore(second);
   return [first ?? [], isNamed ? second : []]
     .flat()
     .map((change) => clauseOf(change, isOver))

@@ -95,7 +95,9 @@ const Alert = z.object({
   explanation: z
     .object({ text, startMs: time, endMs: time })
     .nullable()
-    .describe('The sentence about `changes`, and the range that was compared. Null if nothing stood out.'),
+    .describe(
+      'The sentence about `changes`, and the range that was compared. Null if nothing stood out but the series of the rule.',
+    ),
   escalations: z
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),
