@@ -90,9 +90,19 @@ const isRow = ({ series, time }: Sent) => series.metric === 'load' && time < SWI
 const rowOf = ({ host, series, time, value }: Sent) => hostRows(host, [series], [time], [value]);
 const recordOf = ({ host, series, time, value }: Sent) => sampleRecord(host, [series], [[0, time, value]]);
 
+/** Files and memory overlap. Only samples in files have rollups. */
+const FILED_MS = FLOOR + 3 * MINUTE;
+const blocksOf = (shards: readonly number[], isFiled: boolean) =>
+  SENT.filter(({ host, arrivesMs }) => shards.includes(shardOf(host)) && arrivesMs < FILED_MS === isFiled).map((one) =>
+    isRow(one) ? rowOf(one) : recordOf(one),
+  );
 const history = createMemoryHistory();
-const BLOCKS = SENT.map((one) => (isRow(one) ? rowOf(one) : recordOf(one)));
-const recentOf = (shards: readonly number[]) => BLOCKS.filter(({ host }) => shards.includes(shardOf(host)));
+for (const shard of [0, 1]) {
+  const chunks = [blocksOf([shard], true)];
+  await history.store(shard, { first: 1, last: 1 }, async () => chunks.shift() ?? null);
+}
+const RECENT = blocksOf([0, 1], false);
+const recentOf = (shards: readonly number[]) => RECENT.filter(({ host }) => shards.includes(shardOf(host)));
 const FILES: Files = {
   reduce: (query) => history.reduce({ ...query, recent: recentOf(query.shards) }),
   read: (query) => history.read({ ...query, recent: recentOf([query.shard]) }),
