@@ -15,6 +15,7 @@ import { STALE } from '../series/sample-record.ts';
 import type { Work } from '../work.ts';
 import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from './classic-buckets.ts';
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
+import { scopeLabelsOf } from './otlp-scopes.ts';
 import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
 
 const { AggregationTemporality } = opentelemetry.proto.collector.metrics.v1;
@@ -49,8 +50,9 @@ const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_V
 /** `rejected` counts data points. */
 export function* reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>): Work<Report> {
   const draft = new ReportDraft();
+  const scopeLabels = yield* scopeLabelsOf(resourceMetrics);
   for (const resource of yield* resourcesOf(resourceMetrics)) {
-    const reader = new ResourceReader(draft, resource);
+    const reader = new ResourceReader(draft, resource, scopeLabels);
     for (const metric of resource.metrics) yield* reader.read(metric);
     reader.addInfo();
     yield unitsOf(resource.info);
@@ -61,14 +63,16 @@ export function* reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetr
 class ResourceReader {
   readonly #draft: ReportDraft;
   readonly #resource: Resource;
+  readonly #scopeLabels: ReadonlyMap<DataPoint, Labels>;
   readonly #host: HostId;
   readonly #problem: string;
   /** The time of the first point in each interval of `INFO_EVERY_MS`. */
   readonly #infoTimes = new Map<number, Millis>();
 
-  constructor(draft: ReportDraft, resource: Resource) {
+  constructor(draft: ReportDraft, resource: Resource, scopeLabels: ReadonlyMap<DataPoint, Labels>) {
     this.#draft = draft;
     this.#resource = resource;
+    this.#scopeLabels = scopeLabels;
     this.#host = hostIdFrom(resource.instance);
     this.#problem = problemWithInstance(resource.instance);
   }
@@ -138,7 +142,8 @@ class ResourceReader {
   /** Adds all samples of a point, or none. */
   *#add(point: DataPoint, samples: readonly Sample[], histogram?: () => ClassicHistogram): Work<void> {
     const { service, identity } = this.#resource;
-    const common = overlaid(identity, overlaid(service, attributesOf(point.attributes)));
+    const own = { ...attributesOf(point.attributes), ...this.#scopeLabels.get(point) };
+    const common = overlaid(identity, overlaid(service, own));
     const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
     const units = unitsOf(common);
     const all: ReportedSeries[] = [];
