@@ -147,12 +147,12 @@ function wrongTime(times: readonly Millis[], { now, futureMaxMs, pastMaxMs }: Ac
   if (last > now + futureMaxMs)
     return new Refusal(
       'too_far_in_future',
-      `timestamp ${last} is ${Math.round((last - now) / 1000)} s ahead of the broker's clock; the maximum is ${futureMaxMs / 1000} s`,
+      `timestamp ${last} is ${Math.round((last - now) / 1000)} s ahead of the broker's clock; the maximum is ${futureMaxMs / 1000} s (frames.futureMaxMs)`,
     );
   if (first < now - pastMaxMs)
     return new Refusal(
       'too_old',
-      `timestamp ${first} is ${Math.round((now - first) / 3_600_000)} h old; the maximum is ${pastMaxMs / 3_600_000} h`,
+      `timestamp ${first} is ${Math.round((now - first) / 3_600_000)} h old; the maximum is ${pastMaxMs / 3_600_000} h (frames.pastMaxMs)`,
     );
   return null;
 }

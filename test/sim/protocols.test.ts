@@ -43,6 +43,7 @@ test('samples of a Prometheus are stored, also while brokers die; its hosts are 
   }
   const old = await answerOf(cluster, 'old samples are refused', send(begin - 30 * 3_600_000));
   assert.match(JSON.stringify(old.body), /1 sample was not stored: timestamp \d+ is 3\d h old; the maximum is 24 h/);
+  assert.match(JSON.stringify(old.body), /frames\.pastMaxMs.*test_load.*web-1:9100/);
   assert.equal(await readRows(cluster, 'web-1:9100', first, 'test_load'), sent);
   assert.equal(
     (await listHosts(cluster, first)).map(({ hostId, state }) => `${hostId} ${state}`),

@@ -80,6 +80,33 @@ test('samples that cannot be stored are counted, with a reason', () => {
   );
 });
 
+test('OTLP: two libraries that would share a series get their names as labels', () => {
+  const library = (name: string, version: string, ...methods: string[]) => {
+    const dataPoints = methods.map((stringValue) => ({ attributes: [{ key: 'm', value: { stringValue } }], asInt: 1 }));
+    return { scope: { name, version }, metrics: [{ name: 'calls', gauge: { dataPoints } }] };
+  };
+  const keysOf = (...scopeMetrics: object[]) => {
+    const request = ExportMetricsServiceRequest.fromObject({ resourceMetrics: [{ scopeMetrics }] });
+    return finish(reportFromOtlp(request)).series.map(({ definition }) => seriesKey(definition));
+  };
+  assert.deepEqual(keysOf(library('http', '1', 'GET', 'PUT'), library('fetch', '1', 'GET')), [
+    'calls{m=GET,otel_scope_name=http}',
+    'calls{m=PUT}',
+    'calls{m=GET,otel_scope_name=fetch}',
+  ]);
+  assert.deepEqual(keysOf(library('http', '1', 'GET'), library('http', '2', 'GET')), [
+    'calls{m=GET,otel_scope_name=http,otel_scope_version=1}',
+    'calls{m=GET,otel_scope_name=http,otel_scope_version=2}',
+  ]);
+  assert.deepEqual(keysOf(library('http', '1', 'GET'), library('http', '1', 'GET')), ['calls{m=GET}', 'calls{m=GET}']);
+});
+
+test('remote write: a series without a name is refused with its labels', () => {
+  const { rejected, reason } = reportFromRemoteWrite(writeRequest(timeseries({ instance: 'h', a: 'b' }, [[1, 1]])));
+  assert.equal(rejected, 1);
+  assert.equal(reason, 'the series {a="b", instance="h"} has no label __name__, which names its metric');
+});
+
 test('OTLP: gauges, sums, histograms and summaries; host and service come from the resource', () => {
   const text = (key: string, value: string) => ({ key, value: { stringValue: value } });
   const point = { timeUnixNano: '1700000000123000000', attributes: [text('http.route', '/'), text('empty', '')] };

@@ -2,6 +2,7 @@
 // that, their bytes find it (series-blocks.ts). Fields may come in any order.
 import { limits } from '../limits.ts';
 import { fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
+import { labelsText } from '../promql/samples.ts';
 import { STALE } from '../series/sample-record.ts';
 import { sizeText } from '../units.ts';
 import { SLICE, type Work } from '../work.ts';
@@ -199,6 +200,8 @@ class SeriesFinder {
       if ((labels.get(name) ?? value) !== value) return `${metric} has the label ${name} twice`;
       labels.set(name, value);
     }
+    if (!labels.get('__name__'))
+      return `the series ${labelsText(Object.fromEntries(labels)).slice(0, 200)} has no label __name__, which names its metric`;
     const word = this.#text(...this.#boundsOfUnit(unit));
     if (word === null) return `the unit of ${labels.get('__name__') ?? 'a series'} is not valid UTF-8`;
     const { host, series } = fromPromqlLabels(Object.fromEntries(labels), TYPES[type]);

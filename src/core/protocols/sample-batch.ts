@@ -3,6 +3,7 @@ import { VedetteError } from '../errors.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
 import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../frame-check.ts';
 import type { HostId, Millis } from '../ids.ts';
+import { instanceName, NO_HOST } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { seriesKey } from '../names.ts';
 import { isMeasured } from '../series/sample-record.ts';
@@ -106,7 +107,7 @@ export class SampleBatch {
 
   add(series: KnownSeries, time: Millis, value: number): void {
     if (!(time >= this.#earliest && time <= this.#latest))
-      return this.reject(1, this.reason || problemWithTime(time, this.#ports.times));
+      return this.reject(1, this.reason || this.#problemWithTime(series, time));
     const { block, column } = series;
     const draft = this.#draft?.block === block ? this.#draft : this.#draftOf(block);
     const { times, columns } = draft;
@@ -131,7 +132,7 @@ export class SampleBatch {
   addHistogram(series: KnownSeries, time: Millis, histogram: ClassicHistogram): number {
     const samples = partsOf(histogram, series.parts?.keys());
     if (series.parts === undefined || series.parts.size > 2 * histogramBoundsMax) series.parts = new Map();
-    let problem = problemWithTime(time, this.#ports.times);
+    let problem = this.#problemWithTime(series, time);
     let units = 30 * samples.length;
     const found: KnownSeries[] = [];
     for (const [part] of problem === '' ? samples : []) {
@@ -154,6 +155,13 @@ export class SampleBatch {
       found.forEach((part, at) => this.add(part, time, samples[at]?.[1] ?? Number.NaN));
     }
     return units;
+  }
+
+  #problemWithTime({ shared, block }: KnownSeries, time: Millis): string {
+    const problem = problemWithTime(time, this.#ports.times);
+    if (problem === '') return '';
+    const of = block.host === NO_HOST ? '' : ` of ${JSON.stringify(instanceName(block.host))}`;
+    return `${problem}. The series is ${shared.definition.metric}${of}`;
   }
 
   reject(samples: number, reason: string): void {
