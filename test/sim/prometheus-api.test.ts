@@ -182,6 +182,19 @@ test('/federate has the newest sample of each matching series once, with its tim
   );
 });
 
+test('/federate leaves out what underscores would make ambiguous, and says so', async () => {
+  const at = cluster.clock.now() - 10_000;
+  const one = (value: number) => ({ samples: [{ timestamp: at, value }] });
+  await remoteWrite(
+    [{ __name__: 'twin.x', instance: 'h' }, one(1)],
+    [{ __name__: 'twin_x', instance: 'h' }, one(2)],
+    [{ __name__: 'twin_y', instance: 'h', 'a.b': '1', a_b: '2' }, one(3)],
+  );
+  const [warning, ...lines] = (await page('federate', [['match[]', '{__name__=~"twin.*"}']])).split('\n');
+  assert.match(warning ?? '', /^# warning: 2 series are left out, such as .*twin\.x/);
+  assert.equal(lines, ['# TYPE twin_x untyped', `twin_x{instance="h"} 2 ${at}`, '']);
+});
+
 test('ALERTS shows when an alert was pending, and when it fired', async () => {
   const begin = cluster.clock.now();
   const promql = `label_replace(vector(time()), "team", "db", "", "") < ${begin / 1000 + 60}`;

@@ -2,11 +2,11 @@
 import type { Millis } from '../../core/ids.ts';
 import { type Evaluation, LOOKBACK_MS } from '../../core/promql/evaluate.ts';
 import { numberText } from '../../core/promql/literals.ts';
-import { labelKey, type Labels, labelUnits } from '../../core/promql/samples.ts';
+import { labelKey, type Labels, labelsText, labelUnits } from '../../core/promql/samples.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { type Warning, warningTexts } from '../../core/promql/warnings.ts';
 import { TextOutput } from '../../core/text-output.ts';
-import { each, sorted } from '../../core/work.ts';
+import { each, sorted, type Work } from '../../core/work.ts';
 import { checkAnswerBytes } from './encode-result.ts';
 import { selectorsFrom } from './prometheus-parameters.ts';
 
@@ -22,24 +22,26 @@ interface Newest {
 
 /** The time of the query is fixed, so only the samples that were on their way can change a series. They have arrived after a round or two. */
 const ROUNDS_MAX = 4;
+const UNUSUAL_IN_METRIC = /^\d|[^\w:]/gu;
+const UNUSUAL_IN_LABEL = /^\d|\W/gu;
 
 export function* federate(parameters: URLSearchParams, now: Millis, warnings: Warning[]): Evaluation<Uint8Array> {
   const found = new Map<string, Newest>();
   for (const matchers of yield* selectorsFrom(parameters)) yield* addNewest(found, matchers, now, warnings);
-  const keepsNames = parameters.has(...ANY_NAMES);
+  if (!parameters.has(...ANY_NAMES)) yield* useClassicNames(found, warnings);
   const nameOf = ({ labels }: Newest): string => labels['__name__'] ?? '';
   const byName = yield* sorted([...found.values()], 10, (a, b) => +(nameOf(a) > nameOf(b)) - +(nameOf(a) < nameOf(b)));
   const output = new TextOutput();
   for (const text of warningTexts(warnings)) output.write(`# warning: ${text.replaceAll('\n', ' ')}\n`);
   let before = '';
   yield* each(byName, labelUnits, ({ labels: { __name__: given = '', ...labels }, value, atMs }) => {
-    const name = nameText(given, /^\d|[^\w:]/gu, keepsNames);
+    const name = nameText(given, UNUSUAL_IN_METRIC);
     if (name !== before) output.write(`# TYPE ${name} untyped\n`);
     before = name;
     // Without an empty `instance`, the scraper would add its own.
     const pairs = Object.entries({ instance: '', ...labels })
       .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([label, text]) => `${nameText(label, /^\d|\W/gu, keepsNames)}=${quoted(text)}`);
+      .map(([label, text]) => `${nameText(label, UNUSUAL_IN_LABEL)}=${quoted(text)}`);
     const series = name.startsWith('"') ? `{${name},${pairs.join(',')}}` : `${name}{${pairs.join(',')}}`;
     output.write(`${series} ${numberText(value)} ${atMs}\n`);
     checkAnswerBytes(output.length);
@@ -82,8 +84,32 @@ function* addNewest(
 
 const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')}"`;
 
-/** A name with unusual characters is put in quotes, or else gets underscores for them, as in Prometheus. */
-function nameText(name: string, unusual: RegExp, keepsNames: boolean): string {
-  const classic = name.replaceAll(unusual, '_');
-  return classic === name || !keepsNames ? classic : quoted(name);
+const nameText = (name: string, unusual: RegExp): string => (name.search(unusual) < 0 ? name : quoted(name));
+
+/**
+ * Replaces unusual characters with underscores, as Prometheus does. A series is left out if it would then be the same as another one, or have
+ * a label twice: a scraper would mix the two series, or refuse the whole page.
+ */
+function* useClassicNames(found: Map<string, Newest>, warnings: Warning[]): Work<void> {
+  const ambiguous: Labels[] = [];
+  yield* each(
+    [...found],
+    ([, series]) => 2 * labelUnits(series),
+    ([key, series]) => {
+      const pairs = Object.entries(series.labels).map(([name, text]) => [
+        name.replaceAll(UNUSUAL_IN_LABEL, '_'),
+        name === '__name__' ? text.replaceAll(UNUSUAL_IN_METRIC, '_') : text,
+      ]);
+      const labels: Labels = Object.fromEntries(pairs);
+      const classicKey = labelKey(labels);
+      if (classicKey === key) return;
+      found.delete(key);
+      if (found.has(classicKey) || Object.keys(labels).length < pairs.length) ambiguous.push(series.labels);
+      else found.set(classicKey, { ...series, labels });
+    },
+  );
+  const [example] = ambiguous;
+  if (example === undefined) return;
+  const message = `${ambiguous.length} series are left out, such as ${labelsText(example)}: with underscores, their names are ambiguous. Prometheus 3 reads them as they are`;
+  warnings.push({ kind: 'missing', message });
 }
