@@ -327,6 +327,18 @@ test('a host that only reports by OTLP has a chart for each metric, which loads 
   await page.getByLabel('Search metrics').blur();
 });
 
+test('the page of a host says that earlier rows are missing until they arrive', async ({ browser, url }) => {
+  const page = await browser.newPage();
+  const error = { code: 'UNAVAILABLE', message: 'no broker could answer' };
+  await page.route(/hosts\/exporter-1\/metrics/, (route) => route.fulfill({ status: 503, json: { error } }));
+  await page.goto(`${url}/hosts/exporter-1`);
+  const note = page.getByText('Earlier rows are missing: no broker could answer');
+  await note.waitFor();
+  await page.unrouteAll();
+  await note.waitFor({ state: 'detached' });
+  await page.close();
+});
+
 test('the cluster page shows the brokers, the leader and recent events', async ({ page }) => {
   await goByKeys(page, 'c');
   const broker = page.locator('[data-broker="b1"]');

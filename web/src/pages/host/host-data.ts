@@ -33,6 +33,8 @@ export interface HostSource {
   /** True if the cluster does not know this host. */
   readonly isUnknown: Accessor<boolean>;
   readonly problem: Accessor<string | null>;
+  /** The reason why earlier rows are missing, while they are requested again. */
+  readonly delay: Accessor<string | null>;
   /** The rows of a range that are known so far, as they change. */
   within(range: Accessor<Range>): Accessor<Seen>;
 }
@@ -45,6 +47,8 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
   const [host, setHost] = createSignal<Host | null>(null);
   const [isUnknown, setUnknown] = createSignal(false);
   const [problem, setProblem] = createSignal<string | null>(null);
+  const [fillDelay, setFillDelay] = createSignal<string | null>(null);
+  const [pastDelay, setPastDelay] = createSignal<string | null>(null);
   const changed = () => setVersion((count) => count + 1);
 
   async function load(): Promise<void> {
@@ -67,12 +71,14 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
       let recent = await askRows(hostId, { ...selected, start: `-${LIVE_SECONDS}s` });
       if (recent.timestamps.length === 0) recent = await lastRows();
       fillState = 'here';
+      setFillDelay(null);
       if (recent.timestamps.length === 0) return;
       rows.add(recent);
       changed();
-    } catch {
+    } catch (error) {
       // The timer below tries again.
       fillState = 'missing';
+      setFillDelay(messageOf(error));
     }
   }
 
@@ -156,12 +162,22 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
       };
       return load;
     }
-    const loadPast = latest(async (asked) => ({ rows: await askPast(hostId, metrics.join(), asked), asked }), setPast);
+    const loadPast = latest(async (asked) => {
+      try {
+        const rows = await askPast(hostId, metrics.join(), asked);
+        setPastDelay(null);
+        return { rows, asked };
+      } catch (error) {
+        if (isTransient(error) && neededRange() !== null) setPastDelay(messageOf(error));
+        throw error;
+      }
+    }, setPast);
     const loadExtremes = latest((range) => askExtremes(hostId, range), setExtremes);
     createEffect(() => {
       const range = neededRange();
       if (range === null) {
         setPast(null);
+        setPastDelay(null);
         setExtremes([]);
         return;
       }
@@ -182,5 +198,5 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
     });
   }
 
-  return { rows, version, host, isUnknown, problem, within };
+  return { rows, version, host, isUnknown, problem, delay: () => pastDelay() ?? fillDelay(), within };
 }

@@ -213,6 +213,9 @@ function HostView(props: { id: string }) {
           </p>
         )}
       </Show>
+      <Show when={!source.isUnknown() && source.delay()}>
+        {(reason) => <p class="muted small">Earlier rows are missing: {reason()}. Trying again …</p>}
+      </Show>
       <Show when={seen().extremes.length > 0 || (others()?.size && view.range()[1] - view.range()[0] > BANDS_SECONDS)}>
         <p class="muted small kept">
           Lines are averages. The pale bands reach from the lowest to the highest value. {keptText(retention())}
