@@ -12,11 +12,14 @@ import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
 const test = suite('the notifier');
+const OTHER_URL = 'https://example.com/other';
 
-function story(fields: object) {
+/** @param others more receivers, by name. Their messages are not listed. */
+function story(fields: object, others: Readonly<Record<string, object>> = {}) {
   const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
   const state = createControlState();
   const receivers = new Map([['ops', parseReceiver({ url: 'https://example.com/', ...fields })]]);
+  for (const [name, json] of Object.entries(others)) receivers.set(name, parseReceiver({ url: OTHER_URL, ...json }));
   const answers: Outcome[] = [];
   const warnings: string[] = [];
   /** `SECOND: HOST, HOST ended` */
@@ -40,7 +43,8 @@ function story(fields: object) {
           ...{ versionOf: () => version, now: clock.now() },
         }),
       record: async (change) => apply(change) !== null,
-      async send(_, alerts) {
+      async send({ url }, alerts) {
+        if (url === OTHER_URL) return { type: 'sent' };
         const texts = alerts.map(({ subject, endedMs }) => `${subject}${endedMs === null ? '' : ' ended'}`);
         sent.push(`${clock.monotonic() / 1000}: ${texts.join(', ')}`);
         return answers.shift() ?? { type: 'sent' };
@@ -52,12 +56,12 @@ function story(fields: object) {
     host: string,
     to: 'firing' | 'recovering' | 'ended',
     rule = 'cpu-high',
-    series: string[] = [],
+    fields: { series?: string[]; severity?: string; labels?: Record<string, string> } = {},
   ): string {
     const now = clock.now();
     const { beganMs = now } = state.alerts.active.get(`${rule}/${host}`) ?? {};
     const alert = { rule, subject: host, state: to, beganMs, sinceMs: now, firedMs: beganMs, raisedMs: beganMs };
-    apply({ alertsChanged: { alerts: [{ ...alert, series }] } });
+    apply({ alertsChanged: { alerts: [{ ...alert, host, ...fields }] } });
     return alertId(alert);
   }
 
@@ -120,16 +124,29 @@ test('a new leader keeps the rhythm of reminders, and those that are nearly due 
 
 test('a receiver that an alert was escalated to hears of a further series and of the end, also after an acknowledgement', async () => {
   const { sent, change, apply, wait } = story({ after: '10s' });
-  const id = change('a', 'firing', 'cpu-high', ['', 'one']);
+  const id = change('a', 'firing', 'cpu-high', { series: ['', 'one'] });
   await wait(20);
   apply({ alertAcknowledged: { id, by: 'Anna' } });
-  change('a', 'firing', 'cpu-high', ['', 'one', 'two']);
+  change('a', 'firing', 'cpu-high', { series: ['', 'one', 'two'] });
   await wait(10);
-  change('a', 'firing', 'cpu-high', ['', 'one', 'two', 'three']);
+  change('a', 'firing', 'cpu-high', { series: ['', 'one', 'two', 'three'] });
   change('a', 'ended');
   await wait(10);
   assert.equal(sent, ['12: a', '23: a', '33: a ended']);
 });
+
+for (const [severity, others, expected, what] of [
+  ['page', { all: {} }, ['3: a'], 'gets host-offline in place of its own page'],
+  ['warning', { all: {} }, [], 'is spared a warning about an offline host'],
+  ['warning', {}, ['3: a'], 'gets host-offline in place of a warning, if nobody else would be told'],
+] as const)
+  test(`a team ${what}`, async () => {
+    const { sent, change, wait } = story({ match: { labels: { team: 'db' } } }, others);
+    change('a', 'firing', 'host-offline', { severity: 'critical' });
+    change('a', 'firing', 'unit-failed', { severity, labels: { team: 'db' } });
+    await wait(10);
+    assert.equal(sent, [...expected]);
+  });
 
 test('PagerDuty is told of an acknowledgement, once', async () => {
   const { sent, change, apply, wait } = story({ kind: 'pagerduty', secret: 'key', repeat: '20s' });

@@ -7,7 +7,8 @@
 //   1. An acknowledgement stops escalations and reminders. It does not stop the first message to a receiver without `after`, nor the end.
 //   2. A receiver that knows of an alert is told of its end, whatever has changed meanwhile.
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
-//   4. An offline host hides no page. The alert about it also goes to the receivers of the more urgent alerts that it holds back.
+//   4. An offline host hides no page. The alert about it also goes to the receivers of those alerts that it holds back and that are at least
+//      as urgent. If no receiver chooses it, it goes to the receivers of all that it holds back.
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
@@ -89,9 +90,12 @@ export function createDispatch(state: DispatchState): Dispatch {
   function isChosen(alert: Selectable, name: string, receiver: Receiver): boolean {
     if (receiver.kind === 'alertmanager') return fits(alert, name, receiver);
     if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name, receiver);
-    const standsFor = (other: AgreedAlert): boolean =>
-      rankOf(other) > rankOf(alert) && !other.notified.includes(name) && fits(other, name, receiver);
-    return fits(alert, name, receiver) || (held.get(alert.host) ?? []).some(standsFor);
+    if (fits(alert, name, receiver)) return true;
+    const missed = (held.get(alert.host) ?? []).filter(
+      (other) => !other.notified.includes(name) && fits(other, name, receiver),
+    );
+    if (missed.some((other) => rankOf(other) >= rankOf(alert))) return true;
+    return missed.length > 0 && ![...receivers].some((each) => fits(alert, ...each));
   }
 
   function mustKnow(alert: Routable, name: string, receiver: Receiver): boolean {
