@@ -98,6 +98,26 @@ for (const status of [400, 403])
     assert.ok(seen.requests < 20, `${seen.requests} requests`);
   });
 
+test('several refused alerts in one message cost only themselves', async () => {
+  const isOdd = (text: string) => /"web-\d*7"/.test(text);
+  const { send, seen } = service(HOOK, (body) => (isOdd(body) ? { status: 400 } : {}));
+  assert.is((await send(HOSTS)).type, 'refused');
+  assert.equal(seen.hosts.toSorted(), HOSTS.filter((host) => !isOdd(`"${host}"`)).sort());
+});
+
+test('a server that takes only small requests gets all alerts', async () => {
+  const { send, seen } = service(HOOK, (body) => (body.length > 2_000 ? { status: 413 } : {}));
+  assert.equal([await send(HOSTS), seen.hosts], [{ type: 'sent' }, HOSTS]);
+});
+
+test('a request lists at most a thousand alerts, and a chat gets one message however many there are', async () => {
+  const hosts = Array.from({ length: 1_001 }, (_, n) => `web-${n}`);
+  for (const [kind, requests] of Object.entries({ webhook: 2, alertmanager: 2, slack: 1 })) {
+    const { send, seen } = service({ ...HOOK, kind }, () => ({}));
+    assert.equal([await send(hosts), seen.requests], [{ type: 'sent' }, requests], kind);
+  }
+});
+
 test('a service that refuses everything is not flooded', async () => {
   const { send, seen } = service(HOOK, () => ({ status: 400 }));
   assert.is((await send(HOSTS)).type, 'refused');

@@ -5,9 +5,10 @@
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
 import type { Failure } from '../../core/alerts/messages/answers.ts';
-import { payloadOf, takesSingleAlerts } from '../../core/alerts/messages/payloads.ts';
+import { alertsPerRequest, payloadOf } from '../../core/alerts/messages/payloads.ts';
 import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
+import { cached } from '../../core/cached.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -59,8 +60,12 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
   const memories = new WeakMap<Receiver, Memory>();
 
   function memoryOf(receiver: Receiver): Memory {
-    const memory = memories.get(receiver) ?? { progress: new Map(), pause: null, deferredSince: null, probed: '' };
-    memories.set(receiver, memory);
+    const memory = cached(memories, receiver, () => ({
+      progress: new Map(),
+      pause: null,
+      deferredSince: null,
+      probed: '',
+    }));
     for (const [key, { usedAt }] of memory.progress)
       if (clock.monotonic() - usedAt > 2 * retryAfterMaxMs) memory.progress.delete(key);
     return memory;
@@ -83,18 +88,23 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
   function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory): Part[] {
     // A heartbeat has no alerts.
     if (alerts.length === 0) return [{ alerts, recipients: [] }];
-    const parts = new Map<string, { alerts: NotifiedAlert[]; recipients: readonly string[] }>();
+    const parts: Part[] = [];
+    /** For each list of recipients, the alerts of its last part. */
+    const open = new Map<string, NotifiedAlert[]>();
     for (const alert of oldestFirst(alerts)) {
       const known = progress.get(keyOf(alert));
       if (known !== undefined) known.usedAt = clock.monotonic();
       if (known?.owed.length === 0) continue;
       const recipients = known?.owed ?? [];
-      const key = takesSingleAlerts(receiver) ? keyOf(alert) : recipients.join();
-      const part = parts.get(key) ?? { alerts: [], recipients };
-      parts.set(key, part);
-      part.alerts.push(alert);
+      const others = open.get(recipients.join());
+      if (others !== undefined && others.length < alertsPerRequest(receiver)) others.push(alert);
+      else {
+        const part = { alerts: [alert], recipients };
+        parts.push(part);
+        open.set(recipients.join(), part.alerts);
+      }
     }
-    return [...parts.values()];
+    return parts;
   }
 
   function retry(memory: Memory, { reason, afterMs }: Failure): Outcome {
@@ -119,6 +129,7 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
     const newest = queue.at(-1)?.alerts.at(-1);
     /** True once a probe has shown that the receiver is in order. */
     let works = false;
+    /** The splits since the last request that arrived. */
     let refusals = 0;
     let later: Outcome | null = null;
     let lastRefusal: string | null = null;
@@ -139,6 +150,7 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
       const error = await request(receiver, part);
       if (error === null) {
         note(part, null);
+        refusals = 0;
         continue;
       }
       const { failure, deferred } = error;

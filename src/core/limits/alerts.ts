@@ -100,7 +100,9 @@ export const alerts = {
   sendMs: 10_000,
   /** The longest wait that a service can ask for. */
   retryAfterMaxMs: 60 * 60 * 1000,
-  /** How often a refused message is split, to find the alerts that the service does not accept. */
+  /** The alerts in one request to a webhook or an Alertmanager. More are sent in several requests, so that each ends within `sendMs`. */
+  perRequestMax: 1_000,
+  /** A refused message is split, to find the alerts that the service does not accept. After so many splits without a success, it is given up. */
   refusalsMax: 16,
   /** For how long, and at least how often, a recipient is tried again whom the mail server puts off while it accepts others. */
   deferredMaxMs: 30 * 60 * 1000,

@@ -170,8 +170,11 @@ function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis)
   return { 'Content-Type': 'text/plain; charset=utf-8', ...Object.fromEntries(unset) };
 }
 
-/** True if the service takes only one alert in a request. */
-export const takesSingleAlerts = ({ kind }: Receiver): boolean => kind === 'pagerduty';
+/** A message for people stands for any number of alerts, because it counts those that it does not name. */
+export function alertsPerRequest({ kind }: Receiver): number {
+  if (kind === 'pagerduty') return 1;
+  return kind === 'webhook' || kind === 'alertmanager' ? limits.alerts.perRequestMax : Number.POSITIVE_INFINITY;
+}
 
 export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], now: Millis): Payload {
   const { kind, url } = receiver;
