@@ -1,11 +1,12 @@
 // An agent that scrapes a service, and whole brokers, on virtual time.
 import { execFileSync } from 'node:child_process';
-import { rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/scraper.ts';
+import { textfilePage } from '../../src/actors/agent/scrape/textfiles.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
@@ -134,6 +135,18 @@ test('the *.prom files of a directory become series of the host, and a broken on
   for (const name of [...Object.keys(broken), 'pipe.prom', 'smart.prom']) rmSync(`${directory}/${name}`);
   await becomes('node_textfile_scrape_error or disk_healthy', '0');
   agent.stop();
+});
+
+test('a *.prom file is left out if the earlier ones leave no room for it', async () => {
+  const directory = tempDirectory('textfile');
+  writeFileSync(`${directory}/a.prom`, 'first 1\n');
+  writeFileSync(`${directory}/b.prom`, '');
+  truncateSync(`${directory}/b.prom`, limits.scrape.textfileBytesMax);
+  writeFileSync(`${directory}/c.prom`, 'last 1\n');
+  let [page, problem] = ['', ''];
+  for await (const piece of textfilePage(directory, (text) => (problem = text))(() => null)) page += piece;
+  assert.match(page, /first 1\s+last 1/);
+  assert.is(problem, '"b.prom" is left out: it has 16 MiB; all files together may have 16 MiB');
 });
 
 test.run();

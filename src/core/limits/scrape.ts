@@ -8,7 +8,7 @@ export const scrape = {
   pageSizeMax: 128 * MIB,
   /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */
   lineSizeMax: 1 * MIB,
-  /** A larger file of --textfile is left out. */
+  /** All files of --textfile together. One that does not fit is left out. */
   textfileBytesMax: 16 * MIB,
   /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */
   waitMs: 10_000,

@@ -24,6 +24,7 @@ export function textfilePage(
   return async function* (pace) {
     const problems: string[] = [];
     const passed = new Set<string>();
+    let room: number = textfileBytesMax;
     let times = '# TYPE node_textfile_mtime_seconds gauge\n';
     const names = await readdir(directory).catch((error: unknown) => {
       problems.push(describeError(error));
@@ -32,9 +33,10 @@ export function textfilePage(
     for (const name of names.filter((file) => file.endsWith('.prom')).sort()) {
       const path = join(directory, name);
       try {
-        const { text, modifiedMs } = await readTextfile(path);
+        const { text, size, modifiedMs } = await readTextfile(path, room);
         if (!checked.has(text)) await runPaced(check(text), pace);
         passed.add(text);
+        room -= size;
         times += `node_textfile_mtime_seconds{file="${escaped(path)}"} ${Math.floor(modifiedMs / 1000)}\n`;
       } catch (error) {
         problems.push(`${JSON.stringify(name)} is left out: ${describeError(error)}`);
@@ -50,14 +52,16 @@ export function textfilePage(
 
 const escaped = (value: string): string => value.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
 
-async function readTextfile(path: string): Promise<{ readonly text: string; readonly modifiedMs: number }> {
+/** @param room the bytes that the earlier files have left. */
+async function readTextfile(path: string, room: number): Promise<{ text: string; size: number; modifiedMs: number }> {
   // Opening a named pipe would wait for a writer.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const stats = await file.stat();
     if (!stats.isFile()) throw new Error('it is not a regular file');
-    if (stats.size > textfileBytesMax) throw new Error(`it is larger than ${sizeText(textfileBytesMax)}`);
-    return { text: decoded(await file.readFile()), modifiedMs: stats.mtimeMs };
+    if (stats.size > room)
+      throw new Error(`it has ${sizeText(stats.size)}; all files together may have ${sizeText(textfileBytesMax)}`);
+    return { text: decoded(await file.readFile()), size: stats.size, modifiedMs: stats.mtimeMs };
   } finally {
     await file.close();
   }
