@@ -9,6 +9,8 @@ export { NO_HOST } from './instances.ts';
 const PREFIX = 'vedette/';
 
 export const ownHostOf = (broker: BrokerId): HostId => `${PREFIX}${broker}` as HostId;
+/** The glob for the hosts of all brokers. */
+export const OWN_HOSTS = `${PREFIX}*`;
 export const isOwnHost = (host: string): boolean => host.startsWith(PREFIX);
 /** `vedette/b1` → `b1`; other hosts have the name under which they report. */
 export const shownName = (host: string): string => (isOwnHost(host) ? host.slice(PREFIX.length) : instanceName(host));

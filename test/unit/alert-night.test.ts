@@ -37,7 +37,6 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
     readings: {
       refresh: () => Promise.resolve(),
       hosts: () => new Map(),
-      names: () => Promise.resolve(null),
       read() {
         const value = valueAt(minute());
         const values = new Map(value === null ? [] : [['web-1', value]]);

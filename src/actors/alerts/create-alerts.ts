@@ -84,7 +84,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     receivers: documents.allReceivers,
     outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
   });
-  const names = createKnownNames(readings.names, clock);
+  const names = createKnownNames({ pool, state, clock });
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
   const record = (changed: ControlChange): Promise<boolean> =>
     change(changed).then(

@@ -1,13 +1,57 @@
 // The names of metrics, hosts and labels, for warnings about rules. Reading them asks every shard, so lists of rules use a recent answer.
+import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
 import type { Millis } from '../../core/ids.ts';
+import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
+import { vedette } from '../../core/proto.ts';
+import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
+import { runWork } from '../../streams/run-work.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { createFetchHosts } from '../queries/fetch-hosts.ts';
+import { toTimestamp } from '../queries/timestamps.ts';
+
+export interface NamesPorts {
+  readonly pool: QueryPool;
+  readonly state: Pick<ControlState, 'brokers'>;
+  readonly clock: Clock;
+}
 
 const RECENT_MS: Millis = 60_000;
+const NAMES_WITHIN_MS: Millis = 5 * 60 * 1000;
 
-/** @param readNames resolves to null if the names cannot be read. */
-export function createKnownNames(readNames: () => Promise<KnownNames | null>, clock: Clock) {
+async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames> {
+  const startTime = toTimestamp(clock.now() - NAMES_WITHIN_MS);
+  const request = { metric: '*', function: 'count', groupBy: ['series'], startTime };
+  const [{ series }, { hosts: all }] = await Promise.all([
+    pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs })),
+    createFetchHosts(pool)(['*', OWN_HOSTS]),
+  ]);
+  const [metrics, counters] = [new Set<string>(), new Set<string>()];
+  const labels = new Map<string, Set<string>>();
+  const addLabels = (named: Readonly<Record<string, string>>) => {
+    for (const [label, value] of Object.entries(named)) labels.set(label, (labels.get(label) ?? new Set()).add(value));
+  };
+  const add = ({ group, kind }: vedette.v1.IAggregateSeries) => {
+    const metric = group?.['metric'] ?? '';
+    metrics.add(metric);
+    if (kind === vedette.v1.MetricKind.COUNTER) counters.add(metric);
+    addLabels(group ?? {});
+  };
+  await runWork(each(series, 200, add), clock);
+  for (const host of all) addLabels(host.labels);
+  return {
+    metrics: [...new Set([...metrics, ...BUILT_IN_METRICS])],
+    counters: [...counters],
+    hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST],
+    labels,
+  };
+}
+
+export function createKnownNames(ports: NamesPorts) {
+  const { clock } = ports;
   let names: KnownNames | null = null;
   let readAt = Number.NEGATIVE_INFINITY;
 
@@ -15,13 +59,13 @@ export function createKnownNames(readNames: () => Promise<KnownNames | null>, cl
   const enqueue = createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
   let next: Promise<KnownNames | null> | null = null;
 
-  /** Callers that wait for the same read share it. It begins after their call. */
+  /** Callers that wait for the same read share it. It begins after their call. Null if the names cannot be read. */
   function read(): Promise<KnownNames | null> {
     readAt = clock.monotonic();
     next ??= Promise.resolve().then(() =>
       enqueue(async () => {
         next = null;
-        names = await readNames();
+        names = await readNames(ports).catch(() => null);
         return names;
       }),
     );

@@ -1,0 +1,195 @@
+// The metrics about hosts, brokers, receivers and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
+import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
+import type { BrokerId, Millis } from '../../core/ids.ts';
+import { formerHostId } from '../../core/instances.ts';
+import { limits } from '../../core/limits.ts';
+import { labelOf, matchNames } from '../../core/names.ts';
+import { matchHosts, OWN_HOSTS } from '../../core/own-hosts.ts';
+import { vedette } from '../../core/proto.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import { toTimestamp } from '../queries/timestamps.ts';
+import type { ClusterTrouble } from './excuses.ts';
+import type { Reading } from './readings.ts';
+
+export interface BuiltInPorts {
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+  readonly state: Pick<ControlState, 'brokers' | 'events'>;
+  /** The number of shards whose leader this broker does not know. */
+  readonly leaderlessShards: () => number;
+  readonly overloadedBrokers: () => number;
+  readonly clocks: () => Pick<ClusterTrouble, 'heard' | 'doubtedClocks'>;
+  /** Clients of the brokers to which this one is connected. */
+  readonly others: () => readonly MonitorClient[];
+  /** The time to add to the timeout of a call to one of them, because the links are slow. */
+  readonly slackMs?: (() => Millis) | undefined;
+  readonly receivers: () => ReadonlyMap<string, unknown>;
+  /** The outcome of the last message to each receiver (notifier.ts). */
+  readonly outcomes: () => ReadonlyMap<string, string | null>;
+}
+
+interface KnownHosts {
+  readonly hosts: () => ReadonlyMap<string, HostAnswer>;
+  /** False if the host may only be missing from an incomplete list. */
+  readonly isDeleted: (host: string) => boolean;
+}
+
+const ELECTIONS_WITHIN_MS: Millis = 10 * 60 * 1000;
+/** The period for usual values: twelve times five minutes. */
+const USUAL_STEPS = 12;
+const USUAL_STEP_MS: Millis = 5 * 60 * 1000;
+const { usualRateMin } = limits.alerts;
+const { deadlineMs } = limits.queries;
+
+export function createBuiltInReading(
+  ports: BuiltInPorts,
+  { hosts, isDeleted }: KnownHosts,
+): (metric: BuiltInMetric, rule: Rule) => Reading | Promise<Reading> {
+  const { pool, clock, state, leaderlessShards } = ports;
+
+  function hostReading(rule: Rule, valueOf: (host: HostAnswer) => number | null): Reading {
+    const isNamed = matchHosts(rule.hosts);
+    const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchNames([value])] as const);
+    const isWanted = (host: HostAnswer) =>
+      isNamed(host.hostId) && labels.every(([name, matches]) => matches(labelOf(host.labels, name) ?? ''));
+    const values = new Map<string, number>();
+    for (const host of hosts().values()) {
+      const value = host.current && isWanted(host) ? valueOf(host) : null;
+      if (value !== null) values.set(host.hostId, value);
+    }
+    return {
+      values,
+      isGone(subject) {
+        const host = hosts().get(subject);
+        return host === undefined ? isDeleted(subject) : !isWanted(host);
+      },
+    };
+  }
+
+  /** The answers of the brokers to which this one is connected. Calls that fail are left out. */
+  async function askOthers<T>(ask: (client: MonitorClient, options: CallOptions) => Promise<T>): Promise<T[]> {
+    const options = { deadlineMs: deadlineMs + (ports.slackMs?.() ?? 0) };
+    const answers = await Promise.allSettled(ports.others().map((client) => ask(client, options)));
+    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  }
+
+  /** If another broker is connected to one that this broker cannot reach, only a link is broken. */
+  async function brokerReading(): Promise<Reading> {
+    const ids = [...state.brokers.keys()];
+    const away = state.events.observed?.away ?? [];
+    const answers = away.length === 0 ? [] : await askOthers((client, options) => client.listBrokers(options));
+    const isUp = (id: BrokerId) =>
+      answers.some(({ brokers }) => brokers.some((broker) => broker.brokerId === id && broker.state === 'up'));
+    return {
+      values: new Map(ids.map((id) => [id, Number(away.includes(id) && !isUp(id))])),
+      isGone: (subject) => !ids.some((id) => id === subject),
+    };
+  }
+
+  /** This broker may not be connected to the leader of a shard. If another one can read the shard, it has a leader. */
+  async function shardReading(): Promise<Reading> {
+    const leaderless = leaderlessShards();
+    if (leaderless === 0) return clusterReading(0);
+    const answers = await askOthers((client, options) => client.listHosts({ limit: 1 }, options));
+    return clusterReading(Math.min(leaderless, ...answers.map(({ missingShards }) => missingShards.length)));
+  }
+
+  /** A broker that is not heard has no value, so its alert stays as it is. */
+  function clockReading(): Reading {
+    const { heard, doubtedClocks } = ports.clocks();
+    return {
+      values: new Map(heard.map((id) => [id, Number(doubtedClocks.includes(id))])),
+      isGone: (subject) => ![...state.brokers.keys()].some((id) => id === subject),
+    };
+  }
+
+  function receiverReading(): Reading {
+    const receivers = ports.receivers();
+    const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
+    return {
+      values: new Map(outcomes.map(([name, reason]) => [name, Number(reason !== null)])),
+      reasons: new Map(outcomes.flatMap(([name, reason]) => (reason === null ? [] : [[name, reason]]))),
+      isGone: (subject) => !receivers.has(subject),
+    };
+  }
+
+  const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
+
+  /**
+   * Compares the latest rate with the rates of the last hour. Returns its ratio to the highest one if it is higher, or to the lowest one if
+   * it is lower. Returns 1 if it is in between, or if the rates are too low to compare. Returns null if some rates are missing.
+   */
+  async function rateChange(counter: string, now: Millis): Promise<number | null> {
+    const endMs = Math.floor(now / USUAL_STEP_MS) * USUAL_STEP_MS;
+    const request = {
+      metric: counter,
+      function: 'rate',
+      hostIds: [OWN_HOSTS],
+      startTime: toTimestamp(endMs - (USUAL_STEPS + 1) * USUAL_STEP_MS),
+      endTime: toTimestamp(endMs - 1),
+      stepMs: USUAL_STEP_MS,
+      consistency: vedette.v1.Consistency.EVENTUAL,
+    };
+    const { series, complete } = await pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs }));
+    const rates = series[0]?.values ?? [];
+    if (!complete || rates.length <= USUAL_STEPS) return null;
+    const rate = rates.at(-1) ?? 0;
+    const usual = rates.slice(0, -1);
+    const [least, most] = [Math.min(...usual), Math.max(...usual, usualRateMin)];
+    if (rate > most) return rate / most;
+    return rate < least && least >= usualRateMin ? rate / least : 1;
+  }
+
+  const changeReading = async (counter: string): Promise<Reading> => {
+    const value = await rateChange(counter, clock.now());
+    return value === null ? { values: new Map(), isGone: () => false } : clusterReading(value);
+  };
+
+  return (metric, rule) => {
+    switch (metric) {
+      case 'vedette.host.offline': {
+        // A host that release 0.1.0 named differently goes on under its new id.
+        const renamed = new Set<string>([...hosts().keys()].filter((id) => id.includes('~')).map(formerHostId));
+        return hostReading(rule, ({ hostId, state: now }) =>
+          now === 'unseen' ? null : Number(now === 'offline' && !renamed.has(hostId)),
+        );
+      }
+      case 'vedette.host.clock_skew':
+        return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
+      case 'vedette.host.agents':
+        return hostReading(rule, ({ duplicates }) => Math.max(1, duplicates.length));
+      case 'vedette.host.rejected':
+        return {
+          ...hostReading(rule, ({ rejection }) => Number(rejection !== '')),
+          reasons: new Map(
+            [...hosts().values()].flatMap(({ hostId, rejection }) => (rejection ? [[hostId, rejection]] : [])),
+          ),
+        };
+      case 'vedette.broker.down':
+        return brokerReading();
+      case 'vedette.broker.clock_in_doubt':
+        return clockReading();
+      case 'vedette.receiver.failing':
+        return receiverReading();
+      case 'vedette.cluster.elections': {
+        const since = clock.now() - ELECTIONS_WITHIN_MS;
+        return clusterReading(
+          state.events.all.filter((event) => event.state === 'leader' && event.atMs >= since).length,
+        );
+      }
+      case 'vedette.cluster.leaderless_shards':
+        return shardReading();
+      case 'vedette.cluster.overloaded_brokers':
+        return clusterReading(ports.overloadedBrokers());
+      case 'vedette.cluster.rows_change':
+        return changeReading('vedette_acked_rows_total');
+      case 'vedette.cluster.queries_change':
+        return changeReading('vedette_queries_total');
+    }
+  };
+}
