@@ -423,13 +423,13 @@ test('an alert is acknowledged on its card, and a host is silenced on its page',
   const links = await card.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
   assert.equal(links, ['/hosts/web-2', 'https://example.com/alive']);
   await card.getByRole('button', { name: 'Acknowledge' }).click();
-  await card.getByText('acknowledged by this host').waitFor();
+  await card.getByText('acknowledged by a local user').waitFor();
   await card.getByRole('link').first().click();
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'DELETE', headers });
 
   await page.getByRole('button', { name: 'Silence', exact: true }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
-  await page.getByText(/^silenced until/).waitFor();
+  await page.getByText(/^silenced until .*\d\d:\d\d/).waitFor();
   await page.getByRole('button', { name: 'End silence' }).click();
   await page.getByText(/^silenced until/).waitFor({ state: 'detached' });
 });

@@ -64,8 +64,8 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
 }
 
 /** A token says who the caller is. Only callers without one may say it themselves. */
-const nameOf = ({ tokenId, tokenName, name }: Caller, claimed = ''): string =>
-  tokenName ?? ((tokenId === null && claimed.trim()) || name);
+const nameOf = ({ tokenId, tokenName, name, role }: Caller, claimed = ''): string =>
+  tokenName ?? ((tokenId === null && claimed.trim()) || (role === 'local' ? 'a local user' : name));
 
 function nameIn(body: unknown): string {
   const { name } = fieldsOf(body);

@@ -69,7 +69,10 @@ export async function acknowledge(values: Values, words: readonly string[]): Pro
   const ask = await findBrokers(values);
   const { alerts } = await ask('GET /api/v1/alerts');
   const ids = words.flatMap((word) => {
-    const meant = alerts.filter(({ rule, hostId, firedMs }) => firedMs > 0 && word === `${rule}/${hostId}`);
+    const named = alerts.filter(({ rule, hostId }) => word === `${rule}/${hostId}`);
+    const fired = named.filter(({ firedMs }) => firedMs > 0);
+    // The brokers say why a pending alert cannot be acknowledged.
+    const meant = fired.length > 0 ? fired : named;
     return meant.length === 0 ? word : meant.map(({ id }) => id);
   });
   for (const id of ids) {

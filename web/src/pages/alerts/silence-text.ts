@@ -5,9 +5,9 @@ import { hostName } from '../../store/host.ts';
 import type { Silence } from './alerts-data.ts';
 
 /** A weekly silence without an end lasts until the year 9999. */
-const isEnd = (until: number): boolean => until < Date.UTC(9000, 0);
+const isEndless = (until: number): boolean => until >= Date.UTC(9000, 0);
 
-export const untilText = (until: number): string => `until ${isEnd(until) ? 'further notice' : whenText(until)}`;
+export const untilText = (until: number): string => `until ${isEndless(until) ? 'further notice' : whenText(until)}`;
 
 /** `db-*, everything with role=db` */
 export const selectionText = ({ hosts, rules, labels }: Silence): string =>
@@ -20,5 +20,5 @@ export function timesText(silence: Silence): string {
     return `${active || !window ? '' : `from ${whenText(window.from)} `}until ${whenText(until)}`;
   const every = `every ${weekly.days.join(', ')} ${weekly.from}–${weekly.to} (${weekly.zone})`;
   const next = !window ? '' : !active ? `, next ${whenText(window.from)}` : ', in effect now';
-  return `${every}${isEnd(until) ? ` until ${whenText(until)}` : ''}${next}`;
+  return `${every}${isEndless(until) ? '' : ` until ${whenText(until)}`}${next}`;
 }
