@@ -453,6 +453,8 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
   await page.getByRole('button', { name: 'ops', exact: true }).click();
   await page.getByLabel('Remind every').fill('4h');
   await page.getByRole('button', { name: 'Save receiver' }).click();
+  await page.getByRole('dialog').getByText('no host matches "no body"').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
   await page.getByText('again every 4 h').waitFor();
   const withoutVersion = (list: unknown) => ({ ...(list as object[])[0], version: 0 });
   assert.equal(withoutVersion((await get('receivers'))['receivers']), { ...withoutVersion(receivers), repeat: '4h' });

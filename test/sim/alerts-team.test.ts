@@ -1,12 +1,13 @@
 // watchdog: 120s
 // Who is told of which alert, and when. Complete brokers run on virtual time. scenarios/alerts/team.yaml adds the death of the leader.
 import { rejects } from 'node:assert/strict';
+import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { vedette } from '../../src/core/proto.ts';
+import { prometheus, vedette } from '../../src/core/proto.ts';
 import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
 
 const test = suite('alerts for a team');
@@ -132,6 +133,51 @@ test('the other alerts of an offline host are sent when it is back, if they stil
     ['host-offline/web-1 firing', 'host-offline/web-1 ended'],
     'in place of the critical alert',
   );
+});
+
+test('the alert of a Prometheus rule is not called resolved because its host has died', async () => {
+  const { cluster, done, putRule, got, active } = await alone({ ops: {} });
+  /** A failed scrape has no length. Its other series leave the result of the rule at once, as with stale markers. */
+  async function scrape(times: number, length: number | null): Promise<void> {
+    for (let n = 0; n < times; n++) {
+      const timeseries = Object.entries({ up: Number(length !== null), queue: length ?? 0 }).map(([metric, value]) => ({
+        labels: Object.entries({ __name__: metric, instance: 'db' }).map(([name, text]) => ({ name, value: text })),
+        samples: [{ timestamp: cluster.clock.now(), value }],
+      }));
+      const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+      await done(cluster.fetchJson(`http-${BROKER}:1`, '/prometheus/api/v1/write', { method: 'POST', body }));
+      await cluster.advance(13_000);
+    }
+  }
+  await putRule('long', { promql: 'queue > 100', for: '30s', prometheus: { name: 'long' } });
+  await scrape(4, 500);
+  await scrape(3, null);
+  assert.is(active('long'), undefined, 'it ends as in Prometheus');
+  assert.equal(got('ops'), ['long/db firing', 'host-offline/db firing']);
+  await scrape(2, 500);
+  assert.equal(got('ops').slice(2), ['host-offline/db ended'], 'the queue is still long');
+  await scrape(2, 500);
+  assert.equal(got('ops').slice(3), ['long/db ended', 'long/db firing']);
+  await scrape(2, null);
+  await scrape(3, 0);
+  assert.equal(got('ops').slice(5), ['host-offline/db firing', 'host-offline/db ended', 'long/db ended']);
+});
+
+test('a name that selects less than it seems to gets a warning', async () => {
+  const { cluster, alerts, done, putRule } = await alone({});
+  startAgent(cluster, 'web-1', 1);
+  for (const name of ['Full', 'Full-critical']) await putRule(name, { promql: 'x > 1', prometheus: { name: 'Full' } });
+  await cluster.advance(2_000);
+  const silence = async (rules: string[]) =>
+    (await done(alerts().putSilence(null, { rules, for: '1h' }, undefined))).warnings;
+  assert.equal(await silence(['Full']), [
+    'the rule Full-critical is also called Full, but is not silenced; the label alertname=Full selects all of them',
+  ]);
+  assert.equal([await silence(['Full*']), await silence(['Full-critical'])], [[], []]);
+  const receiver = { url: 'https://ops/', match: { hosts: ['web-*', 'wep-1', 'cluster', 'ops'] } };
+  assert.equal((await done(alerts().putReceiver('ops', receiver))).warnings, [
+    'no host matches "wep-1"; did you mean web-1?',
+  ]);
 });
 
 test('hosts that go offline within some seconds are one message, and a lone one waits only for a moment', async () => {

@@ -198,7 +198,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   return {
     ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
     ...silenceStore,
-    ...createReceivers({ documents, stored, versionOf, caughtUp, hasNewFormats }),
+    ...createReceivers({ documents, stored, versionOf, caughtUp, hasNewFormats, readNames: names.read }),
     runs: evaluator.runs,
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
     rules: () =>

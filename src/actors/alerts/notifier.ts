@@ -9,7 +9,13 @@
 //   1. No message is lost when a broker dies. One may be repeated if the broker dies between sending and recording; then it has the same id.
 //   2. If an alert ends before a receiver could be reached, the receiver gets one message that says so, unless that takes more than a day.
 //   3. A message that is refused for good keeps no other one waiting. Its alerts are sent again when somebody changes the receiver.
-import { activeAlert, type AgreedAlert, alertId, hasFurtherSeries } from '../../core/alerts/alert-log.ts';
+import {
+  activeAlert,
+  type AgreedAlert,
+  alertId,
+  hasFurtherSeries,
+  isFromPrometheus,
+} from '../../core/alerts/alert-log.ts';
 import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
 import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
@@ -70,11 +76,14 @@ const CHECK_EVERY_MS = 1_000;
 
 const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].includes(occasion);
 
-function notificationOf(name: string, { alert, occasion }: Due, { rules }: Dispatch): NotifiedAlert {
+function notificationOf(name: string, { alert, occasion }: Due, { rules, heldBy }: Dispatch): NotifiedAlert {
   // A further series of the alert has failed.
   const isSentAgain = !alert.notified.includes(name) && alert.deliveries.some(({ receiver }) => receiver === name);
+  const notification = toNotification(name, alert, rules.get(alert.rule));
+  const isUnwatched = occasion === 'ended' && isFromPrometheus(alert) && (heldBy(alert)?.state ?? 'ended') !== 'ended';
   return {
-    ...toNotification(name, alert, rules.get(alert.rule)),
+    ...notification,
+    ...(isUnwatched && { text: `${notification.text} (its host is offline, so it is no longer watched)` }),
     acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
     ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
     ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: deliveryOf(alert, name).atMs }),

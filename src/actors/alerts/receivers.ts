@@ -7,9 +7,12 @@ import {
   warningsAboutReceiver,
 } from '../../core/alerts/receiver.ts';
 import { checkName, type RuleJson } from '../../core/alerts/rule.ts';
+import { hostWarnings, type KnownNames } from '../../core/alerts/warnings.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
+import { instanceName } from '../../core/instances.ts';
 import { matchNames } from '../../core/names.ts';
+import { shownName } from '../../core/own-hosts.ts';
 import type { StoredDocuments } from '../control/stored-documents.ts';
 import type { Alerts, ReceiverAnswer } from './alerts.ts';
 import type { AlertDocuments } from './documents.ts';
@@ -18,6 +21,7 @@ export interface ReceiversPorts {
   readonly documents: AlertDocuments;
   readonly stored: StoredDocuments;
   readonly versionOf: (name: string) => number;
+  readonly readNames: () => Promise<KnownNames | null>;
   readonly caughtUp: () => Promise<void>;
   readonly hasNewFormats: () => boolean;
 }
@@ -34,6 +38,14 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     return match.severity
       .filter((word) => !known.some(matchNames([word.toLowerCase()])))
       .map((word) => `no rule has the severity ${JSON.stringify(word)}${didYouMean(word, known, '')}`);
+  }
+
+  async function warningsAboutHosts({ match }: Receiver): Promise<string[]> {
+    const hosts = match?.hosts && (await ports.readNames())?.hosts;
+    if (match?.hosts === undefined || hosts === undefined) return [];
+    // Alerts are also about brokers and receivers.
+    const others = [...hosts.flatMap((id) => [shownName(id), instanceName(id)]), ...documents.allReceivers().keys()];
+    return hostWarnings(match.hosts, [...new Set([...hosts, ...others, 'cluster'])]);
   }
 
   function answerOf(name: string, receiver: Receiver, version: number): ReceiverAnswer {
@@ -69,11 +81,9 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
       const newField = newFieldOf(receiver);
       if (newField !== undefined && !ports.hasNewFormats())
         throw needsNewFormats(newField, newField === 'kind' ? `the kind ${receiver.kind}` : newField);
-      return answerOf(
-        name,
-        receiver,
-        await stored.put('receiver', checkName(name), receiver, version ?? versionOf(name)),
-      );
+      const newVersion = await stored.put('receiver', checkName(name), receiver, version ?? versionOf(name));
+      const { warnings, ...answer } = answerOf(name, receiver, newVersion);
+      return { ...answer, warnings: [...warnings, ...(await warningsAboutHosts(receiver))] };
     },
     deleteReceiver: (name) => stored.remove('receiver', name),
   };

@@ -4,7 +4,7 @@ import { builtInAlerts } from '../../core/alerts/built-in.ts';
 import { checkName } from '../../core/alerts/rule.ts';
 import { selectAlerts } from '../../core/alerts/selection.ts';
 import { isInEffect, NEW_SILENCE_FIELDS, parseSilence, type Silence, windowOf } from '../../core/alerts/silence.ts';
-import { type KnownNames, silenceWarnings } from '../../core/alerts/warnings.ts';
+import { type KnownNames, namesakeWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -69,6 +69,7 @@ export function createSilences(
         hosts: [...hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'],
         rules: [...documents.rules().keys(), ...builtInAlerts],
       }),
+      ...namesakeWarnings(silence, [...documents.rules().values()]),
       ...unknown.map(([name, value]) => `no host and no active alert has the label ${name}=${value}`),
     ];
   }

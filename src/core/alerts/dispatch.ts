@@ -9,6 +9,7 @@
 //   3. Alertmanager holds back and repeats by its own rules. So it gets the alerts of offline hosts, and no reminders.
 //   4. An offline host hides no page. The alert about it also goes to the receivers of those alerts that it holds back and that are at least
 //      as urgent. If no receiver chooses it, it goes to the receivers of all that it holds back.
+//   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
@@ -56,7 +57,7 @@ export interface Dispatch extends DispatchState {
 
 type Routable = Selectable & Pick<AgreedAlert, 'raisedMs' | 'acknowledged'>;
 
-const { backOnlineMs, resendEndsMs, reminderSlack } = limits.alerts;
+const { backOnlineMs, endsHeld, resendEndsMs, reminderSlack } = limits.alerts;
 
 const rankOf = (alert: Selectable): number => URGENCIES.indexOf(urgencyOf(alert));
 
@@ -77,6 +78,19 @@ export function createDispatch(state: DispatchState): Dispatch {
     const cause = isAboutOffline(alert) ? undefined : offline.get(alert.host);
     const waitMs = rules.get(alert.rule)?.promql ? backOnlineMs.query : backOnlineMs.metric;
     return cause?.state === 'ended' && now - cause.sinceMs >= waitMs ? undefined : cause;
+  }
+
+  const backOnlineAt = new Map(alerts.past.filter(isAboutOffline).map(({ host, sinceMs }) => [host, sinceMs]));
+
+  /** True while the alert may have ended only because its host has stopped reporting. */
+  function isEndHeld(alert: AgreedAlert): boolean {
+    const [rule, ageMs] = [rules.get(alert.rule), Math.abs(now - alert.sinceMs)];
+    if (!rule?.prometheus || rule.off || alert.host === '' || ageMs >= endsHeld.maxMs) return false;
+    if (heldBy(alert) !== undefined) return true;
+    const next = alerts.active.get(alertKey(alert));
+    // An end must not come after the alert that follows it.
+    if (next?.firedMs) return false;
+    return ageMs < endsHeld.minMs || (next !== undefined && (backOnlineAt.get(alert.host) ?? 0) > alert.sinceMs);
   }
 
   const held = new Map<string, AgreedAlert[]>();
@@ -149,7 +163,9 @@ export function createDispatch(state: DispatchState): Dispatch {
     dueFor(name, endedSince) {
       const receiver = receivers.get(name);
       if (receiver === undefined) return [];
-      const ended = alerts.past.filter((alert) => alert.sinceMs > endedSince && awaitingEnd(alert).includes(name));
+      const ended = alerts.past
+        .filter((alert) => alert.sinceMs > endedSince && awaitingEnd(alert).includes(name))
+        .filter((alert) => receiver.kind === 'alertmanager' || !isEndHeld(alert));
       const firing = firingFor(name, receiver, 1);
       // Reminders that are nearly due go along, so that alerts that fired at different times share their messages.
       const hasReminder = firing.some(({ occasion }) => occasion === 'reminder');

@@ -2,7 +2,7 @@
 // heartbeat at different times, and their message waits for the last of them.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { type AgreedAlert, alertId } from './alert-log.ts';
+import { type AgreedAlert, alertId, isFromPrometheus } from './alert-log.ts';
 import type { Dispatch } from './dispatch.ts';
 
 /** Times are monotonic. */
@@ -27,8 +27,8 @@ export function gather(
   const ids = new Set(news.map(alertId));
   if (before !== null && [...ids].every((id) => before.ids.has(id)))
     return { ...before, ids, awaited: before.awaited.filter((host) => fading.has(host)) };
-  const firing = news.filter(({ state }) => state !== 'ended');
-  const hosts = firing.some(isAboutOffline) ? [...fading] : firing.map(({ host }) => host);
+  const holdable = news.filter((alert) => alert.state !== 'ended' || isFromPrometheus(alert));
+  const hosts = holdable.some(isAboutOffline) ? [...fading] : holdable.map(({ host }) => host);
   return { beganAt: before?.beganAt ?? at, grewAt: at, ids, awaited: hosts.filter((host) => fading.has(host)) };
 }
 

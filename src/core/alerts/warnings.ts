@@ -86,16 +86,30 @@ function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] 
   return warnings;
 }
 
+const named = (patterns: readonly string[]): string[] => patterns.filter((pattern) => pattern !== '*');
+
+/** Warnings about the hosts of a silence or a receiver that do not exist. */
+export const hostWarnings = (patterns: readonly string[], hosts: readonly string[]): string[] =>
+  unmatched('host', named(patterns), hosts);
+
+/** Several rules of Prometheus may have one name in their files, but only the first keeps it here. */
+export function namesakeWarnings(silence: Silence, rules: readonly Rule[]): string[] {
+  const isSilenced = matchNames(silence.rules);
+  return rules
+    .flatMap(({ name, prometheus }) =>
+      prometheus !== null && silence.rules.includes(prometheus.name) && !isSilenced(name)
+        ? `the rule ${name} is also called ${prometheus.name}, but is not silenced; the label alertname=${prometheus.name} selects all of them`
+        : [],
+    )
+    .slice(0, WARNINGS_MAX);
+}
+
 /** Warnings about hosts and rules that do not exist: nothing is silenced for them. */
 export function silenceWarnings(
   silence: Silence,
   known: { readonly hosts: readonly string[]; readonly rules: readonly string[] },
 ): string[] {
-  const named = (patterns: readonly string[]) => patterns.filter((pattern) => pattern !== '*');
-  return [
-    ...unmatched('host', named(silence.hosts), known.hosts),
-    ...unmatched('rule', named(silence.rules), known.rules),
-  ];
+  return [...hostWarnings(silence.hosts, known.hosts), ...unmatched('rule', named(silence.rules), known.rules)];
 }
 
 /** Warnings about receivers in `to` that do not exist: they are not notified. */

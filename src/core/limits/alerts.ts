@@ -82,6 +82,11 @@ export const alerts = {
   groupMaxMs: 20_000,
   /** The other alerts of an offline host are held back until it has been online for this time. A query needs `rowsLateMs` to end one. */
   backOnlineMs: { metric: 9_000, query: 20_000 },
+  /**
+   * The end of an alert of Prometheus's rules waits for its host. Within `minMs`, a host that has died is seen to miss a heartbeat. `maxMs`
+   * leaves time to send the end before `giveUpAfterMs`.
+   */
+  endsHeld: { minMs: 12_000, maxMs: 23 * 60 * 60 * 1000 },
   /** The longest `after` and `repeat` of a receiver. */
   routingMaxMs: 30 * 24 * 60 * 60 * 1000,
   /** A reminder may be early by this share of `repeat`, to share a message with another one. */
