@@ -51,6 +51,10 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
   /** Brokers that a fault keeps down. */
   const keptDown = new Set<BrokerId>();
 
+  /** Brokers that were removed, and could not learn it before they lost their disks. The others refuse them. */
+  const refused = new Set<BrokerId>();
+  const hasLeft = (id: BrokerId) => world.left.includes(id) || refused.has(id);
+
   function follow(inspector: Inspector): void {
     recorder?.watch(inspector);
     followInspector(inspector, clock, (change) => changes.next(change));
@@ -70,7 +74,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
 
   function restartSoon(id: BrokerId): void {
     clock.after(RESTART_MS, () => {
-      if (!keptDown.has(id) && !world.left.includes(id)) begin(id);
+      if (!keptDown.has(id) && !hasLeft(id)) begin(id);
     });
   }
 
@@ -78,8 +82,21 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     if (!brokers.some((broker) => broker.id === id)) brokers.push({ id, grpc: `mem-${id}:1`, http: `http-${id}:1` });
     follow(world.inspector(id));
     // A broker with a fatal error ends its process, and is restarted.
-    world.broker(id).failed.subscribe(() => clock.defer(() => crash(id)));
+    world.broker(id).failed.subscribe(({ message }) => {
+      if (wasRemoved(id) && message.includes(`${id} is not among the peers`)) refused.add(id);
+      clock.defer(() => crash(id));
+    });
     world.broker(id).left.subscribe(() => changes.next({ at: clock.monotonic(), id: `${id}/*`, state: null }));
+  }
+
+  function wasRemoved(id: BrokerId): boolean {
+    const others = brokers.map((one) => one.id as BrokerId).filter((other) => other !== id && world.isRunning(other));
+    return others.some((other) =>
+      world
+        .broker(other)
+        .view.status()
+        .brokers.every((member) => member.id !== id),
+    );
   }
 
   function crash(id: BrokerId): void {
@@ -215,7 +232,7 @@ export function createWorldStage(world: World, seed: string, webhooks: Webhooks,
     mode: 'sim',
     clock,
     get brokers() {
-      return brokers.filter(({ id }) => !world.left.includes(id as BrokerId));
+      return brokers.filter(({ id }) => !hasLeft(id as BrokerId));
     },
     changes,
     async start() {
