@@ -138,7 +138,8 @@ test('PagerDuty gets an event for each alert, is left alone as long as it asks, 
   const { send, seen, clock } = service({ url: 'http://x/v2/enqueue?routing_key=k', kind: 'pagerduty' }, () =>
     allowed-- > 0 ? { status: 202 } : { status: 429, headers: { 'retry-after': '60' } },
   );
-  assert.equal(await send(HOSTS), { type: 'retry', reason: 'it answered 429', afterMs: 60_000 });
+  const arrived = HOSTS.slice(0, 120).map((host) => notifiedAlert(host));
+  assert.equal(await send(HOSTS), { type: 'retry', reason: 'it answered 429', afterMs: 60_000, arrived });
   allowed = 120;
   clock.advance(59_000);
   assert.equal(await send(HOSTS), { type: 'retry', reason: 'it answered 429', afterMs: 1_000 });

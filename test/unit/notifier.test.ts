@@ -6,6 +6,7 @@ import type { Outcome } from '../../src/actors/alerts/sender.ts';
 import { alertId } from '../../src/core/alerts/alert-log.ts';
 import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { createDispatch } from '../../src/core/alerts/dispatch.ts';
+import type { NotifiedAlert } from '../../src/core/alerts/notification.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { type ControlChange, createControlState, encodeControlEntry } from '../../src/core/control/control-state.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -20,7 +21,7 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
   const state = createControlState();
   const receivers = new Map([['ops', parseReceiver({ url: 'https://example.com/', ...fields })]]);
   for (const [name, json] of Object.entries(others)) receivers.set(name, parseReceiver({ url: OTHER_URL, ...json }));
-  const answers: Outcome[] = [];
+  const answers: (Outcome | ((alerts: readonly NotifiedAlert[]) => Outcome))[] = [];
   const warnings: string[] = [];
   /** `SECOND: HOST, HOST ended` */
   const sent: string[] = [];
@@ -47,7 +48,8 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
         if (url === OTHER_URL) return { type: 'sent' };
         const texts = alerts.map(({ subject, endedMs }) => `${subject}${endedMs === null ? '' : ' ended'}`);
         sent.push(`${clock.monotonic() / 1000}: ${texts.join(', ')}`);
-        return answers.shift() ?? { type: 'sent' };
+        const answer = answers.shift() ?? { type: 'sent' };
+        return typeof answer === 'function' ? answer(alerts) : answer;
       },
     });
   let notifier = start();
@@ -95,6 +97,17 @@ test('nothing is sent before the time that the service has asked for', async () 
   change('b', 'firing');
   await wait(60);
   assert.equal(sent, ['3: a', '63: a, b']);
+});
+
+test('what has arrived before the service asked to wait is not sent again by a new leader, and gets its end', async () => {
+  const { answers, sent, change, wait, failOver } = story({ kind: 'pagerduty', secret: 'key' });
+  answers.push((alerts) => ({ type: 'retry', reason: '429', afterMs: 60_000, arrived: alerts.slice(0, 2) }));
+  for (const host of ['a', 'b', 'c']) change(host, 'firing');
+  await wait(10);
+  change('a', 'ended');
+  failOver();
+  await wait(10);
+  assert.equal(sent, ['5: a, b, c', '15: a ended, c']);
 });
 
 test('a message that is refused for good blocks nothing, and is sent again only to a repaired receiver', async () => {

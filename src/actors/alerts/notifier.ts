@@ -139,19 +139,16 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     // This broker may have stopped leading meanwhile.
     if (outboxes.get(name) !== outbox) return;
     noteOutcome(outbox, outcome);
-    if (outcome.type === 'retry') return;
-    outbox.gathering = null;
-    if (began >= outbox.resendAt) outbox.resendAt = began + resendMs;
     const arrived = new Set(outcome.type === 'sent' ? alerts : outcome.arrived);
     const hasArrived = alerts.map((alert) => arrived.has(alert));
-    outbox.unrecorded = [false, true].flatMap((isRefused) =>
-      recordsOf(
-        name,
-        due.filter((_, at) => hasArrived[at] !== isRefused),
-        isRefused,
-        dispatch,
-      ),
-    );
+    const taken = due.filter((_, at) => hasArrived[at]);
+    const refused = outcome.type === 'refused' ? due.filter((_, at) => !hasArrived[at]) : [];
+    // This includes the part that has arrived before a failure. Without a record, the receiver might never get its end.
+    outbox.unrecorded = [...recordsOf(name, taken, false, dispatch), ...recordsOf(name, refused, true, dispatch)];
+    if (outcome.type !== 'retry') {
+      outbox.gathering = null;
+      if (began >= outbox.resendAt) outbox.resendAt = began + resendMs;
+    }
     await record(outbox);
   }
 

@@ -18,8 +18,13 @@ import { NotSent, type SendMessage } from './send-message.ts';
 /** A reason never contains a secret of the receiver. */
 export type Outcome =
   | { readonly type: 'sent' }
-  /** Send the alerts again later, with any that are due by then. `afterMs` is the time to wait instead of the backoff, or null. */
-  | { readonly type: 'retry'; readonly reason: string; readonly afterMs: Millis | null }
+  /** Send the alerts again later, except for those that have `arrived`. `afterMs` is the time to wait instead of the backoff, or null. */
+  | {
+      readonly type: 'retry';
+      readonly reason: string;
+      readonly afterMs: Millis | null;
+      readonly arrived?: readonly NotifiedAlert[];
+    }
   /** Some alerts or recipients were refused for good, and the rest has arrived. Do not send these alerts again. */
   | { readonly type: 'refused'; readonly reason: string; readonly arrived?: readonly NotifiedAlert[] };
 
@@ -55,6 +60,8 @@ const { retryBaseMs, retryAfterMaxMs, refusalsMax, deferredMaxMs, deferredRetryM
 
 const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series }: NotifiedAlert): string =>
   `${id} ${endedMs} ${lastSentMs} ${acknowledged?.atMs} ${series?.join()}`;
+
+const hasArrived = (known: Progress | undefined): boolean => known?.owed.length === 0 && known.refusal === null;
 
 export function createSender(send: SendMessage, clock: Clock): SendAlerts {
   const memories = new WeakMap<Receiver, Memory>();
@@ -107,11 +114,13 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
     return parts;
   }
 
-  function retry(memory: Memory, { reason, afterMs }: Failure): Outcome {
-    if (afterMs === null) return { type: 'retry', reason, afterMs };
+  function retry(memory: Memory, alerts: readonly NotifiedAlert[], { reason, afterMs }: Failure): Outcome {
+    const arrived = alerts.filter((alert) => hasArrived(memory.progress.get(keyOf(alert))));
+    const outcome = { type: 'retry', reason, afterMs, ...(arrived.length > 0 && { arrived }) } as const;
+    if (afterMs === null) return outcome;
     const waitMs = Math.min(Math.max(afterMs, retryBaseMs), retryAfterMaxMs);
     memory.pause = { until: clock.monotonic() + waitMs, reason };
-    return { type: 'retry', reason, afterMs: waitMs };
+    return { ...outcome, afterMs: waitMs };
   }
 
   return async (receiver, alerts) => {
@@ -165,10 +174,10 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
         continue;
       }
       if (failure.fault === 'passing' || (failure.fault === 'receiver' && failure.afterMs !== null))
-        return retry(memory, failure);
+        return retry(memory, alerts, failure);
       if (failure.fault === 'receiver' && !works) {
         works = await takesOthers(part);
-        if (!works) return retry(memory, failure);
+        if (!works) return retry(memory, alerts, failure);
         queue.splice(0, queue.length, ...partsOf(receiver, alerts, memory));
         continue;
       }
