@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { readInBackground } from '../../src/actors/agent/host/less-often.ts';
 import type { Sample } from '../../src/actors/agent/collector.ts';
 import { hostMetrics } from '../../src/core/host-metrics.ts';
 import { collectorOf, DISK, ETH0, fakeHost, namesOf, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
@@ -60,6 +61,17 @@ test('if systemctl cannot be started, the agent continues without its value', as
   const collector = collectorOf(root, () => 0, { listFailedUnits: () => Promise.reject(new Error('spawn ENOMEM')) });
   await until('the sensors have answered', () => namesOf(collector.collect(NOW)).has('hw.temperature'));
   assert.not.ok(namesOf(collector.collect(NOW)).has('systemd.unit.failed'));
+});
+
+test('while systemd does not answer, its last answer counts for five minutes', async () => {
+  const answers = [['backup.service']];
+  const read = readInBackground(30_000, async () => answers.shift() ?? null);
+  const seen = [];
+  for (const seconds of [0, 30, 60, 299, 300]) {
+    seen.push(read(seconds * 1_000)?.join() ?? null);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.equal(seen, [null, 'backup.service', 'backup.service', 'backup.service', null]);
 });
 
 test('the values match the files; CPU utilization starts with the second row', () => {

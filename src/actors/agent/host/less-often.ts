@@ -12,13 +12,16 @@ export function readEvery<T>(everyMs: Millis, read: () => T): (now: Millis) => T
   };
 }
 
-/** The result is null before the first value, and after a failure. */
+/** A busy host may not answer for a while. If its series ended at once, so would their alerts. */
+const KEPT_MS: Millis = 5 * 60_000;
+
+/** The result is null before the first value, and when the reads have failed for `KEPT_MS`. */
 export function readInBackground<T>(everyMs: Millis, read: () => Promise<T | null>): (now: Millis) => T | null {
-  let newest: T | null = null;
+  let newest: { readonly value: T; readonly at: Millis } | null = null;
   let begunAt = Number.NEGATIVE_INFINITY;
   let isReading = false;
   const end = (value: T | null) => {
-    newest = value;
+    if (value !== null) newest = { value, at: begunAt };
     isReading = false;
   };
   return (now) => {
@@ -27,6 +30,6 @@ export function readInBackground<T>(everyMs: Millis, read: () => Promise<T | nul
       begunAt = now;
       read().then(end, () => end(null));
     }
-    return newest;
+    return newest !== null && now - newest.at < KEPT_MS ? newest.value : null;
   };
 }
