@@ -31,6 +31,16 @@ steps:
     target: "agent:host-2"
     metric: "system.filesystem.readonly{system.filesystem.mountpoint=/image}"
     value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
+    metric: "system.filesystem.forced_readonly{system.filesystem.mountpoint=/home}"
+    value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
+    metric: "system.filesystem.unreadable{system.filesystem.mountpoint=/nas}"
+    value: 1
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "hw.status{hw.id=md0,hw.state=degraded}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "hw.status{hw.id=md1,hw.state=ok}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "hw.status{hw.id=zfs/tank,hw.state=failed}", value: 1 }
@@ -56,6 +66,8 @@ steps:
 expect:
   - { alert-once: disk-full }
   - { alert-once: inodes-full }
+  - { alert-once: disk-read-only }
+  - { alert-once: disk-unreadable }
   - { alert-once: raid-degraded }
   - { alert-once: raid-disk-failed }
   - { alert-once: zfs-pool-degraded }

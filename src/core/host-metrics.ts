@@ -47,6 +47,7 @@ export const hostMetrics = {
   'system.filesystem.inodes.usage': gauge('{inode}', 0),
   'system.filesystem.inodes.utilization': gauge('1', 4),
   'system.filesystem.readonly': flag,
+  'system.filesystem.forced_readonly': flag,
   'system.filesystem.unreadable': flag,
   'system.disk.io': counter('By'),
   'system.disk.operations': counter('{operation}'),

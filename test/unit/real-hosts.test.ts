@@ -253,13 +253,13 @@ function readsWith(answers: Readonly<Record<string, string | null>> = {}, asked:
   };
 }
 
-async function readOnlyFlags(files: Readonly<Record<string, string>>) {
+async function readOnlyFlags(files: Readonly<Record<string, string>>, metric = 'readonly') {
   const host = fakeHost();
   for (const [path, text] of Object.entries(files)) host.write(`proc/${path}`, text);
   const collector = collectorOf(host.root, () => 0, { reads: readsWith() });
   read(collector);
   await turn();
-  return valuesOf(read(collector), 'system.filesystem.readonly');
+  return valuesOf(read(collector), `system.filesystem.${metric}`);
 }
 
 test('each file system with data is measured once, at a mount that nothing covers', async () => {
@@ -322,6 +322,27 @@ test("in systemd's sandbox, only what the host cannot write to is read-only", as
   assert.equal(await readOnlyFlags({ 'self/mountinfo': mountinfo('ro') }), withHidepid);
 });
 
+test('a disk that the kernel has made read-only is told from one that somebody has', async () => {
+  const mountinfo = (own: string) => `1 1 8:1 / / ${own} - ext4 /dev/sda1 rw,errors=remount-ro
+2 1 8:2 / /broken ${own} - btrfs /dev/sda2 ro
+3 1 8:2 / /broken-too ro - btrfs /dev/sda2 ro
+4 1 8:3 / /failed ${own} - ext4 /dev/sda3 rw,emergency_ro
+5 1 8:4 / /remounted ro - xfs /dev/sda4 ro
+6 1 8:4 /part /bound ${own} - xfs /dev/sda4 ro
+7 1 0:40 / /replica ${own} - zfs tank/replica ro
+`;
+  const files = { 'self/mountinfo': mountinfo('ro'), '1/mountinfo': mountinfo('rw') };
+  const expected = {
+    '/dev/sda1 / ext4': 0,
+    '/dev/sda2 /broken btrfs': 1,
+    '/dev/sda3 /failed ext4': 1,
+    '/dev/sda4 /remounted xfs': 0,
+  };
+  assert.equal(await readOnlyFlags(files, 'forced_readonly'), expected);
+  const withHidepid = { ...expected, '/dev/sda2 /broken btrfs': 0 };
+  assert.equal(await readOnlyFlags({ 'self/mountinfo': mountinfo('ro') }, 'forced_readonly'), withHidepid);
+});
+
 test('mounts that hang or fail are marked, are not asked again while they hang, and delay no other', async () => {
   const host = fakeHost();
   const paths = Array.from({ length: 40 }, (_, at) => `/n${at}`);
@@ -354,13 +375,15 @@ test('mounts that hang or fail are marked, are not asked again while they hang, 
 
 test('with 500 datasets, each still has the series that its alerts need', async () => {
   const host = fakeHost();
-  host.write('proc/self/mounts', Array.from({ length: 500 }, (_, at) => `t/${at} /t/${at} zfs rw 0 0\n`).join(''));
+  const mounts = Array.from({ length: 500 }, (_, at) => `t/${at} /t/${at} zfs ${at === 499 ? 'ro' : 'rw'} 0 0\n`);
+  host.write('proc/self/mounts', mounts.join(''));
   const warnings: string[] = [];
   const collector = collectorOf(host.root, () => 0, { reads: readsWith(), warn: (text) => warnings.push(text) });
   read(collector);
   await turn();
   const values = read(collector);
   assert.is(Object.keys(valuesOf(values, 'system.filesystem.utilization')).length, 500);
+  assert.is(valuesOf(values, 'system.filesystem.readonly')['t/499 /t/499 zfs'], 1);
   assert.equal([values.get(RECEIVED), values.has('vedette.agent.series.omitted{}')], [1_000, true]);
   assert.match(warnings.join(), `sampling: ${values.get('vedette.agent.series.omitted{}')} series left out`);
 });

@@ -140,13 +140,20 @@ function addFilesystem(builder: SampleBuilder, { mount, usedBytes, freeBytes, re
   builder.add('system.filesystem.limit', filesystem(device, mountpoint, type), usable + reservedBytes);
 }
 
-export function addFilesystemState(
+/** A full row keeps the first series of each metric. Read-only mounts come first, so that alerts still know to spare them. */
+export function addFilesystemStates(builder: SampleBuilder, filesystems: readonly Filesystem[]): void {
+  for (const isFirst of [true, false])
+    for (const each of filesystems) if (each.isReadOnly === isFirst) addFilesystemState(builder, each);
+}
+
+function addFilesystemState(
   builder: SampleBuilder,
-  { mount, inodes, isReadOnly, isUnreadable }: Filesystem,
+  { mount, inodes, isReadOnly, isForcedReadOnly, isUnreadable }: Filesystem,
 ): void {
   const { device, mountpoint, type } = mount;
   const labels = filesystem(device, mountpoint, type);
   builder.add('system.filesystem.readonly', labels, Number(isReadOnly));
+  if (isForcedReadOnly !== null) builder.add('system.filesystem.forced_readonly', labels, Number(isForcedReadOnly));
   builder.add('system.filesystem.unreadable', labels, Number(isUnreadable));
   if (inodes === null) return;
   for (const state of ['used', 'free'] as const)

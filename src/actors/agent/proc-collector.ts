@@ -8,7 +8,7 @@ import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
 import type { Collector } from './collector.ts';
-import { addDiskTimes, addFilesystemState, addPrograms, addReadings, type CpuReadings } from './host-readings.ts';
+import { addDiskTimes, addFilesystemStates, addPrograms, addReadings, type CpuReadings } from './host-readings.ts';
 import { findContainerNames, type ListContainers } from './host/container-names.ts';
 import { watchContainers } from './host/containers.ts';
 import type { CounterFile } from './host/counter-file.ts';
@@ -95,7 +95,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       addReadings(builder, readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
       if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
-      for (const filesystem of readings.filesystems) addFilesystemState(builder, filesystem);
+      addFilesystemStates(builder, readings.filesystems);
       for (const disk of readings.disks.each) addDiskTimes(builder, disk);
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);

@@ -60,6 +60,20 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     message: `Disk ${MOUNT} of {host} will run out of inodes within a day`,
     why: 'If files are added as in the last hour, programs will fail to create any before tomorrow.',
   },
+  'disk-read-only': {
+    ...IS_SET,
+    metric: 'system.filesystem.forced_readonly',
+    for: '30s',
+    severity: 'critical',
+    message: `Disk ${MOUNT} of {host} has become read-only`,
+    why: 'The kernel does this after an error of the disk or the file system, and programs fail to write. `dmesg` shows the error.',
+  },
+  'disk-unreadable': {
+    ...IS_SET,
+    metric: 'system.filesystem.unreadable',
+    message: `Disk ${MOUNT} of {host} hangs or fails`,
+    why: 'Programs that use it wait or get errors, and nobody knows how full it is. Check the disk, or the server of the mount.',
+  },
   'disk-saturated': {
     metric: 'system.disk.weighted_io_time',
     each: 'series',

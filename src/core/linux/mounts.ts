@@ -17,10 +17,13 @@ export interface ListedMount extends Mount {
   readonly isReadOnly: boolean;
   /** True if nothing can be written through any mount. */
   readonly isReadOnlyEverywhere: boolean;
+  /** True if the file system refuses writes, though it was mounted for them. */
+  readonly isForcedReadOnly: boolean;
 }
 
 /** ext4 says `emergency_ro` when an error has made it read-only. */
 const saysReadOnly = (options = ''): boolean => /(?:^|,)(?:emergency_)?ro(?:,|$)/.test(options);
+const saysEmergency = (options = ''): boolean => options.split(',').includes('emergency_ro');
 
 /** Decodes special characters, such as \040 for a space. */
 const unescaped = (text = ''): string =>
@@ -35,7 +38,8 @@ function parseMount(line: string): ListedMount {
     const filesystem = device.includes('/') || type === 'zfs' ? device : `${device} ${mountpoint}`;
     const isReadOnly = saysReadOnly(options);
     const names = { device: unescaped(device), mountpoint: unescaped(mountpoint), type };
-    return { ...names, id: '', parent: '', filesystem, isReadOnly, isReadOnlyEverywhere: isReadOnly };
+    const flags = { isReadOnly, isReadOnlyEverywhere: isReadOnly, isForcedReadOnly: saysEmergency(options) };
+    return { ...names, ...flags, id: '', parent: '', filesystem };
   }
   const [id = '', parent = '', number, , mountpoint, options] = fields;
   const [type = '', device, sharedOptions] = fields.slice(dash + 1);
@@ -46,6 +50,8 @@ function parseMount(line: string): ListedMount {
     filesystem: type.startsWith('nfs') ? `${number} ${device}` : `${number}`,
     isReadOnly: isReadOnlyEverywhere || saysReadOnly(options),
     isReadOnlyEverywhere,
+    // `mount -o remount,ro` marks the mount, too. After an error, the kernel marks only the file system.
+    isForcedReadOnly: saysEmergency(sharedOptions) || (isReadOnlyEverywhere && !saysReadOnly(options)),
   };
 }
 
@@ -135,3 +141,15 @@ export function readOnlyTest(ofInit: readonly ListedMount[]): (mounts: readonly 
       known.size === 0 ? isReadOnlyEverywhere : isReadOnly && !writable.has(filesystem),
     );
 }
+
+/**
+ * Returns a test whether the kernel has made a file system read-only, as it does after an error. The host's oldest mount tells, because bind
+ * mounts keep their own flags. Null for one without a disk: there the same flags may mean a setting, such as `readonly` of ZFS.
+ */
+export function forcedReadOnlyTest(ofInit: readonly ListedMount[]): (mount: ListedMount) => boolean | null {
+  const oldest = new Map(ofInit.toReversed().map((mount) => [mount.filesystem, mount]));
+  return (mount) => (isDisk(mount.device) ? (oldest.get(mount.filesystem) ?? mount).isForcedReadOnly : null);
+}
+
+/** Any file system of FUSE may call its device `/dev/fuse`. */
+export const isDisk = (device: string): boolean => device.startsWith('/dev/') && device !== '/dev/fuse';

@@ -1,7 +1,13 @@
 // Reads the usage of the file systems that hold data. A sample has the latest results.
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { filesystemsAmong, type Mount, parseMounts, readOnlyTest } from '../../../core/linux/mounts.ts';
+import {
+  filesystemsAmong,
+  forcedReadOnlyTest,
+  type Mount,
+  parseMounts,
+  readOnlyTest,
+} from '../../../core/linux/mounts.ts';
 import { DENIED, type IsolatedRead, MISSING } from '../../stores/isolated-reads.ts';
 import { readText } from './files.ts';
 import { readEvery, SLOW_MS } from './less-often.ts';
@@ -19,16 +25,16 @@ export interface Filesystem extends FilesystemUsage {
   /** Null if the file system has no fixed number. */
   readonly inodes: { readonly used: number; readonly free: number } | null;
   readonly isReadOnly: boolean;
+  /** Null unless it is on a disk. */
+  readonly isForcedReadOnly: boolean | null;
   /** True if it hangs or fails. Its numbers are NaN then. */
   readonly isUnreadable: boolean;
 }
 
-interface Watched {
+interface Watched extends Pick<Filesystem, 'mount' | 'isReadOnly' | 'isForcedReadOnly'> {
   readonly key: string;
   /** A character for each byte. */
   readonly path: string;
-  readonly mount: Mount;
-  readonly isReadOnly: boolean;
 }
 
 const { filesystemsMax } = limits.agent;
@@ -51,13 +57,15 @@ export function watchFilesystems(
     const [own, ofInit] = [mountsOf('self'), mountsOf('1')];
     if (own === listed.own && ofInit === listed.ofInit) return listed;
     const found = filesystemsAmong(parseMounts(own));
-    const isReadOnly = readOnlyTest(parseMounts(ofInit));
+    const ofHost = parseMounts(ofInit);
+    const [isReadOnly, isForcedReadOnly] = [readOnlyTest(ofHost), forcedReadOnlyTest(ofHost)];
     const watched = found.slice(0, filesystemsMax).flatMap((mounts) =>
-      mounts.slice(0, 1).map(({ filesystem, device, mountpoint, type }) => ({
-        key: `${filesystem} ${mountpoint}`,
-        path: mountpoint,
-        mount: { device: asText(device), mountpoint: asText(mountpoint), type: asText(type) },
+      mounts.slice(0, 1).map((first) => ({
+        key: `${first.filesystem} ${first.mountpoint}`,
+        path: first.mountpoint,
+        mount: { device: asText(first.device), mountpoint: asText(first.mountpoint), type: asText(first.type) },
         isReadOnly: isReadOnly(mounts),
+        isForcedReadOnly: isForcedReadOnly(first),
       })),
     );
     listed = { own, ofInit, watched, surplus: found.length - watched.length };
@@ -89,7 +97,11 @@ export function watchFilesystems(
 }
 
 /** Null for one that has not answered yet, that the agent cannot reach, or that has no size. */
-function filesystemOf({ mount, isReadOnly }: Watched, word: string | null, hangs: boolean): Filesystem | null {
+function filesystemOf(
+  { mount, isReadOnly, isForcedReadOnly }: Watched,
+  word: string | null,
+  hangs: boolean,
+): Filesystem | null {
   if (!hangs && (word === null || word === DENIED || word === MISSING)) return null;
   const numbers = word === null || word === '' ? [] : word.split(',').map(Number);
   const [size = Number.NaN, blocks = Number.NaN, free = Number.NaN, available = Number.NaN] = hangs ? [] : numbers;
@@ -109,6 +121,7 @@ function filesystemOf({ mount, isReadOnly }: Watched, word: string | null, hangs
         ? { used: inodes - unusedInodes, free: unusedInodes }
         : null,
     isReadOnly,
+    isForcedReadOnly,
     isUnreadable: Number.isNaN(blocks),
   };
 }

@@ -21,6 +21,7 @@ const FIELDS = {
   'system.filesystem.usage': 'free',
   'system.filesystem.limit': 'size',
   'system.filesystem.readonly': 'readonly',
+  'system.filesystem.forced_readonly': 'forced',
   'system.filesystem.unreadable': 'unreadable',
 } as const;
 const SELECTORS = Object.keys(FIELDS).join().replace('.usage', '.usage{system.filesystem.state=free}');
@@ -47,7 +48,7 @@ const Fill = (props: { mount: Mount }) => (
       </span>
     }
   >
-    <span class="pill" data-tone={props.mount.unreadable ? 'warn' : ''}>
+    <span class="pill" data-tone={props.mount.forced ? 'bad' : props.mount.unreadable ? 'warn' : ''}>
       {props.mount.unreadable ? 'unreadable' : 'read-only'}
     </span>
   </Show>
@@ -66,8 +67,8 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
     const alerted = new Set(
       activeAlerts().flatMap(({ hostId, labels }) => (hostId === props.hostId ? [labels[MOUNT]] : [])),
     );
-    const weightOf = ({ path, used = 0, readonly, unreadable }: Mount) =>
-      (alerted.has(path) || unreadable ? 2 : readonly ? -2 : 0) + Math.round(used * 100) / 100;
+    const weightOf = ({ path, used = 0, readonly, forced, unreadable }: Mount) =>
+      (alerted.has(path) || forced || unreadable ? 2 : readonly ? -2 : 0) + Math.round(used * 100) / 100;
     return mountsOf(answer() ?? []).sort((a, b) => weightOf(b) - weightOf(a) || (a.path < b.path ? -1 : 1));
   });
   const charted = createMemo(

@@ -18,7 +18,7 @@ const LIKE_AGENTS = 'system.*,systemd.*,hw.*,vedette.agent.*';
 const SHOWN = new Set([
   ...[...CHARTED, ...detailCharts.flatMap(({ metrics, limit }) => [...metrics, limit ?? ''])].map(metricIn),
   ...['memory', 'paging', 'network.conntrack', 'file_handle'].map((part) => `system.${part}.utilization`),
-  ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly', 'unreadable'].map(
+  ...['utilization', 'usage', 'limit', 'inodes.usage', 'readonly', 'forced_readonly', 'unreadable'].map(
     (part) => `system.filesystem.${part}`,
   ),
 ]);
