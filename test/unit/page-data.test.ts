@@ -178,6 +178,11 @@ test("a host's figures come from derived series and totals, or from the devices 
   assert.is(sortValue(host, 'cpu'), 0.375);
   add([3, 4], 'system.network.host.io', receive, (at) => 700 * at);
   assert.is(figuresOf(host).in, 700);
+  for (const [path, used, readonly] of [['/', 0.4, 0] as const, ['/usr', 1, 1] as const]) {
+    add([3, 4], 'system.filesystem.utilization', { 'system.filesystem.mountpoint': path }, () => used);
+    add([3, 4], 'system.filesystem.readonly', { 'system.filesystem.mountpoint': path }, () => readonly);
+  }
+  assert.is(figuresOf(host).disk, 0.4, 'a read-only mount is not the fullest disk');
 });
 
 test('rules about different hosts have different names, however long the name of the metric is', () => {

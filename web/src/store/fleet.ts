@@ -35,6 +35,7 @@ const METRICS = [
   'system.cpu.utilization',
   'system.memory.utilization',
   'system.filesystem.utilization',
+  'system.filesystem.readonly',
   totalOf('network'),
   ...devicesOf('network'),
   'system.cpu.load_average.1m',

@@ -10,7 +10,7 @@ import {
 import { shortNumber } from '../../parts/format.ts';
 import type { Column } from '../../store/host-rows.ts';
 import type { Series } from '../../stream/rows.ts';
-import type { NameOf } from './metric-lines.ts';
+import { mean, type NameOf } from './metric-lines.ts';
 import type { StepFunction } from './past.ts';
 
 export interface DetailChart {
@@ -23,6 +23,8 @@ export interface DetailChart {
   readonly nameOf: NameOf;
   /** Computes the columns to draw. Then no rule can be made from the chart. */
   readonly compute?: (columns: readonly Column[]) => readonly Column[];
+  /** Chooses the lines if there are too many. By default, the highest values win. */
+  readonly weightOf?: (column: Column) => number;
   /** The metric with the limit of the values, for the title. */
   readonly limit?: string;
 }
@@ -58,6 +60,10 @@ const ofInterface = by(INTERFACE, 'network.io.direction');
 
 const where = (label: string, isWanted: (value: string) => boolean) => (columns: readonly Column[]) =>
   columns.filter(({ series }) => isWanted(series.labels[label] ?? ''));
+
+/** Puts the states that mean trouble first, if they have occurred. */
+const troubleFirst = (label: string) => (column: Column) =>
+  mean(column) * (/^(?:failed|missing|down)$/.test(column.series.labels[label] ?? '') ? 1e9 : 1);
 
 function latencies(columns: readonly Column[]): Column[] {
   const isCount = ({ series }: Column) => series.metric === 'system.disk.operations';
@@ -109,8 +115,15 @@ export const detailCharts: readonly DetailChart[] = [
     ...problems('Degraded or failed arrays and pools', 'hw.status', by('hw.id', 'hw.state')),
     compute: where('hw.state', (state) => state !== 'ok'),
   },
-  levels('Disks in RAID', 'system.raid.disks', by(DISK, 'system.raid.disk.state')),
-  { ...levels('Progress of a RAID rebuild or check', 'system.raid.sync.progress', by(DISK), shareScale), top: 1 },
+  {
+    ...levels('Disks in RAID', 'system.raid.disks', by(DISK, 'system.raid.disk.state')),
+    weightOf: troubleFirst('system.raid.disk.state'),
+  },
+  {
+    ...levels('Progress of a RAID rebuild or check', 'system.raid.sync.progress', by(DISK), shareScale),
+    top: 1,
+    weightOf: (column) => -mean(column),
+  },
   rates('Traffic of each interface', ['system.network.io'], ofInterface, byteRateScale),
   rates('Packets', ['system.network.packet.count'], ofInterface),
   rates('Network errors', ['system.network.errors'], ofInterface),
@@ -120,7 +133,15 @@ export const detailCharts: readonly DetailChart[] = [
     fn: 'min',
     compute: (columns) => columns.map(({ series, values }) => ({ series, values: values.map((up) => 1 - up) })),
   },
-  problems('Ports of bonds', 'system.network.bond.ports', by(INTERFACE, 'system.network.bond.port.state'), countScale),
+  {
+    ...problems(
+      'Ports of bonds',
+      'system.network.bond.ports',
+      by(INTERFACE, 'system.network.bond.port.state'),
+      countScale,
+    ),
+    weightOf: troubleFirst('system.network.bond.port.state'),
+  },
   levels('TCP connections', 'system.network.connection.count', by('network.connection.state')),
   rates('TCP segments', ['system.network.tcp.segments'], by('network.io.direction')),
   rates('TCP retransmissions', ['system.network.tcp.retransmits'], called('segments')),

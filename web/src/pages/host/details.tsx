@@ -41,6 +41,7 @@ export function Details(props: {
                   ask={(range) => askLines(props.hostId, metrics.join(), fn, range)}
                   columns={(all) => (compute ?? ((own) => own))(all.filter(({ series }) => !isForeign(series)))}
                   nameOf={chart.nameOf}
+                  weightOf={chart.weightOf}
                   scale={chart.scale}
                   top={chart.top}
                   view={props.view}

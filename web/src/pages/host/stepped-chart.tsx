@@ -40,6 +40,7 @@ export function SteppedChart(props: {
   /** Chooses or computes the columns to draw. */
   columns: (all: readonly Column[]) => readonly Column[];
   nameOf?: NameOf | undefined;
+  weightOf?: ((column: Column) => number) | undefined;
   scale: ValueScale;
   top?: number | undefined;
   view: TimeView;
@@ -58,7 +59,8 @@ export function SteppedChart(props: {
   const { answer, problem } = useStepped(props.view, isVisible, (range) => props.ask(range));
   const shown = createMemo(() => {
     const { table = NO_TABLE, extremes = null } = answer() ?? {};
-    return metricLines(table.times, props.columns([...table.columns.values()]), extremes, props.nameOf);
+    const columns = props.columns([...table.columns.values()]);
+    return metricLines(table.times, columns, extremes, props.nameOf, props.weightOf);
   });
   const title = () => {
     const { lines, series } = shown();

@@ -5,7 +5,7 @@ import { columnsOf, gauge, newest, type Points, trafficOf } from '../../store/po
 export interface Figures {
   readonly cpu: number | null;
   readonly memory: number | null;
-  /** The use of the fullest file system. */
+  /** The use of the fullest file system that can be written to. */
   readonly disk: number | null;
   readonly in: number | null;
   readonly out: number | null;
@@ -14,11 +14,15 @@ export interface Figures {
 
 /** The table is sorted by the means of this many seconds, because the newest values would reorder it all the time. */
 const MEAN_SECONDS = 60;
+const MOUNT = 'system.filesystem.mountpoint';
 
 const pointsOf = (table: Table, metric: string): Points => gauge(table.columns.get(metric)?.values ?? []);
 
 function fullest(table: Table): number | null {
-  const disks = columnsOf(table, 'system.filesystem.utilization').flatMap(({ values }) => newest(values) ?? []);
+  const flags = columnsOf(table, 'system.filesystem.readonly').filter(({ values }) => newest(values) === 1);
+  const readOnly = new Set(flags.map(({ series }) => series.labels[MOUNT]));
+  const writable = columnsOf(table, 'system.filesystem.utilization', (labels) => !readOnly.has(labels[MOUNT]));
+  const disks = writable.flatMap(({ values }) => newest(values) ?? []);
   return disks.length === 0 ? null : Math.max(...disks);
 }
 
