@@ -1,6 +1,7 @@
 // The figures of a host, from the series of node_exporter, windows_exporter or the receiver `hostmetrics` of the OpenTelemetry Collector.
 // Names are those of PromQL, so it does not matter by which protocol a series came.
 import { cached } from '../cached.ts';
+import { isDisk } from '../linux/mounts.ts';
 import type { Source } from './derived.ts';
 import { countedDisks, countedInterfaces, holdsData } from './devices.ts';
 import { cpuFromShares, cpuFromTimes, type Figure, gauges, type Input, type Labels, sums, total } from './figures.ts';
@@ -85,8 +86,12 @@ interface Space {
   readonly readonly: number;
 }
 
-/** @param parts the series of all file systems, by a name for `spaceOf`. */
+/**
+ * A disk with several mounts gets figures for one: the shortest path among those that can be written to.
+ * @param parts the series of all file systems, by a name for `spaceOf`.
+ */
 function filesystems<In extends Input, Name extends string>(
+  newestValue: Inputs<In>['newestValue'],
   parts: Readonly<Record<Name, readonly In[]>>,
   mountOf: (input: In) => readonly [device: string, mountpoint: string, type: string],
   spaceOf: (values: Readonly<Record<Name, number>>, some: In) => Space & { readonly share?: number },
@@ -99,7 +104,15 @@ function filesystems<In extends Input, Name extends string>(
       if (holdsData(mount[1], mount[2]))
         cached(mounts, JSON.stringify(mount), () => ({ some: input, named: { ...none } })).named[name] = input;
     }
-  return Array.from(mounts.values(), ({ some, named }) => {
+  const ranked = Array.from(mounts, ([key, { some, named }]) => {
+    const [device, path] = mountOf(some);
+    const values = Object.entries(named).map(([name, input]) => [name, input ? newestValue(input) : Number.NaN]);
+    const { readonly } = spaceOf(Object.fromEntries(values) as Record<Name, number>, some);
+    return { some, named, path, readonly: readonly || 0, filesystem: isDisk(device) ? device : key };
+  }).sort((a, b) => a.readonly - b.readonly || a.path.length - b.path.length || (a.path < b.path ? -1 : 1));
+  const chosen = new Map<string, (typeof ranked)[number]>();
+  for (const mount of ranked) cached(chosen, mount.filesystem, () => mount);
+  return Array.from(chosen.values(), ({ some, named }) => {
     const [device, mountpoint, type] = mountOf(some);
     const labels = {
       'system.device': device,
@@ -182,6 +195,7 @@ function node<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] 
       countedDisks,
     ),
     ...filesystems(
+      newestValue,
       {
         size: filesystem('size_bytes'),
         unused: filesystem('free_bytes'),
@@ -202,7 +216,7 @@ function node<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] 
   ];
 }
 
-function windows<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
+function windows<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] {
   /** Versions of the exporter differ in their names. */
   const first = (...names: string[]) => names.map((name) => all(`windows_${name}`)).find(({ length }) => length) ?? [];
   const [size] = first('memory_physical_total_bytes', 'os_visible_memory_bytes', 'cs_physical_memory_bytes');
@@ -232,6 +246,7 @@ function windows<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
       countedDisks,
     ),
     ...filesystems(
+      newestValue,
       {
         size: first('logical_disk_size_bytes'),
         free: first('logical_disk_free_bytes'),
@@ -243,7 +258,7 @@ function windows<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
   ];
 }
 
-function collector<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
+function collector<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] {
   const inState = (metric: string, state: string) =>
     [...all(metric, { state }), ...all(metric, { system_memory_state: state })][0];
   const usage = (state: string) => inState('system_memory_usage_bytes', state);
@@ -289,6 +304,7 @@ function collector<In extends Input>({ all }: Inputs<In>): Figure<In>[] {
     ),
     ...traffic('disk', directions('system_disk_io_bytes_total', 'read', 'write'), 'device', countedDisks),
     ...filesystems(
+      newestValue,
       {
         used: space('used'),
         free: space('free'),
