@@ -11,8 +11,7 @@ import { isClockSynchronized, listFailedUnits } from '../actors/transports/syste
 import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
-import { type HostId, parseReportedHostId } from '../core/ids.ts';
-import { hostIdFrom, isEscapedId } from '../core/instances.ts';
+import { parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
@@ -67,7 +66,7 @@ function collectGarbage(): void {
 }
 
 async function runAgent(values: Values): Promise<number> {
-  const hostId = hostIdOf(values.text('host-id'));
+  const hostId = parseHostName(values.text('host-id'), 'host-id');
   const intervalMs = parseDuration(values.text('interval'), 'interval');
   if (intervalMs < 100 || intervalMs > 60_000)
     throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
@@ -135,10 +134,6 @@ export function reportsPrograms(values: Values): boolean {
   if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
   throw invalidArgument('programs', `--programs must be on or off, not ${JSON.stringify(text)}`);
 }
-
-/** Any name works: one that cannot be an id as it is gets escapes (core/instances.ts). The id itself may be given, too. */
-export const hostIdOf = (name: string): HostId =>
-  parseReportedHostId(isEscapedId(name) ? name : hostIdFrom(name), 'host-id');
 
 /** A label ends at a comma that another `name=` follows, unless that comma is in quotes or braces. */
 const LABEL = /[\s,]*([^=,]+)=\s*(?:"([^"]*,[^"]*)"|((?:\{[^{}]*\}|[^])*?))\s*(?:,(?=[\s,]*[^=,]+=)|,*$)/y;

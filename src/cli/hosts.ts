@@ -1,6 +1,7 @@
 import type { HostsAnswer } from '../actors/queries/fetch-hosts.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
 import { invalidArgument } from '../core/errors.ts';
+import { parseHostName } from '../core/ids.ts';
 import { instanceName } from '../core/instances.ts';
 import { ageText } from '../core/units.ts';
 import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
@@ -29,7 +30,7 @@ async function runHosts(values: Values): Promise<number> {
   if (verb === undefined) return listHosts(values);
   if (verb !== 'delete' || id === undefined || rest.length > 0)
     throw invalidArgument('words', 'to delete a host, use: vedette hosts delete ID');
-  return deleteHost(values, id);
+  return deleteHost(values, parseHostName(id, 'words'));
 }
 
 async function deleteHost(values: Values, hostId: string): Promise<number> {

@@ -1,4 +1,5 @@
 import { invalidArgument } from '../core/errors.ts';
+import { parseHostName } from '../core/ids.ts';
 import type { Millis } from '../core/ids.ts';
 import { parseDuration } from '../core/units.ts';
 import { type Ask, askCluster, brokersFlag, type Unencoded } from './cluster/ask-cluster.ts';
@@ -45,7 +46,8 @@ async function runQuery(values: Values): Promise<number> {
     // Without --until, the range ends at the current time by the broker's clock.
     const range = until === undefined ? { start: `-${since}` } : { start: `${steps.startMs}`, end: `${endMs - 1}` };
     const query = { metrics: metrics.join(), ...range, step };
-    const asking = chosen === undefined ? askWithDefaults(ask, host, query) : askFor(ask, host, query, chosen);
+    const id = parseHostName(host, 'words');
+    const asking = chosen === undefined ? askWithDefaults(ask, id, query) : askFor(ask, id, query, chosen);
     const { fn, series } = await asking.catch(async (error: unknown) =>
       Promise.reject(await withNearestHost(error, host, ask)),
     );

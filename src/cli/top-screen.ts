@@ -1,7 +1,9 @@
 // The screen of `vedette top`.
+import { instanceName } from '../core/instances.ts';
 import { countText } from '../core/units.ts';
 import { bar, isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
 import type { Paint } from './common/paint.ts';
+import { printable } from './common/printable.ts';
 import type { Json } from '../actors/api/table/json.ts';
 import type { Unencoded } from './cluster/ask-cluster.ts';
 
@@ -53,14 +55,15 @@ export function topLines(
   const { rows, hostsConsidered, complete, estimateReason, incompleteReason = '' } = answer;
   const values = new Map(rows.map(({ hostId, value }) => [hostId, value]));
   const fullBar = isShare(unit, metric) ? 1 : Math.max(...rows.map(({ value }) => Math.abs(value)));
-  const nameWidth = Math.min(Math.max(4, ...places.map((host) => host.length)), Math.floor(width / 3));
+  const nameOf = (host: string) => printable(instanceName(host));
+  const nameWidth = Math.min(Math.max(4, ...places.map((host) => nameOf(host).length)), Math.floor(width / 3));
   const trendWidth = Math.max(0, Math.min(TREND_WIDTH, width - nameWidth - VALUE_WIDTH - BAR_MIN - 6));
   const barWidth = Math.max(BAR_MIN, width - nameWidth - VALUE_WIDTH - trendWidth - 6);
   const lines = places.map((host) => {
     const value = values.get(host) ?? Number.NaN;
     const share = fullBar === 0 ? 0 : Math.abs(value) / fullBar;
     return [
-      shorten(host, nameWidth).padEnd(nameWidth),
+      shorten(nameOf(host), nameWidth).padEnd(nameWidth),
       valueText(value, unit, metric).padStart(VALUE_WIDTH),
       paint('green', bar(share, barWidth).padEnd(barWidth)),
       paint('cyan', sparkline(trend.get(host) ?? [], trendWidth, isShare(unit, metric) ? [0, 1] : undefined)),

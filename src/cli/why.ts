@@ -1,7 +1,7 @@
 import type { Json } from '../actors/api/table/json.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { changeSentence, inOrderOfInterest, seriesName, shownValue } from '../core/explain/sentences.ts';
-import type { Millis } from '../core/ids.ts';
+import { type Millis, parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseCount, parseDuration } from '../core/units.ts';
 import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
@@ -41,8 +41,9 @@ async function runWhy(values: Values): Promise<number> {
   const until = values.optional('until');
   const untilMs = until === undefined ? null : parseUntil(until);
   const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
+  const id = parseHostName(host, 'words');
   return askCluster(values, async (ask) => {
-    const { hostId, state, stateSince, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id: host } }).catch(
+    const { hostId, state, stateSince, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id } }).catch(
       async (error: unknown) => Promise.reject(await withNearestHost(error, host, ask)),
     );
     const isGone = untilMs === null && state === 'offline';

@@ -265,6 +265,8 @@ function checkText(text: string, what: string, of: string, max: number = labelVa
     throw new Refusal('bad_metric_name', `${what} of ${of} is ${JSON.stringify(text)}, which is not valid Unicode`);
 }
 
+const LABEL_NAMES = 'use up to 200 of a-z, A-Z, 0-9 and _ . : / -, and begin with a letter';
+
 /** @throws Refusal. */
 function checkLabels(
   labels: Readonly<Record<string, string>>,
@@ -279,7 +281,7 @@ function checkLabels(
   for (const name of names) {
     if (isAnyName) checkVerbatimName(name, 'the name of a label', of);
     else if (!isLabelName(name))
-      throw new Refusal('bad_metric_name', `${of}: ${JSON.stringify(name)} is not a valid label name`);
+      throw new Refusal('bad_metric_name', `${of}: ${JSON.stringify(name)} is not a valid label name; ${LABEL_NAMES}`);
     checkText(labels[name] ?? '', `label ${name}`, of, valueMax);
   }
 }

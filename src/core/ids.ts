@@ -1,7 +1,7 @@
 // Identifiers. They are branded strings: a HostId cannot be passed where a BrokerId is expected. Input from outside becomes one only
 // through the parsers, which check it; values from our own logs are only cast.
 import { invalidArgument } from './errors.ts';
-import { isEscapedId, PLAIN_ID_MAX } from './instances.ts';
+import { hostIdFrom, isEscapedId, PLAIN_ID_MAX } from './instances.ts';
 
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
@@ -29,21 +29,27 @@ export type Millis = number;
 
 const NAME = /^[A-Za-z0-9._:\-@/]+$/;
 
-function parseName(text: string, field: string, what: string): string {
+function parseName(text: string, field: string, what: string, hint = () => ''): string {
   if (text.length === 0) throw invalidArgument(field, `${what} is empty`);
   if (text.length > PLAIN_ID_MAX) {
     throw invalidArgument(field, `${what} has ${text.length} characters; at most ${PLAIN_ID_MAX} are allowed`);
   }
   if (!NAME.test(text)) {
-    throw invalidArgument(field, `${what} ${JSON.stringify(text)} may hold only letters, digits and . _ : - @ /`);
+    const allowed = 'letters, digits and . _ : - @ /';
+    throw invalidArgument(field, `${what} ${JSON.stringify(text)} may hold only ${allowed}${hint()}`);
   }
   return text;
 }
 
 /** Also accepts the ids with escapes of instances.ts. @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export function parseHostId(text: string, field = 'host_id'): HostId {
-  return (isEscapedId(text) ? text : parseName(text, field, 'host id')) as HostId;
+  const hint = () => `; a host with this name has the id ${hostIdFrom(text)}`;
+  return (isEscapedId(text) ? text : parseName(text, field, 'host id', hint)) as HostId;
 }
+
+/** Takes the name of a host or its id, as people type them. @throws VedetteError INVALID_ARGUMENT that names `field`. */
+export const parseHostName = (text: string, field?: string): HostId =>
+  parseHostId(text === '' || isEscapedId(text) ? text : hostIdFrom(text), field);
 
 /**
  * For a host that reports. Queries use `parseHostId`, so that they still find what release 0.1.0 stored under `.` and `..`.

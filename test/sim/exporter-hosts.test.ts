@@ -249,17 +249,18 @@ test('a windows_exporter has figures, also for samples of the past, and they giv
   assert.is(broker.figures().refusedSamples, 0);
 });
 
-test('built-in alerts name the disk or the unit, whoever reports it, and spare read-only mounts', async () => {
+test('built-in alerts name the disk or the unit, whoever reports it, and spare read-only and further mounts', async () => {
   const cluster = await started(6, 1, 1);
-  const mount = (path: string, mode: string): Page => [
-    [`system.filesystem.usage{device=/dev/x,mode=${mode},mountpoint=${path},state=used}`, 98 * GIB],
-    [`system.filesystem.usage{device=/dev/x,mode=${mode},mountpoint=${path},state=free}`, 2 * GIB],
-    [`system.filesystem.utilization{device=/dev/x,mode=${mode},mountpoint=${path}}`, 0.98],
+  const mount = (path: string, mode: string, device = `/dev${path}`): Page => [
+    [`system.filesystem.usage{device=${device},mode=${mode},mountpoint=${path},state=used}`, 98 * GIB],
+    [`system.filesystem.usage{device=${device},mode=${mode},mountpoint=${path},state=free}`, 2 * GIB],
+    [`system.filesystem.utilization{device=${device},mode=${mode},mountpoint=${path}}`, 0.98],
   ];
   const flag = (metric: string, labels = {}): SeriesDefinition => ({ metric, labels, unit: '', kind: 'gauge' });
   const units = ['a', 'b'].map((name) => flag('systemd.unit.state', { 'systemd.unit.name': name }));
   for (let round = 0; round < 4; round++) {
-    await collect(cluster, 'db', [...mount('/data', 'rw'), ...mount('/image', 'ro')]);
+    const bound = [...mount('/d', 'ro', '/dev/data'), ...mount('/srv/data', 'rw', '/dev/data')];
+    await collect(cluster, 'db', [...bound, ...mount('/data', 'rw'), ...mount('/image', 'ro')]);
     await collect(cluster, 'kiosk', mount('/', 'ro'));
     const now = [cluster.clock.now()];
     const count = flag('systemd.unit.failed');
@@ -273,6 +274,33 @@ test('built-in alerts name the disk or the unit, whoever reports it, and spare r
     'firing warning: A systemd unit has failed on new: b',
     'firing warning: A systemd unit has failed on old',
   ]);
+});
+
+test('rules, silences and Top take the name of a host as well as its id', async () => {
+  const cluster = await started(7, 1, 1);
+  const scrape = async () => {
+    for (const host of ['数据库-1', 'büro', 'web-1']) await write(cluster, host, cluster.clock.now(), [['queue', 5]]);
+    await cluster.advance(10_000);
+  };
+  const warningsOf = async (method: 'PUT' | 'POST', path: string, json: object) => {
+    const options = { method, body: json };
+    const { body } = await answerOf(cluster, path, cluster.fetchJson(`http-${door(cluster, 0)}:1`, path, options));
+    return (body as { warnings: string[] }).warnings;
+  };
+  await scrape();
+  const hosts = ['数据库-*', 'büro'];
+  assert.equal(await warningsOf('PUT', '/api/v1/alerts/rules/long', { metric: 'queue', hosts, threshold: 1 }), []);
+  for (let round = 0; round < 2; round++) await scrape();
+  assert.equal(firing(cluster), ['long b~C3~BCro', 'long ~E6~95~B0~E6~8D~AE~E5~BA~93-1']);
+  assert.equal(await warningsOf('POST', '/api/v1/silences', { hosts, for: '1h' }), []);
+  for (const host of ['büro', 'b~C3~BCro', 'b?ro']) {
+    const request = vedette.v1.TopKRequest.create({ metric: 'queue', by: 'avg', k: 10, hostIds: [host] });
+    const { rows } = await answerOf(cluster, host, cluster.broker(door(cluster, 0)).service.topK(request));
+    assert.equal(
+      rows?.map(({ hostId }) => hostId),
+      ['b~C3~BCro'],
+    );
+  }
 });
 
 test('an agent of release 0.1.0 has totals from its devices, until it reports them itself', async () => {

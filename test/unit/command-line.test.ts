@@ -8,7 +8,8 @@ import { pathToFileURL } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parse } from 'yaml';
-import { agentCommand, hostIdOf, hostLabels } from '../../src/cli/agent.ts';
+import { agentCommand, hostLabels } from '../../src/cli/agent.ts';
+import { parseHostName } from '../../src/core/ids.ts';
 import { credentialFlags } from '../../src/cli/common/connect.ts';
 import { type Command, helpOf, parseFlags } from '../../src/cli/common/flags.ts';
 import { mapStackToSources } from '../../src/cli/common/source-maps.ts';
@@ -96,13 +97,10 @@ test("a label's value may have commas, on the command line and in a file", () =>
 });
 
 test('a host may have any name, and may also be given by its id', () => {
-  assert.equal(['web-1', 'büro', 'b~C3~BCro', '(none)', '..'].map(hostIdOf), [
-    'web-1',
-    'b~C3~BCro',
-    'b~C3~BCro',
-    '~28none~29',
-    '.~2E',
-  ]);
+  assert.equal(
+    ['web-1', 'büro', 'b~C3~BCro', '(none)', '..'].map((name) => parseHostName(name, 'host-id')),
+    ['web-1', 'b~C3~BCro', 'b~C3~BCro', '~28none~29', '.~2E'],
+  );
 });
 
 test('errors name the wrong part and suggest a valid one', () => {

@@ -90,6 +90,7 @@ test('any instance has an id that brokers accept, and that gives the instance ba
     }),
   );
   assert.throws(() => parseReportedHostId('~61'), /may hold only/, 'that would be a second id for the host a');
+  assert.throws(() => parseReportedHostId('büro'), /a host with this name has the id b~C3~BCro/);
 });
 
 test('a token may name a host as its sender does, or as release 0.1.0 did', () => {

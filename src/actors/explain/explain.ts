@@ -10,7 +10,7 @@ import {
   periodsOf,
 } from '../../core/explain/change.ts';
 import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
-import type { Millis } from '../../core/ids.ts';
+import { type Millis, parseHostName } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isGlob, matchSeries } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -71,7 +71,7 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
     gathering.gather(request, true, signal).catch((error: unknown) => {
       // Another broker would find the same, so this is an answer.
       if (!metOldBroker.has(request) || !(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
-      return { partials: [], missing: shardsOf(request.hosts, directory), unconfirmed: [] };
+      return { partials: [], missing: shardsOf(request.hosts, directory, parseHostName), unconfirmed: [] };
     });
 
   async function find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse> {

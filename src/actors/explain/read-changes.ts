@@ -11,8 +11,8 @@ import { type Detail, minutesAt } from '../../core/history/detail.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { learnNames, matchSeries } from '../../core/names.ts';
-import { matchHosts } from '../../core/own-hosts.ts';
+import { matchSeries } from '../../core/names.ts';
+import { learnHosts, matchHosts } from '../../core/own-hosts.ts';
 import { selectSeries } from '../../core/prometheus/selector.ts';
 import type { Matcher } from '../../core/promql/syntax.ts';
 import { MINUTE_MS } from '../../core/units.ts';
@@ -109,7 +109,7 @@ function readsFor({ beforeMs, startMs, endMs }: Periods): { matchers: Matcher[];
 async function visitSeries(read: ChangesRead, periods: Periods, visit: Visit): Promise<Gaps> {
   const { reader, shards, request, pace, signal } = read;
   await runPaced(
-    learnNames(request.hosts, () => shards.flatMap(({ hosts }) => [...hosts.keys()])),
+    learnHosts(request.hosts, () => shards.flatMap(({ hosts }) => [...hosts.keys()])),
     pace,
   );
   const hosts = matchHosts(request.hosts);

@@ -9,7 +9,7 @@
 // this broker does not know the leader or cannot reach it (queries/reach-shard.ts).
 import type { Part, PartRequest, ReadFrom } from '../../core/compute/codec.ts';
 import { unavailable } from '../../core/errors.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
+import { type BrokerId, type Millis, parseHostName, type ShardId } from '../../core/ids.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -162,7 +162,7 @@ export function createGathering<Request, Result>(
         directory.slackMs() +
         allShardsMs * kindFactor * timeoutFactorFor(startOf(request), clock.now());
       const parts: Part<Result>[] = [];
-      const shards = shardsOf(hostsOf(request), directory);
+      const shards = shardsOf(hostsOf(request), directory, parseHostName);
       let missing: readonly ShardId[] = shards;
       for (let attempt = 0; missing.length > 0 && (attempt === 0 || clock.monotonic() < until); attempt++) {
         if (attempt > 0) await reach.pause();

@@ -6,8 +6,7 @@ import type { HostRecord } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
 import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { learnNames } from '../../core/names.ts';
-import { matchHosts } from '../../core/own-hosts.ts';
+import { learnHosts, matchHosts } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
 import { shortList } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -74,11 +73,15 @@ function shouldList({ host, state, stateSinceMs = 0 }: HostRecord, { patterns }:
   return !isGone || patterns.includes(host);
 }
 
-/** The shards to read. Names without a glob need only their own shards. */
-export function shardsOf(patterns: readonly string[], { shardCount, shardOf }: Directory): ShardId[] {
+/** The shards to read. Names without a glob need only their own shards. @param parse gives the id for a name. */
+export function shardsOf(
+  patterns: readonly string[],
+  { shardCount, shardOf }: Directory,
+  parse = parseHostId,
+): ShardId[] {
   if (patterns.length === 0 || patterns.some((pattern) => /[*?]/.test(pattern)))
     return Array.from({ length: shardCount }, (_, shard) => shard);
-  return [...new Set(patterns.map((name) => shardOf(parseHostId(name, 'host_ids'))))];
+  return [...new Set(patterns.map((name) => shardOf(parse(name, 'host_ids'))))];
 }
 
 export interface ListHosts {
@@ -100,7 +103,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
   async function listLocal(listing: Listing, shards: readonly ShardId[]): Promise<Part> {
     const read = await readable(shards, listing.eventual);
     await runWork(
-      learnNames(listing.patterns, () => read.flatMap(({ hosts }) => [...hosts.keys()])),
+      learnHosts(listing.patterns, () => read.flatMap(({ hosts }) => [...hosts.keys()])),
       clock,
     );
     const now = clock.now();

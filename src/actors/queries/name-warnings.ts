@@ -2,6 +2,7 @@
 import { cached } from '../../core/cached.ts';
 import { nearest } from '../../core/did-you-mean.ts';
 import { matchSeries, parseSelector } from '../../core/names.ts';
+import { namesOfHost } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -43,7 +44,7 @@ export async function nameWarnings(
   if (metrics.length + by.length === 0) return [];
   try {
     const knownHosts = hosts.length + by.length === 0 ? [] : (await createFetchHosts(pool)(['*', ...hosts])).hosts;
-    const ids = knownHosts.map(({ hostId }) => hostId);
+    const ids = knownHosts.flatMap(({ hostId }) => namesOfHost(hostId));
     const unknown = hosts.filter((host) => !isPattern(host) && !ids.includes(host));
     if (unknown.length > 0)
       return unknown

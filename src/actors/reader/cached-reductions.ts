@@ -15,7 +15,8 @@ import { crc32c } from '../../core/crc32c.ts';
 import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { matchNames, sameLabels } from '../../core/names.ts';
+import { sameLabels } from '../../core/names.ts';
+import { matchHostNames } from '../../core/own-hosts.ts';
 import { finish } from '../../core/work.ts';
 import { consume } from '../../streams/channel.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
@@ -127,7 +128,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
     }
     const outdated = results.get(key);
     if (outdated !== undefined) drop(outdated);
-    const watched: Watched = { key, request, shards, hasHost: matchNames(request.hosts), written: null };
+    const watched: Watched = { key, request, shards, hasHost: matchHostNames(request.hosts), written: null };
     results.set(key, watched);
     for (const shard of shards) cached(resultsOfShards, shard, watchShard).add(watched);
     dropOldest();

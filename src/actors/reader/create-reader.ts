@@ -3,8 +3,7 @@ import type { PartialResult } from '../../core/compute/partial.ts';
 import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts';
 import { unavailable } from '../../core/errors.ts';
 import type { HostId } from '../../core/ids.ts';
-import { learnNames, matchNames } from '../../core/names.ts';
-import { isOwnHost } from '../../core/own-hosts.ts';
+import { isOwnHost, learnHosts, matchHostNames } from '../../core/own-hosts.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { PublishedAggregates } from '../redis/published-aggregates.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
@@ -39,7 +38,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     if (gone !== undefined) throw unavailable(`shard ${gone.id} has left this broker during the query`);
     return filesOrMemory(
       sources.files,
-      sources.files === null ? null : evictedThrough(shards, matchNames(request.hosts), request),
+      sources.files === null ? null : evictedThrough(shards, matchHostNames(request.hosts), request),
       (files, evictedMs) => reduceWithFiles({ ...sources, files, shards, evictedMs, pace }, request),
       () => reduceMemory(sources, shards, request, pace),
     );
@@ -67,7 +66,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
           ...series.hosts.keys(),
           ...hosts.keys(),
         ]);
-      await runPaced(learnNames(request.hosts, hosts), pace);
+      await runPaced(learnHosts(request.hosts, hosts), pace);
       const compute = () => reduce(shards, request, pace);
       return fromCache === null || !shards.every(canBeWatched) ? compute() : fromCache(shards, request, compute);
     },

@@ -6,7 +6,8 @@ import type { SampleRecord, SeriesDefinition } from '../../core/frame.ts';
 import { temporarySchema } from '../../core/history/blocks.ts';
 import { firstAtLeast } from '../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
-import { matchNames, seriesKey } from '../../core/names.ts';
+import { seriesKey } from '../../core/names.ts';
+import { matchHostNames } from '../../core/own-hosts.ts';
 import type { Work } from '../../core/work.ts';
 import type { TimesAndValues } from '../shard/series/series-memory.ts';
 import { addMetrics, type ColumnsOf, columnsOfMetrics, type FoundHost, foundHost } from './find-series.ts';
@@ -39,7 +40,7 @@ export function* findFirsts(
   { lateFromMs = Number.POSITIVE_INFINITY, onlyLate = false } = {},
 ): Work<FoundFirsts> {
   const { metrics, endMs, stepMs } = request;
-  const [isWanted, columnsOf] = [matchNames(request.hosts), columnsOfMetrics(metrics)];
+  const [isWanted, columnsOf] = [matchHostNames(request.hosts), columnsOfMetrics(metrics)];
   const soon = { startMs: cut, endMs: Math.min(cut + SOON_MS - 1, lateFromMs - 1, endMs) };
   const series: FirstSamples[] = [];
   let missingThroughMs: Millis | null = null;

@@ -2,7 +2,8 @@
 // looks at hosts and schemas. `reduce` finds the chunks itself.
 import { cached } from '../../core/cached.ts';
 import type { Schema } from '../../core/frame.ts';
-import { matchNames, matchSeries } from '../../core/names.ts';
+import { matchSeries } from '../../core/names.ts';
+import { matchHostNames } from '../../core/own-hosts.ts';
 import { CELL } from '../../core/compute/cells.ts';
 import type { Job, Reduced } from '../../core/compute/job.ts';
 import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts';
@@ -83,7 +84,7 @@ function* planGroups(
 ): Work<Plan> {
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
-  const missingThroughMs = evictedThrough(shards, matchNames(request.hosts), request);
+  const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
   const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory.schemas);
   const steps = stepsOf(request);
   checkCells(hostGroups.count * seriesGroups.keys.length * steps);
@@ -107,7 +108,7 @@ function* planGroups(
 }
 
 function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly ReadableShard[], hostNumbers: number) {
-  const isWanted = matchNames(patterns);
+  const isWanted = matchHostNames(patterns);
   const hosts = new Int32Array(hostNumbers).fill(-1);
   const groups = new Groups();
   const isByHostOnly = by.length === 1 && by[0] === 'host';

@@ -9,7 +9,7 @@ import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/requ
 import { mergeSketches, type Sketch, tally } from '../../core/compute/sketch.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
-import { matchNames } from '../../core/names.ts';
+import { matchHostNames } from '../../core/own-hosts.ts';
 import { each, type Work } from '../../core/work.ts';
 import { addMetrics, columnsOfMetrics, type FoundHost, foundHost, later, missingAt, partsOf } from './find-series.ts';
 import { measuredOf } from './join-samples.ts';
@@ -27,7 +27,7 @@ interface Group {
 
 /** The hosts of the request that have stored series for it. */
 export function* findStoredHosts(shards: readonly ReadableShard[], request: ReduceRequest): Work<FoundHost[]> {
-  const isWanted = matchNames(request.hosts);
+  const isWanted = matchHostNames(request.hosts);
   const found: FoundHost[][] = [];
   for (const shard of shards) {
     const hosts = [...shard.series.hosts.keys()].filter(isWanted).map((id) => foundHost(shard, id));

@@ -3,7 +3,7 @@
 //   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
 import { VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
-import { matchNames } from '../../core/names.ts';
+import { matchHostNames } from '../../core/own-hosts.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
@@ -66,7 +66,7 @@ export function storedHosts(
   shards: readonly Pick<ReadableShard, 'hosts'>[],
   patterns: readonly string[],
 ): StoredHost[] {
-  const isWanted = matchNames(patterns);
+  const isWanted = matchHostNames(patterns);
   return shards.flatMap(({ hosts }) =>
     [...hosts.values()]
       .filter(({ host, state }) => state !== 'retired' && isWanted(host))

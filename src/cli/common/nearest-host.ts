@@ -1,11 +1,15 @@
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { instanceName } from '../../core/instances.ts';
 import type { Ask } from '../cluster/ask-cluster.ts';
+import { printable } from './printable.ts';
 
 async function hostNames(ask: Ask): Promise<string[]> {
   const { hosts } = await ask('GET /api/v1/hosts');
   const isOnline = ({ state }: { state: string }) => state === 'online';
-  return hosts.toSorted((a, b) => Number(isOnline(b)) - Number(isOnline(a))).map(({ hostId }) => hostId);
+  return hosts
+    .toSorted((a, b) => Number(isOnline(b)) - Number(isOnline(a)))
+    .map(({ hostId }) => printable(instanceName(hostId)));
 }
 
 /** Replaces a NOT_FOUND error with a usage error that suggests a similar host name. */

@@ -1,6 +1,7 @@
 // Selects alerts by their host and labels, for silences and receivers.
 import { instanceName } from '../instances.ts';
-import { compileGlob, labelOf, matchNames } from '../names.ts';
+import { compileGlob, labelOf } from '../names.ts';
+import { matchHostNames } from '../own-hosts.ts';
 import { type Alert, hostOrSubject } from './alert-log.ts';
 
 export type Labels = Readonly<Record<string, string>>;
@@ -22,10 +23,10 @@ function selectableLabel(alert: Selectable, name: string): string {
 
 /** Hosts and the values of labels are names or globs. A missing label matches only '', and not `*`. */
 export function selectAlerts(hosts: readonly string[], labels: Labels): (alert: Selectable) => boolean {
-  const isHost = matchNames(hosts);
+  const isHost = matchHostNames(hosts);
   const tests = Object.entries(labels).map(([name, pattern]) => ({ name, pattern, matches: compileGlob(pattern) }));
   return (alert) =>
-    (isHost(hostOrSubject(alert)) || isHost(instanceName(hostOrSubject(alert)))) &&
+    isHost(hostOrSubject(alert)) &&
     tests.every(({ name, pattern, matches }) => {
       const value = selectableLabel(alert, name);
       return value === '' ? pattern === '' : matches(value);

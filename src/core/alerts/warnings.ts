@@ -3,7 +3,7 @@ import { parseFunction } from '../compute/functions.ts';
 import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
-import { matchHosts } from '../own-hosts.ts';
+import { matchHosts, namesOfHost } from '../own-hosts.ts';
 import { templateProblems } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
 import type { Silence } from './silence.ts';
@@ -75,7 +75,7 @@ function unusedWarnings({ hosts, labels, together, aheadMs, related }: Rule): st
 
 /** Warns about hosts and labels that select nothing. */
 function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] {
-  const warnings = hosts === undefined ? [] : unmatched('host', rule.hosts, hosts, matchHosts);
+  const warnings = hosts === undefined ? [] : unmatched('host', rule.hosts, hosts.flatMap(namesOfHost), matchHosts);
   const selected = [...Object.entries(rule.labels), ...parseSelector(rule.metric).labels];
   for (const [label, pattern] of labels === undefined ? [] : selected.slice(0, WARNINGS_MAX)) {
     const values = labels?.get(label);
@@ -90,7 +90,7 @@ const named = (patterns: readonly string[]): string[] => patterns.filter((patter
 
 /** Warnings about the hosts of a silence or a receiver that do not exist. */
 export const hostWarnings = (patterns: readonly string[], hosts: readonly string[]): string[] =>
-  unmatched('host', named(patterns), hosts);
+  unmatched('host', named(patterns), hosts.flatMap(namesOfHost));
 
 /** Several rules of Prometheus may have one name in their files, but only the first keeps it here. */
 export function namesakeWarnings(silence: Silence, rules: readonly Rule[]): string[] {

@@ -2,7 +2,7 @@
 import { Show } from 'solid-js';
 import { alertsOf } from '../store/alerts.ts';
 import { isClusterUnavailable } from '../store/cluster.ts';
-import type { Host } from '../store/host.ts';
+import { type Host, hostName } from '../store/host.ts';
 import { linkState, serverNow } from '../stream/connection.ts';
 import { duration } from './format.ts';
 import { browserNow } from './now.ts';
@@ -64,7 +64,7 @@ export const StateMark = (props: { state: string }) => (
 export const AlertNote = (props: { hostId: string }) => {
   const alerts = () => alertsOf(props.hostId).filter(({ rule }) => rule !== 'host-offline');
   /** `CPU of web-3 is above 90 %` → `CPU above 90 %` */
-  const short = () => alerts()[0]?.text.replace(` of ${props.hostId} is`, '');
+  const short = () => alerts()[0]?.text.replace(` of ${hostName(props.hostId)} is`, '');
   return (
     <Show when={alerts().length > 0}>
       <a

@@ -310,7 +310,7 @@ function keptText(retention: Retention | null): string {
 export const hostPage: Page = {
   path: /^\/hosts\/([^/]+)$/,
   section: 'Hosts',
-  title: (id) => id,
+  title: hostName,
   keys: [
     ['/', 'search'],
     ['Space', 'hold'],
