@@ -13,10 +13,11 @@ export interface BenchFlags {
   readonly directory: string;
 }
 
-/** @param defaults the flags of this benchmark, with their default values. A flag may be 0 only if its default is. */
+/** @param defaults the flags of this benchmark, with their default values. A flag may be 0 only if its default is, or if `optional` has it. */
 export function benchFlags<Numbers extends { readonly seconds: number }>(
   name: string,
   defaults: Numbers,
+  optional: readonly (keyof Numbers)[] = [],
 ): BenchFlags & Numbers {
   const { values } = parseArgs({
     options: {
@@ -31,7 +32,8 @@ export function benchFlags<Numbers extends { readonly seconds: number }>(
       const text = Reflect.get(values, flag) as string | undefined;
       if (typeof preset === 'string') return [flag, text ?? preset];
       const value = Number(text ?? preset);
-      if (value > 0 || (value === 0 && preset === 0)) return [flag, value];
+      if (value > 0 || (value === 0 && (preset === 0 || optional.includes(flag as keyof Numbers))))
+        return [flag, value];
       throw new RangeError(`--${flag} must be a number above 0, not ${text}`);
     }),
   ) as unknown as Numbers;

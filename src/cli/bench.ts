@@ -22,6 +22,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   redis: 'rows into Redis',
   inspector: 'cost of the inspector while nobody uses it',
   programs: 'cost and accuracy of the record of programs, with 500 processes',
+  culprits: 'whether Explain names real faults, and nothing on a quiet host',
   // This one is last, because it fails without root, and a failure stops the run.
   'weak-network': 'live rows over a network that loses packets',
 };
@@ -53,17 +54,22 @@ const EXPORTER_FLAGS: Flags = {
 const EXPLAIN_FLAGS: Flags = {
   faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
 };
+const CULPRIT_FLAGS: Flags = {
+  trials: { value: 'N', help: 'culprits: faults (default 20)' },
+  quiet: { value: 'N', help: 'culprits: ranges without a fault (default 20)' },
+};
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS },
+  culprits: CULPRIT_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
   history: CLUSTER_FLAGS,
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
-const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS };
+const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS, ...CULPRIT_FLAGS };
 const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...EXPLAIN_FLAGS };
 
 export const benchCommand: Command = {

@@ -10,13 +10,14 @@ import { jsonLine, printable } from './common/printable.ts';
 import { stopSignal } from './common/process.ts';
 import { sinceFlag, stepFlag, timeRange } from './common/time-range.ts';
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
+import { programLines } from './top-programs.ts';
 import { stableOrder, type TopAnswer, type TopView, type Trend, topLines } from './top-screen.ts';
 
 const STEP = '15s';
 
 export const topCommand: Command = {
   name: 'top',
-  summary: 'show the hosts with the highest values of a metric, live',
+  summary: 'show the hosts with the highest values of a metric, or the busiest programs, live',
   words: 'METRIC',
   flags: {
     brokers: brokersFlag,
@@ -24,7 +25,9 @@ export const topCommand: Command = {
     since: sinceFlag('5m'),
     step: stepFlag(STEP),
     fn: functionFlag,
-    k: { value: 'N', default: '10', help: 'number of hosts' },
+    k: { value: 'N', default: '10', help: 'number of hosts or programs' },
+    programs: { variable: 'VEDETTE_TOP_PROGRAMS', help: 'rank programs; METRIC is then cpu (the default) or memory' },
+    total: { help: 'with --programs: add up each program over all hosts' },
     once: { help: 'print once and exit; the default if the output is not a terminal' },
     json: { help: 'print JSON once, as the HTTP API does' },
   },
@@ -34,13 +37,17 @@ export const topCommand: Command = {
 const REFRESH_MS = 1_000;
 
 async function runTop(values: Values): Promise<number> {
-  const [metric, extra] = values.words;
-  if (metric === undefined) throw invalidArgument('words', 'missing METRIC; try vedette top system.cpu.utilization');
+  const hasPrograms = values.switch('programs');
+  const [metric = hasPrograms ? 'cpu' : undefined, extra] = values.words;
+  if (metric === undefined)
+    throw invalidArgument('words', 'missing METRIC; try vedette top system.cpu.utilization, or vedette top --programs');
   if (extra !== undefined)
     throw invalidArgument('words', `unexpected argument ${JSON.stringify(extra)}: vedette top takes one metric`);
   const { since, step } = timeRange(values, STEP);
   const chosen = values.optional('fn');
   const k = parseCount(values.text('k'), 'k', 1, limits.compute.topMax);
+  if (hasPrograms) return topPrograms(values, metric, since, k);
+  if (values.switch('total')) throw invalidArgument('total', '--total needs --programs');
   return askCluster(values, async (ask) => {
     const topBy = (fn: string) => ask('GET /api/v1/topk', { query: { metric, fn, start: `-${since}`, k: String(k) } });
     let fn = chosen ?? 'avg';
@@ -53,7 +60,6 @@ async function runTop(values: Values): Promise<number> {
       answer = await topBy(fn);
     }
     const query = { metric, fn, start: `-${since}` };
-    const askTop = () => topBy(fn);
     const { warnings = [] } = answer;
     const { stdout } = process;
     if (values.switch('json')) {
@@ -65,35 +71,48 @@ async function runTop(values: Values): Promise<number> {
     const view: TopView = { title, metric, unit: unitOf(fn, series?.unit ?? '') };
     const trendOf = (answer: TopAnswer) => askTrend(ask, { ...query, step }, answer);
     const paint = paintFor(stdout);
-    if (!stdout.isTTY || values.switch('once')) {
-      const lines = topLines(view, answer, stableOrder([], answer.rows), await trendOf(answer), widthOf(stdout), paint);
-      stdout.write(`${lines.join('\n')}\n`);
-      return 0;
+    let places: string[] = [];
+    async function linesOf(shown: TopAnswer): Promise<string[]> {
+      const trend = await trendOf(shown);
+      places = stableOrder(places, shown.rows);
+      return topLines(view, shown, places, trend, widthOf(stdout), paint);
     }
-    return live(answer, askTop, trendOf, (...shown) => topLines(view, ...shown, stdout.columns, paint));
+    return show(values, await linesOf(answer), async () => linesOf(await topBy(fn)));
   });
 }
 
-async function live(
-  firstAnswer: TopAnswer,
-  askTop: () => Promise<TopAnswer>,
-  trendOf: (answer: TopAnswer) => Promise<Trend>,
-  render: (answer: TopAnswer, places: readonly string[], trend: Trend) => string[],
-): Promise<number> {
+function topPrograms(values: Values, by: string, since: string, k: number): Promise<number> {
+  if (by !== 'cpu' && by !== 'memory')
+    throw invalidArgument('words', `programs are ranked by cpu or memory, not by ${JSON.stringify(by)}`);
+  if ((values.optional('fn') ?? 'avg') !== 'avg')
+    throw invalidArgument('fn', 'programs are ranked by their mean; leave out --fn');
+  const query = { by, total: values.switch('total') ? 'true' : 'false', start: `-${since}`, k: String(k) } as const;
+  const { stdout } = process;
+  return askCluster(values, async (ask) => {
+    const askPrograms = () => ask('GET /api/v1/programs', { query });
+    const nextLines = async () => programLines(by, since, await askPrograms(), widthOf(stdout), paintFor(stdout));
+    if (!values.switch('json')) return show(values, await nextLines(), nextLines);
+    stdout.write(jsonLine(await askPrograms()));
+    return 0;
+  });
+}
+
+/** Prints the lines. In a terminal, it replaces them with new ones until the user stops it. */
+async function show(values: Values, first: string[], nextLines: () => Promise<string[]>): Promise<number> {
+  if (!process.stdout.isTTY || values.switch('once')) {
+    process.stdout.write(`${first.join('\n')}\n`);
+    return 0;
+  }
   const drawing = drawInPlace(process.stdout);
   const stopping = stopSignal().then(() => true);
-  let answer = firstAnswer;
-  let trend = await trendOf(answer);
-  let places = stableOrder([], answer.rows);
+  let lines = first;
   let problem: string[] = [];
   for (;;) {
-    drawing.draw([...render(answer, places, trend), ...problem]);
+    drawing.draw([...lines, ...problem]);
     const pause = new Promise<boolean>((resolve) => setTimeout(() => resolve(false), REFRESH_MS));
     if (await Promise.race([stopping, pause])) break;
     try {
-      answer = await askTop();
-      trend = await trendOf(answer);
-      places = stableOrder(places, answer.rows);
+      lines = await nextLines();
       problem = [];
     } catch (error) {
       // Keep showing the last values. The cluster may be back soon.

@@ -100,6 +100,31 @@ test('when a query is refused, the bars of the previous one disappear', async ({
   await page.locator(`[data-host="${HOT}"]`).waitFor();
 });
 
+test('the busiest programs lead to their host, whose table follows the cursor into the past', async ({
+  page,
+  cluster,
+}) => {
+  await page.goto(`${cluster.url}/top`);
+  await page.getByRole('button', { name: 'Programs' }).click();
+  await page.getByRole('button', { name: 'Total' }).click();
+  await page.locator('.race li', { hasText: /postgres.*4 hosts/ }).waitFor();
+  await page.getByRole('button', { name: 'On each host' }).click();
+  await page.locator('.race li', { hasText: /convert shop\s*web-3/ }).click();
+  const first = page.locator('.moment tbody tr').first();
+  await first.filter({ hasText: 'convert' }).waitFor();
+  await page.locator('.moment').getByRole('button', { name: 'Memory' }).click();
+  await first.filter({ hasText: 'php-fpm' }).waitFor();
+  await page.getByRole('button', { name: 'Hold' }).click();
+  const time = page.locator('.moment h2');
+  const newest = await time.innerText();
+  await page.locator('.programs .plot').first().hover();
+  await until('the table shows an earlier time', async () => (await time.innerText()) !== newest);
+  await page.getByRole('button', { name: '1 h' }).click();
+  await time.filter({ hasText: 'Mean of 6' }).waitFor();
+  await first.filter({ hasText: /php-fpm|convert/ }).waitFor();
+  assert.is(await page.locator('.other-metrics [data-metric^="process."]').count(), 0);
+});
+
 test('an unknown address shows an error with a link to the first page', async ({ page, cluster }) => {
   await page.goto(`${cluster.url}/tpo`);
   await page.getByText('There is no page at /tpo').waitFor();

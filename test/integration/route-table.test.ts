@@ -88,6 +88,10 @@ async function readHosts({ call }: Client): Promise<void> {
   await until('there are rows', async () => (await call('GET /api/v1/topk', { query })).rows.length > 0, 30_000);
   await call('GET /api/v1/topk', { query: { ...query, k: '1', order: 'asc', other: 'true' } });
   await call('GET /api/v1/aggregate', { query: { ...query, by: 'host,nonsense', step: '10s' } });
+  await call('GET /api/v1/programs', {
+    query: { by: 'memory', total: 'true', hosts: 'web-*', labels: '', start: '-5m', end: '', k: '3' },
+  });
+  await call('GET /api/v1/programs', { query: { hosts: 'nobody' } });
   await call('GET /api/v1/hosts');
   await call('GET /api/v1/explain', { query: { hosts: HOST, start: '-5s', end: '', k: '3', onset: 'find' } });
   await call('GET /api/v1/explain', { query: { hosts: 'nobody' } });

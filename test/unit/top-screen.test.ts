@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { bar, shorten, sparkline, valueText } from '../../src/cli/common/figures-text.ts';
 import { paintFor, widthOf } from '../../src/cli/common/paint.ts';
 import { querySeries, withEmptySteps } from '../../src/cli/query.ts';
+import { programLines } from '../../src/cli/top-programs.ts';
 import { stableOrder, topLines } from '../../src/cli/top-screen.ts';
 
 const test = suite('figures on a terminal');
@@ -20,6 +21,15 @@ test('hosts keep their places until one is clearly ahead of another', () => {
   assert.equal(stableOrder(first, rows({ a: 50, b: 60, c: 30 })), ['b', 'a', 'c']);
   assert.equal(stableOrder(first, rows({ a: 50, b: 40, d: 45 })), ['a', 'd', 'b'], 'c has gone, d is new');
   assert.equal(stableOrder(first, rows({ c: 90, a: 10, b: 9.9 })), ['c', 'a', 'b']);
+});
+
+test('programs are shown with their place and host, and their names cannot control the terminal', () => {
+  const dump = { name: 'pg_dump', unit: 'backup.service', container: '', hostId: 'db-3', hosts: 1, value: 6.1 };
+  const programs = [dump, { ...dump, name: 'a\u001bb', unit: '', hosts: 12, value: 0.5 }];
+  const lines = programLines('cpu', '5m', { programs, hostsConsidered: 20, complete: true }, 60, plain);
+  assert.match(lines[2] ?? '', /^pg_dump +backup\S+ +db-3 +6\.10 cores +█+$/);
+  assert.match(lines[3] ?? '', /^a\\u001bb +12 hosts +0\.50 cores/);
+  assert.ok(lines.every(({ length }) => length <= 60));
 });
 
 test('values have readable units', () => {

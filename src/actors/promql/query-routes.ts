@@ -4,12 +4,14 @@ import type { Route } from '../api/http-route.ts';
 import { explainRoutes } from '../explain/explain-routes.ts';
 import { aggregateRoutes } from '../queries/aggregate-routes.ts';
 import { hostMetricsRoutes } from '../queries/host-metrics.ts';
+import { programRoutes } from '../queries/program-routes.ts';
 import { prometheusRoutes } from './prometheus-routes.ts';
 import type { QueryPool } from '../api/query-client.ts';
 
 export const queryRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   ...hostMetricsRoutes(pool, clock),
   ...aggregateRoutes(pool, clock),
+  ...programRoutes(pool, clock),
   ...explainRoutes(pool, clock),
   ...prometheusRoutes(pool, clock),
 ];

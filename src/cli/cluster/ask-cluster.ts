@@ -30,7 +30,8 @@ export type Unencoded<T> = T extends object
     }
   : T;
 
-type QueryKey = `GET /api/v1/${'hosts' | 'hosts/{id}' | 'hosts/{id}/metrics' | 'aggregate' | 'topk' | 'explain'}`;
+type QueryKey =
+  `GET /api/v1/${'hosts' | 'hosts/{id}' | 'hosts/{id}/metrics' | 'aggregate' | 'topk' | 'programs' | 'explain'}`;
 
 /** @throws VedetteError */
 export type Ask = <Key extends QueryKey>(key: Key, ...call: CallArguments<Key>) => Promise<Unencoded<Answer<Key>>>;

@@ -21,3 +21,5 @@ export function programLabels(name: string, place: Place): Labels {
 
 /** The name of the container or unit in these labels; '' if there is none. */
 export const placeName = (labels: Labels): string => labels[CONTAINER_NAME] ?? labels[UNIT_NAME] ?? '';
+
+export const isOther = (labels: Labels): boolean => labels[PROGRAM_NAME] === OTHER && placeName(labels) === '';

@@ -135,7 +135,7 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
 const isPoint = (value: number | null | undefined) => value !== null && value !== undefined;
 
 /** The index of the element of `times` that is nearest to `time`. */
-function nearest(times: readonly number[], time: number): number {
+export function nearest(times: readonly number[], time: number): number {
   const after = times.findIndex((candidate) => candidate >= time);
   const next = after < 0 ? times.length - 1 : after;
   return next > 0 && time - (times[next - 1] ?? 0) < (times[next] ?? 0) - time ? next - 1 : next;

@@ -87,7 +87,11 @@ export function createHostRows(keepSeconds: number): HostRows {
     const drop = indexOf(times, (times.at(-1) ?? 0) - keepSeconds);
     if (drop < DROP_AT_LEAST) return;
     times.splice(0, drop);
-    for (const { values } of columns.values()) values.splice(0, drop);
+    for (const [key, { values }] of columns) {
+      values.splice(0, drop);
+      // Programs and containers come and go.
+      if (values.every(Number.isNaN)) columns.delete(key);
+    }
   }
 
   return {

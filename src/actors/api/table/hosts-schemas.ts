@@ -99,6 +99,23 @@ const TopK = z.object({
   estimateReason,
 });
 
+const Programs = z.object({
+  programs: z.array(
+    z.object({
+      name: text,
+      unit: text.describe('Its unit of systemd; empty if it has none, or several.'),
+      container: text.describe('Its container; empty if it has none, or several.'),
+      hostId: text.describe('For a total, the host with its largest part.'),
+      hosts: count,
+      value,
+    }),
+  ),
+  hostsConsidered: count,
+  ...completeness,
+  warnings,
+  estimateReason,
+});
+
 const Explanation = z.object({
   changes: z
     .array(
@@ -129,6 +146,7 @@ export const hostSchemas = {
   BatchResults,
   Aggregate,
   TopK,
+  Programs,
   Change,
   Explanation,
 };

@@ -64,6 +64,20 @@ export const hosts = {
     },
     answer: 'TopK',
   },
+  'GET /api/v1/programs': {
+    summary: 'Ranks the programs of the hosts by their mean CPU or memory, by default for the last hour.',
+    at: 'both',
+    access: 'viewer',
+    query: {
+      by: { about: '`cpu` gives cores, and `memory` bytes.', choices: ['cpu', 'memory'] },
+      total: { about: 'Adds up the programs with the same name, over all hosts.', type: 'boolean' },
+      hosts: selection.hosts,
+      labels: { about: 'Labels of the host: `region=eu,rack=r*`.' },
+      ...range,
+      k: { about: 'The number of programs; 10 by default, and at most 1,000.', type: 'integer' },
+    },
+    answer: 'Programs',
+  },
   'GET /api/v1/explain': {
     summary:
       'Ranks the series that changed in a range against the time before it, by default for the last five minutes.',

@@ -168,6 +168,20 @@ export const detailCharts: readonly DetailChart[] = [
   },
   { ...levels('Clock is synchronized', 'system.clock.synchronized', called('by NTP or PTP'), yesOrNo), fn: 'min' },
   problems('Series that the agent leaves out', 'vedette.agent.series.omitted', called('see its log'), countScale),
+  {
+    title: 'Disk I/O of units',
+    metrics: ['systemd.unit.disk.io'],
+    fn: 'rate',
+    scale: byteRateScale,
+    nameOf: by('systemd.unit', 'disk.io.direction'),
+  },
+  {
+    title: 'Disk I/O of containers',
+    metrics: ['container.disk.io'],
+    fn: 'rate',
+    scale: byteRateScale,
+    nameOf: by('container.name', 'disk.io.direction'),
+  },
 ];
 
 export const metricIn = (selector: string): string => selector.split('{')[0] ?? '';

@@ -35,13 +35,23 @@ export interface HostSource {
   readonly problem: Accessor<string | null>;
   /** The reason why earlier rows are missing, while they are requested again. */
   readonly delay: Accessor<string | null>;
+  /** True if the range begins before the live rows. */
+  isPast(range: Range): boolean;
   /** The rows of a range that are known so far, as they change. */
   within(range: Accessor<Range>): Accessor<Seen>;
 }
 
-/** @param metrics the selectors of the series to load; if empty, all are loaded. */
-export function createHostSource(hostId: string, metrics: readonly string[]): HostSource {
-  const selected = { metrics: metrics.join() };
+/**
+ * @param metrics the selectors of the series to load; if empty, all are loaded.
+ * @param liveOnly those of further series, whose past is loaded in another way.
+ */
+export function createHostSource(
+  hostId: string,
+  metrics: readonly string[],
+  liveOnly: readonly string[] = [],
+): HostSource {
+  const live = [...metrics, ...liveOnly];
+  const selected = { metrics: live.join() };
   const rows = createHostRows(LIVE_SECONDS + 60);
   const [version, setVersion] = createSignal(0);
   const [host, setHost] = createSignal<Host | null>(null);
@@ -93,7 +103,7 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
 
   const options: SubscribeOptions = {
     hosts: [hostId],
-    metrics,
+    metrics: live,
     delivery: 'every',
     backfillMs: STREAMED_SECONDS * 1000,
     events: true,
@@ -121,6 +131,11 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
     unsubscribe();
   });
 
+  function isPast([from]: Range): boolean {
+    version();
+    return from < (rows.times.at(-1) ?? Number.NEGATIVE_INFINITY) - LIVE_SECONDS - 1;
+  }
+
   function within(range: Accessor<Range>): Accessor<Seen> {
     const [past, setPast] = createSignal<{ readonly rows: HostRows; readonly asked: PastRange } | null>(null);
     const [extremes, setExtremes] = createSignal<Extremes>([]);
@@ -130,10 +145,8 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
      */
     const neededRange = createMemo(
       (): PastRange | null => {
-        version();
+        if (!isPast(range())) return null;
         const [from, to] = range();
-        const newest = rows.times.at(-1);
-        if (newest === undefined || from >= newest - LIVE_SECONDS - 1) return null;
         return pastRange([from, to], from * 1000 < serverNow() - (retention()?.samplesMs ?? Number.POSITIVE_INFINITY));
       },
       null,
@@ -198,5 +211,5 @@ export function createHostSource(hostId: string, metrics: readonly string[]): Ho
     });
   }
 
-  return { rows, version, host, isUnknown, problem, delay: () => pastDelay() ?? fillDelay(), within };
+  return { rows, version, host, isUnknown, problem, delay: () => pastDelay() ?? fillDelay(), isPast, within };
 }

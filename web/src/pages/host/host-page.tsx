@@ -26,6 +26,7 @@ import type { Gap } from '../../store/gaps.ts';
 import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, withValues } from '../../store/points.ts';
+import { PROGRAM_METRICS } from '../../store/programs.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { HostSilence } from '../alerts/host-silence.tsx';
 import type { Page } from '../page.ts';
@@ -38,6 +39,7 @@ import { OtherMetrics } from './other-metrics.tsx';
 import { brokerCharts } from './broker-charts.ts';
 import { bandsOf, CHARTED, hostCharts } from './host-charts.ts';
 import { Presence } from './presence.tsx';
+import { Programs } from './programs/programs.tsx';
 import { createHostSource } from './host-data.ts';
 import { marksOf } from './alert-marks.ts';
 import { useLeaderless } from './leaderless.ts';
@@ -61,7 +63,10 @@ const BANDS_SECONDS = 2 * 3600;
 function HostView(props: { id: string }) {
   /** The broker's id if this host is a broker that reports itself; otherwise ''. */
   const broker = brokerOf(props.id);
-  const source = createHostSource(props.id, broker === '' ? CHARTED : []);
+  const source =
+    broker === ''
+      ? createHostSource(props.id, CHARTED, Object.values(PROGRAM_METRICS))
+      : createHostSource(props.id, []);
   const newestRow = () => {
     source.version();
     return source.rows.times.at(-1);
@@ -278,6 +283,9 @@ function HostView(props: { id: string }) {
             <FileSystems hostId={props.id} view={view} onAlert={() => setWatching({ metric: 'disk' })} />
           </Show>
         </div>
+      </Show>
+      <Show when={broker === ''}>
+        <Programs hostId={props.id} source={source} view={view} />
       </Show>
       <Show when={metrics()}>
         {(found) => <Details hostId={props.id} own={found().own} view={view} onAlert={setWatching} />}

@@ -2,6 +2,7 @@
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { isForeign } from '../../store/agent-series.ts';
+import { OTHER, PROGRAM_METRICS, PROGRAM_NAME } from '../../store/programs.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { detailCharts, metricIn } from './detail-charts.ts';
 import { CHARTED } from './host-charts.ts';
@@ -12,7 +13,7 @@ const FIRST_RELOAD_MS = 2_000;
 const RELOAD_MS = 60_000;
 /** Metrics are listed if they have a sample in the visible range, which is first widened to a multiple of this many seconds. */
 const ROUND_TO_SECONDS = 10 * 60;
-const LIKE_AGENTS = 'system.*,systemd.*,hw.*,vedette.agent.*';
+const LIKE_AGENTS = `system.*,systemd.*,hw.*,vedette.agent.*,container.disk.io,process.*.usage{${PROGRAM_NAME}=${OTHER}}`;
 
 /** The metrics that are in a chart with a title, in a table or in the header, or that only repeat those in another form. */
 const SHOWN = new Set([
@@ -37,9 +38,13 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
   const start = Math.floor((end ?? serverNow() / 1000) - within);
   const series = hasAny ? await askLast(hostId, LIKE_AGENTS, { start, end: to }) : [];
   const foreign = new Set(series.filter(isForeign).map(({ metric }) => metric));
+  // The Collector has metrics with these names, too, but no `other`.
+  const programs: readonly string[] = series.some(({ labels }) => labels[PROGRAM_NAME] === OTHER)
+    ? Object.values(PROGRAM_METRICS)
+    : [];
   return {
     own: new Map(series.flatMap((one) => (isForeign(one) ? [] : [[one.metric, one.value]]))),
-    others: new Set(names.filter((name) => !SHOWN.has(name) || foreign.has(name))),
+    others: new Set(names.filter((name) => (!SHOWN.has(name) && !programs.includes(name)) || foreign.has(name))),
   };
 }
 

@@ -21,6 +21,7 @@ export function useStepped<Answer>(
   view: TimeView,
   isWanted: Accessor<boolean>,
   ask: (range: PastRange) => Promise<Answer>,
+  leastStep = STEP,
 ): Stepped<Answer> {
   const [answer, setAnswer] = createSignal<Answer | null>(null);
   const [problem, setProblem] = createSignal('');
@@ -29,7 +30,7 @@ export function useStepped<Answer>(
       if (!isWanted()) return null;
       const [from, to] = view.range();
       const isOld = from * 1000 < serverNow() - (retention()?.samplesMs ?? Number.POSITIVE_INFINITY);
-      return pastRange([from - BEFORE, to], isOld, STEP);
+      return pastRange([from - BEFORE, to], isOld, leastStep);
     },
     null,
     { equals: (a, b) => JSON.stringify(a) === JSON.stringify(b) },

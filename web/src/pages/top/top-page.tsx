@@ -1,4 +1,4 @@
-// The page "Top": the hosts with the highest or lowest values of a metric, live.
+// The page "Top": the hosts with the highest or lowest values of a metric, live, or the busiest programs.
 import { createEffect, createMemo, createSignal, For, on, Show } from 'solid-js';
 import './top.css';
 import { Sparkline } from '../../charts/sparkline.tsx';
@@ -15,6 +15,9 @@ import { useSeries } from '../../store/series-names.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { Page } from '../page.ts';
 import { hostName } from '../../store/host.ts';
+import { chosenCount, chosenWindow, CountChooser, ranksPrograms, SubjectChooser } from './top-controls.tsx';
+import { WindowChooser, WINDOWS } from './top-controls.tsx';
+import { TopPrograms } from './top-programs.tsx';
 import { createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
 
 const FUNCTIONS = [
@@ -29,27 +32,13 @@ const FUNCTIONS = [
   ['rate', 'Rate per second'],
   ['increase', 'Increase'],
 ] as const;
-const WINDOWS = [
-  [60, '1 min'],
-  [300, '5 min'],
-  [900, '15 min'],
-  [3600, '1 h'],
-  [86_400, '24 h'],
-  [7 * 86_400, '7 d'],
-  [30 * 86_400, '30 d'],
-] as const;
 const ORDERS = [
   ['desc', 'Highest'],
   ['asc', 'Lowest'],
 ] as const;
-const COUNTS = [5, 12, 25, 50, 100];
-const [USUAL_WINDOW, USUAL_COUNT] = [300, 12];
 /** A result is no longer live when the next one is this late. */
 const OLD_MS = 6_000;
 const GLIDE = { duration: 550, easing: 'cubic-bezier(.3,.8,.3,1)' };
-
-const oneOf = <Value extends string | number>(values: readonly Value[], name: string, usual: Value): Value =>
-  values.find((value) => String(value) === query(name)) ?? usual;
 
 function Top() {
   let list!: HTMLOListElement;
@@ -63,12 +52,8 @@ function Top() {
     return {
       metric: metric(),
       fn: query('fn') ?? usual,
-      window: oneOf(
-        WINDOWS.map(([seconds]) => seconds),
-        'window',
-        USUAL_WINDOW,
-      ),
-      k: oneOf(COUNTS, 'k', USUAL_COUNT),
+      window: chosenWindow(),
+      k: chosenCount(),
       order: query('order') === 'asc' ? 'asc' : 'desc',
     };
   });
@@ -106,6 +91,7 @@ function Top() {
     <>
       <div class="head">
         <h1>Top</h1>
+        <SubjectChooser />
         <Show when={answer()}>
           {(result) => (
             <span class="muted">
@@ -132,27 +118,14 @@ function Top() {
               )}
             </For>
           </select>
-          <Segmented
-            label="Window"
-            choices={WINDOWS}
-            chosen={terms().window}
-            onChoose={(seconds) => setQuery({ window: seconds === USUAL_WINDOW ? null : String(seconds) })}
-          />
+          <WindowChooser />
           <Segmented
             label="Order"
             choices={ORDERS}
             chosen={terms().order}
             onChoose={(order) => setQuery({ order: order === 'desc' ? null : order })}
           />
-          <select aria-label="Hosts shown" onChange={(event) => setQuery({ k: event.currentTarget.value })}>
-            <For each={COUNTS}>
-              {(k) => (
-                <option value={k} selected={terms().k === k}>
-                  {k} hosts
-                </option>
-              )}
-            </For>
-          </select>
+          <CountChooser label="Hosts" />
         </div>
       </div>
       <Show when={problem()}>
@@ -244,7 +217,11 @@ function Top() {
 export const topPage: Page = {
   path: /^\/top$/,
   section: 'Top',
-  title: () => `Top ${metricOf(query('metric') ?? 'cpu').label}`,
+  title: () => `Top ${ranksPrograms() ? 'programs' : metricOf(query('metric') ?? 'cpu').label}`,
   keys: [['/', 'choose a metric']],
-  view: Top,
+  view: () => (
+    <Show when={ranksPrograms()} fallback={<Top />}>
+      <TopPrograms />
+    </Show>
+  ),
 };

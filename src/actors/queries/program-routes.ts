@@ -1,0 +1,66 @@
+// GET /api/v1/programs: the busiest programs of the fleet, from aggregates of their series.
+import { limits } from '../../core/limits.ts';
+import { labelsFrom } from '../../core/names.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../core/programs/program.ts';
+import { highest, meansOf, type RankedProgram, totalsOf } from '../../core/programs/ranking.ts';
+import type { vedette } from '../../core/proto.ts';
+import { parseCount } from '../../core/units.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Route } from '../api/http-route.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
+import { askAggregate, completeJson, estimateJson, rangeOf } from './aggregate-routes.ts';
+import { nameWarnings } from './name-warnings.ts';
+
+/** An aggregate has a limit on hosts × series, and hosts have different programs. */
+const HOSTS_AT_ONCE = 200;
+
+export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
+  route('GET /api/v1/programs', async ({ query, signal }) => {
+    checkParameters(query, 'GET /api/v1/programs');
+    const metric = choiceOf(query, 'by', ['cpu', 'memory']) === 'cpu' ? PROGRAM_CPU : PROGRAM_MEMORY;
+    const isTotal = ['true', '1'].includes(choiceOf(query, 'total', ['false', 'true', '0', '1']));
+    const k = parseCount(query.get('k') || '10', 'k', 1, limits.compute.topMax);
+    const now = clock.now();
+    const range = rangeOf(query, now);
+    const state = { complete: true, incompleteReason: '', estimateReason: '' };
+    async function ask(request: vedette.v1.IAggregateRequest) {
+      const answer = await askAggregate(pool, now, { ...range, ...request }, signal);
+      state.complete &&= answer.complete;
+      state.incompleteReason ||= answer.incompleteReason;
+      state.estimateReason ||= answer.estimateReason;
+      return answer.series;
+    }
+    const hosts = listOf(query, 'hosts');
+    const reporting = await ask({
+      metric: `${metric}{${PROGRAM_NAME}=${OTHER}}`,
+      hostIds: hosts,
+      labelFilters: labelsFrom(listOf(query, 'labels'), 'labels'),
+      function: 'count',
+      groupBy: ['host'],
+    });
+    const hostIds = reporting.map(({ group }) => group?.['host'] ?? '');
+    let programs: RankedProgram[] = [];
+    for (let at = 0; at < hostIds.length; at += HOSTS_AT_ONCE) {
+      const some = hostIds.slice(at, at + HOSTS_AT_ONCE);
+      const series = await ask({ metric, hostIds: some, function: 'sum', groupBy: ['host', 'series'] });
+      const sums = series.map(({ group, values, counts }) => ({
+        hostId: group?.['host'] ?? '',
+        labels: group ?? {},
+        sum: values?.[0] ?? 0,
+        samples: counts?.[0] ?? 0,
+      }));
+      programs = programs.concat(meansOf(sums));
+      if (!isTotal) programs = highest(programs, k);
+    }
+    const warnings = hostIds.length > 0 ? [] : await nameWarnings(pool, clock, { metrics: [], hosts, by: [] }, signal);
+    return {
+      programs: highest(isTotal ? totalsOf(programs) : programs, k),
+      hostsConsidered: hostIds.length,
+      ...completeJson(state),
+      ...estimateJson(state),
+      ...(warnings.length === 0 ? {} : { warnings }),
+    };
+  }),
+];

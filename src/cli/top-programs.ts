@@ -1,0 +1,40 @@
+// The screen of `vedette top --programs`.
+import type { Json } from '../actors/api/table/json.ts';
+import { countText } from '../core/units.ts';
+import type { Unencoded } from './cluster/ask-cluster.ts';
+import { bar, shorten, valueText } from './common/figures-text.ts';
+import type { Paint } from './common/paint.ts';
+import { printable } from './common/printable.ts';
+
+export type ProgramsAnswer = Unencoded<Json<'Programs'>>;
+
+const VALUE_WIDTH = 11;
+
+export function programLines(by: string, since: string, answer: ProgramsAnswer, width: number, paint: Paint): string[] {
+  const { programs, hostsConsidered, complete, incompleteReason = '', estimateReason } = answer;
+  const texts = programs.map(({ name, unit, container, hostId, hosts }) =>
+    [name, container || unit, hosts > 1 ? countText(hosts, 'host') : hostId].map((text) => printable(text)),
+  );
+  const widthMax = Math.max(6, Math.floor((width - VALUE_WIDTH - 8) / 3));
+  const widths = [0, 1, 2].map((at) => Math.min(widthMax, Math.max(0, ...texts.map((row) => row[at]?.length ?? 0))));
+  const barWidth = Math.max(
+    0,
+    widths.reduce((rest, one) => rest - one, width - VALUE_WIDTH - 8),
+  );
+  const lines = programs.map(({ value }, row) => {
+    const [name = '', place = '', host = ''] = widths.map((one, at) =>
+      shorten(texts[row]?.[at] ?? '', one).padEnd(one),
+    );
+    const figure = by === 'cpu' ? `${value.toFixed(2)} cores` : valueText(value, 'By', '');
+    const length = bar(value / (programs[0]?.value ?? value), barWidth);
+    return [name, paint('dim', place), host, figure.padStart(VALUE_WIDTH), paint('green', length)].join('  ');
+  });
+  const title = `${by === 'cpu' ? 'CPU' : 'memory'} of programs, avg of the last ${since}`;
+  return [
+    `${paint('bold', title)}  ${paint('dim', countText(hostsConsidered, 'host'))}`,
+    '',
+    ...(lines.length === 0 ? ['no agent has reported programs'] : lines),
+    ...(complete ? [] : [paint('yellow', `Incomplete: ${incompleteReason}`)]),
+    ...(estimateReason === undefined ? [] : [paint('yellow', `Estimate: ${estimateReason}`)]),
+  ];
+}

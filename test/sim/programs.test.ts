@@ -1,0 +1,73 @@
+// Hosts whose list of programs changes with every row, as a cluster sees them.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import type { Collector } from '../../src/actors/agent/collector.ts';
+import { addPrograms } from '../../src/actors/agent/host-readings.ts';
+import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { programRoutes } from '../../src/actors/queries/program-routes.ts';
+import { OTHER, PROGRAM_CPU, programLabels, UNIT_NAME } from '../../src/core/programs/program.ts';
+import { answerOf, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
+
+const test = suite('programs in a cluster');
+
+/** `java` always uses one core. Each row has a job of its own, with four. */
+function busyHost(): Collector {
+  const builder = createSampleBuilder(Number.POSITIVE_INFINITY, () => {});
+  let jobs = 0;
+  return {
+    collect(timestamp) {
+      const programs = [
+        { labels: programLabels('java', { [UNIT_NAME]: 'shop.service' }), cores: 1, bytes: 1e9 },
+        { labels: programLabels(`job-${jobs++}`, {}), cores: 4, bytes: 1e6 },
+        { labels: programLabels(OTHER, {}), cores: 9, bytes: 9e9 },
+      ];
+      addPrograms(builder, { programs, io: [] });
+      return builder.finish(timestamp);
+    },
+  };
+}
+
+async function rank(cluster: World, query: Record<string, string>) {
+  const client = cluster.client(cluster.addresses[0] ?? '');
+  const [route] = programRoutes({ call: (ask) => ask(client, 5_000) }, cluster.clock);
+  const answer = Promise.resolve(route?.handle({ params: {}, query: new URLSearchParams(query) } as never));
+  return ((await answerOf(cluster, 'the ranking', answer)) as Json<'Programs'>).programs;
+}
+
+test('hundreds of lists during an outage cost no row; a program that has left ends, and ranks by the whole range', async () => {
+  const cluster = await started(1, 1, 1);
+  const agents = [1_000, 3_000].map(
+    (everyMs, at) => startAgent(cluster, `h${at}`, 1, everyMs, { collector: busyHost() }).agent,
+  );
+  await cluster.advance(3_000);
+  for (const id of cluster.ids) cluster.crash(id);
+  await cluster.advance(400_000);
+  for (const id of cluster.ids) cluster.start(id);
+  const [rows = 0] = await stopSettled(cluster, agents);
+  assert.ok(rows > 400);
+  assert.is((await readRows(cluster, 'h0', 0, PROGRAM_CPU)).length, rows);
+
+  const parameters = new URLSearchParams({ query: 'process_cpu_usage{instance="h0"}' }).toString();
+  const { body } = await answerOf(
+    cluster,
+    'PromQL',
+    cluster.client(cluster.addresses[0] ?? '').prometheus({ path: 'query', parameters }),
+  );
+  const { data } = JSON.parse(new TextDecoder().decode(body)) as {
+    data: { result: { metric: Record<string, string> }[] };
+  };
+  assert.equal(data.result.map(({ metric }) => metric['process_executable_name']).sort(), [
+    'java',
+    `job-${rows}`,
+    'other',
+  ]);
+
+  const java = { name: 'java', unit: 'shop.service', container: '', hostId: 'h0', hosts: 1, value: 1 };
+  assert.equal(await rank(cluster, { k: '2' }), [java, { ...java, hostId: 'h1' }]);
+  assert.equal(await rank(cluster, { k: '1', total: 'true', by: 'memory' }), [{ ...java, hosts: 2, value: 2e9 }]);
+  assert.is((await rank(cluster, { hosts: 'h0' }))[1]?.value, 4 / rows);
+});
+
+test.run();

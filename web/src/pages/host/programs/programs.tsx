@@ -1,0 +1,146 @@
+// The programs of a host: their CPU and memory as stacks, and a table of the moment under the cursor.
+import { createMemo, createSignal, For, Index, Show } from 'solid-js';
+import './programs.css';
+import { LineChart, nearest } from '../../../charts/line-chart.tsx';
+import type { TimeView } from '../../../charts/time-view.ts';
+import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
+import { bytes, dayAndTime, duration, timeOfDay } from '../../../parts/format.ts';
+import { usualStep } from '../../../store/gaps.ts';
+import { cores, type Resource, RESOURCES } from '../../../store/programs.ts';
+import type { HostSource } from '../host-data.ts';
+import { useStepped } from '../stepped.ts';
+import { askPrograms, NO_PROGRAMS, OTHER_KEY, type ProgramLine, programsIn } from './program-data.ts';
+import { type ProgramTable, stackOf } from './program-data.ts';
+
+const coreScale: ValueScale = { format: cores, roundUp: decimal, least: 0.1 };
+
+export function Programs(props: { hostId: string; source: HostSource; view: TimeView }) {
+  const { source, view } = props;
+  const isPast = createMemo(() => source.isPast(view.range()));
+  const past = useStepped(view, isPast, (range) => askPrograms(props.hostId, range), 1);
+  const table = createMemo((): ProgramTable => {
+    source.version();
+    return isPast() ? (past.answer() ?? NO_PROGRAMS) : programsIn(source.rows.between(...view.range()));
+  });
+  const loaded = () => (isPast() ? past.answer()?.asked : undefined);
+  const cpu = createMemo((before: ProgramLine[]) => stackOf(table(), 'cpu', before), []);
+  const memory = createMemo((before: ProgramLine[]) => stackOf(table(), 'memory', [...cpu(), ...before]), []);
+  const problem = () => (isPast() ? past.problem() : '');
+  return (
+    <Show when={table().programs.length > 0 || problem()}>
+      <section class="details programs">
+        <header>
+          <h2>Programs</h2>
+          <span class="muted small">{problem()}</span>
+        </header>
+        <div class="metric-charts">
+          <div class="stacks">
+            <LineChart
+              title="Cores in use"
+              form="stacked"
+              scale={coreScale}
+              times={table().times}
+              loaded={loaded()}
+              lines={cpu()}
+              view={view}
+            />
+            <LineChart
+              title="Resident memory"
+              form="stacked"
+              scale={byteScale}
+              times={table().times}
+              loaded={loaded()}
+              lines={memory()}
+              view={view}
+            />
+          </div>
+          <Moment table={table()} step={loaded()?.step} view={view} />
+        </div>
+      </section>
+    </Show>
+  );
+}
+
+/** Like `top`, at the cursor, or else at the last row in the range. That is what a host did before it died. */
+function Moment(props: { table: ProgramTable; step: number | undefined; view: TimeView }) {
+  const [order, setOrder] = createSignal<Resource>('cpu');
+  const rest = () => props.table.programs.find(({ key }) => key === OTHER_KEY);
+  /** A host also has rows without programs, such as those of scrapes. */
+  const rows = createMemo(() =>
+    props.table.times.flatMap((_, row) => (Number.isFinite(rest()?.memory[row]) ? row : [])),
+  );
+  const times = createMemo(() => rows().map((row) => props.table.times[row] ?? 0));
+  const row = createMemo(() => {
+    const cursor = props.view.cursor();
+    const at = nearest(times(), cursor ?? props.view.range()[1]);
+    const isNear = cursor === null || Math.abs((times()[at] ?? 0) - cursor) <= 2.5 * usualStep(times(), props.step);
+    return isNear ? (rows()[at] ?? -1) : -1;
+  });
+  const shown = createMemo(() => {
+    const [first, second] = order() === 'cpu' ? (['cpu', 'memory'] as const) : (['memory', 'cpu'] as const);
+    return props.table.programs
+      .map((program) => ({ ...program, cpu: program.cpu[row()] || 0, memory: program.memory[row()] || 0 }))
+      .filter(({ cpu, memory }) => cpu + memory > 0)
+      .sort(
+        (a, b) =>
+          Number(a.key === OTHER_KEY) - Number(b.key === OTHER_KEY) || b[first] - a[first] || b[second] - a[second],
+      );
+  });
+  const total = createMemo(() => shown().reduce((sum, program) => sum + program[order()], 0));
+  const when = () => {
+    const ms = 1000 * (props.table.times[row()] ?? props.view.cursor() ?? 0);
+    const step = props.step ?? 1;
+    return step > 1
+      ? `Mean of ${duration(step * 1000)} from ${step < 60 ? timeOfDay(ms) : dayAndTime(ms)}`
+      : `At ${timeOfDay(ms)}`;
+  };
+  return (
+    <section class="card panel moment">
+      <header>
+        <h2>{when()}</h2>
+        <span class="muted small">
+          {row() < 0 ? 'The host reported nothing.' : 'Point at a chart to see another time.'}
+        </span>
+      </header>
+      <div class="rows">
+        <table>
+          <thead>
+            <tr>
+              <th>Program</th>
+              <th>Unit or container</th>
+              <td class="bar-cell" />
+              <For each={RESOURCES}>
+                {([resource, label]) => (
+                  <th class="number" aria-sort={order() === resource ? 'descending' : 'none'}>
+                    <button type="button" title={`Sort by ${label}`} onClick={() => setOrder(resource)}>
+                      {resource === 'cpu' ? 'Cores' : label}
+                    </button>
+                  </th>
+                )}
+              </For>
+            </tr>
+          </thead>
+          <tbody>
+            <Index each={shown()}>
+              {(program) => (
+                <tr classList={{ muted: program().key === OTHER_KEY }}>
+                  <td class="name" title={program().name}>
+                    {program().name}
+                  </td>
+                  <td class="name muted" title={program().place}>
+                    {program().place}
+                  </td>
+                  <td class="bar-cell">
+                    <i style={{ transform: `scaleX(${program()[order()] / total() || 0})` }} />
+                  </td>
+                  <td class="number">{cores(program().cpu)}</td>
+                  <td class="number">{bytes(program().memory)}</td>
+                </tr>
+              )}
+            </Index>
+          </tbody>
+        </table>
+      </div>
+    </section>
+  );
+}

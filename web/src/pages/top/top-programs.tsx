@@ -1,0 +1,120 @@
+// The programs that use the most CPU or memory in the fleet.
+import { createEffect, createMemo, createSignal, Index, onCleanup, Show } from 'solid-js';
+import { hostPath, query, setQuery } from '../../frame/address.ts';
+import { type Json, messageOf, request } from '../../parts/api.ts';
+import { count } from '../../parts/format.ts';
+import { Segmented } from '../../parts/segmented.tsx';
+import { hostName } from '../../store/host.ts';
+import { amountOf, type Resource, RESOURCES } from '../../store/programs.ts';
+import { chosenCount, chosenWindow, CountChooser, SubjectChooser, WindowChooser } from './top-controls.tsx';
+import { refreshMs } from './top-data.ts';
+
+const GROUPINGS = [
+  ['false', 'On each host'],
+  ['true', 'Total'],
+] as const;
+const REFRESH_MIN_MS = 3_000;
+
+export function TopPrograms() {
+  const by = createMemo((): Resource => (query('programs') === 'memory' ? 'memory' : 'cpu'));
+  const total = createMemo(() => (query('total') === 'true' ? 'true' : 'false'));
+  const [window, k] = [createMemo(chosenWindow), createMemo(chosenCount)];
+  /** The old answer stays, with its own unit, until the new one arrives. */
+  const [answer, setAnswer] = createSignal<(Json<'Programs'> & { readonly by: Resource }) | null>(null);
+  const [problem, setProblem] = createSignal('');
+  createEffect(() => {
+    const asked = { by: by(), total: total(), start: `-${window()}s`, k: String(k()) };
+    const pauseMs = Math.max(REFRESH_MIN_MS, refreshMs(window()));
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isOutdated = false;
+    async function load(): Promise<void> {
+      const found = await request('GET /api/v1/programs', { query: asked }).catch(messageOf);
+      if (isOutdated) return;
+      setProblem(typeof found === 'string' ? found : '');
+      setAnswer(typeof found === 'string' ? null : { ...found, by: asked.by });
+      timer = setTimeout(() => void load(), pauseMs);
+    }
+    void load();
+    onCleanup(() => {
+      isOutdated = true;
+      clearTimeout(timer);
+    });
+  });
+  const notice = () =>
+    problem() ||
+    (answer()?.complete === false && `Some hosts are missing: ${answer()?.incompleteReason}`) ||
+    answer()?.estimateReason;
+  const programs = () => answer()?.programs ?? [];
+
+  return (
+    <>
+      <div class="head">
+        <h1>Top</h1>
+        <SubjectChooser />
+        <Show when={answer()}>
+          {(found) => <span class="muted">means on {count(found().hostsConsidered, 'host')}</span>}
+        </Show>
+        <div class="controls">
+          <Segmented
+            label="Resource"
+            choices={RESOURCES}
+            chosen={by()}
+            onChoose={(programs) => setQuery({ programs })}
+          />
+          <Segmented
+            label="Grouping"
+            choices={GROUPINGS}
+            chosen={total()}
+            onChoose={(chosen) => setQuery({ total: chosen === 'true' ? chosen : null })}
+          />
+          <WindowChooser />
+          <CountChooser label="Programs" />
+        </div>
+      </div>
+      <Show when={notice()}>
+        <p class="notice" role="status">
+          {notice()}
+        </p>
+      </Show>
+      <Show when={answer() === null && problem() === ''}>
+        <p class="muted">Waiting for the brokers …</p>
+      </Show>
+      <Show when={answer()?.programs.length === 0}>
+        <section class="card empty">
+          <h2>No host has reported programs in this time</h2>
+          <p class="muted">
+            Agents report them, unless they run with <code>--programs off</code>.
+          </p>
+        </section>
+      </Show>
+      <Show when={programs().length > 0}>
+        <section class="card race of-programs">
+          <ol>
+            <Index each={programs()}>
+              {(program, at) => (
+                <li>
+                  <a
+                    class="lane"
+                    href={`${hostPath(program().hostId)}${query('window') === null ? '' : `?window=${window()}`}`}
+                  >
+                    <span class="rank">{at + 1}</span>
+                    <b title={`${program().name} ${program().container || program().unit}`}>
+                      {program().name} <span class="muted small">{program().container || program().unit}</span>
+                    </b>
+                    <span class="where" title={`The most on ${hostName(program().hostId)}`}>
+                      {program().hosts > 1 ? count(program().hosts, 'host') : hostName(program().hostId)}
+                    </span>
+                    <span class="track">
+                      <i style={{ transform: `scaleX(${(program().value ?? 0) / (programs()[0]?.value ?? 1)})` }} />
+                    </span>
+                    <span class="figure">{amountOf(answer()?.by ?? 'cpu', program().value ?? 0)}</span>
+                  </a>
+                </li>
+              )}
+            </Index>
+          </ol>
+        </section>
+      </Show>
+    </>
+  );
+}
