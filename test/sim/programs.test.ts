@@ -12,7 +12,7 @@ import { answerOf, readRows, startAgent, started, stopSettled } from '../support
 
 const test = suite('programs in a cluster');
 
-/** `java` always uses one core. Each row has a job of its own, with four. */
+/** `java` always uses one core. Each row brings a new job, which uses four cores for two rows. */
 function busyHost(): Collector {
   const builder = createSampleBuilder(Number.POSITIVE_INFINITY, () => {});
   let jobs = 0;
@@ -20,7 +20,7 @@ function busyHost(): Collector {
     collect(timestamp) {
       const programs = [
         { labels: programLabels('java', { [UNIT_NAME]: 'shop.service' }), cores: 1, bytes: 1e9 },
-        { labels: programLabels(`job-${jobs++}`, {}), cores: 4, bytes: 1e6 },
+        ...[jobs, ++jobs].map((job) => ({ labels: programLabels(`job-${job}`, {}), cores: 4, bytes: 1e6 })),
         { labels: programLabels(OTHER, {}), cores: 9, bytes: 9e9 },
       ];
       addPrograms(builder, { programs, io: [] });
@@ -58,16 +58,18 @@ test('hundreds of lists during an outage cost no row; a program that has left en
   const { data } = JSON.parse(new TextDecoder().decode(body)) as {
     data: { result: { metric: Record<string, string> }[] };
   };
-  assert.equal(data.result.map(({ metric }) => metric['process_executable_name']).sort(), [
-    'java',
-    `job-${rows}`,
-    'other',
-  ]);
+  const names = data.result.map(({ metric }) => metric['process_executable_name']);
+  // A series of an agent ends 15 seconds after its last sample.
+  assert.equal(
+    ['java', `job-${rows - 10}`, `job-${rows - 20}`].map((name) => names.includes(name)),
+    [true, true, false],
+  );
+  assert.ok(names.length < 20, names.join());
 
   const java = { name: 'java', unit: 'shop.service', container: '', hostId: 'h0', hosts: 1, value: 1 };
   assert.equal(await rank(cluster, { k: '2' }), [java, { ...java, hostId: 'h1' }]);
   assert.equal(await rank(cluster, { k: '1', total: 'true', by: 'memory' }), [{ ...java, hosts: 2, value: 2e9 }]);
-  assert.is((await rank(cluster, { hosts: 'h0' }))[1]?.value, 4 / rows);
+  assert.is((await rank(cluster, { hosts: 'h0' }))[1]?.value, 8 / rows);
 });
 
 test.run();

@@ -35,11 +35,8 @@ export function meansOf(sums: readonly ProgramSum[]): RankedProgram[] {
 
 /** Adds up the programs with the same name. The host of a total is that of its largest part; it has a unit or container if all parts agree. */
 export function totalsOf(programs: readonly RankedProgram[]): RankedProgram[] {
-  const byName = new Map<string, [RankedProgram, ...RankedProgram[]]>();
-  for (const program of programs) {
-    const parts = cached(byName, program.name, () => [program]);
-    if (parts[0] !== program) parts.push(program);
-  }
+  const byName = new Map<string, RankedProgram[]>();
+  for (const program of programs) cached(byName, program.name, () => []).push(program);
   return Array.from(byName.values(), (parts) => {
     const largest = parts.reduce((most, part) => (part.value > most.value ? part : most));
     const common = (field: 'unit' | 'container') =>
