@@ -8,7 +8,7 @@ import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { programRoutes } from '../../src/actors/queries/program-routes.ts';
 import { OTHER, PROGRAM_CPU, programLabels, UNIT_NAME } from '../../src/core/programs/program.ts';
-import { answerOf, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
+import { allReady, answerOf, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
 
 const test = suite('programs in a cluster');
 
@@ -37,7 +37,7 @@ async function rank(cluster: World, query: Record<string, string>) {
 }
 
 test('hundreds of lists during an outage cost no row; a program that has left ends, and ranks by the whole range', async () => {
-  const cluster = await started(1, 1, 1);
+  const cluster = await started(1, 1, 1, { everyBytes: 20_000 });
   const agents = [1_000, 3_000].map(
     (everyMs, at) => startAgent(cluster, `h${at}`, 1, everyMs, { collector: busyHost() }).agent,
   );
@@ -47,6 +47,10 @@ test('hundreds of lists during an outage cost no row; a program that has left en
   for (const id of cluster.ids) cluster.start(id);
   const [rows = 0] = await stopSettled(cluster, agents);
   assert.ok(rows > 400);
+  // The broker starts again from a snapshot.
+  for (const id of cluster.ids) cluster.crash(id);
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('it is ready', allReady(cluster));
   assert.is((await readRows(cluster, 'h0', 0, PROGRAM_CPU)).length, rows);
 
   const parameters = new URLSearchParams({ query: 'process_cpu_usage{instance="h0"}' }).toString();
@@ -61,7 +65,7 @@ test('hundreds of lists during an outage cost no row; a program that has left en
   const names = data.result.map(({ metric }) => metric['process_executable_name']);
   // A series of an agent ends 15 seconds after its last sample.
   assert.equal(
-    ['java', `job-${rows - 10}`, `job-${rows - 20}`].map((name) => names.includes(name)),
+    ['java', `job-${rows - 5}`, `job-${rows - 20}`].map((name) => names.includes(name)),
     [true, true, false],
   );
   assert.ok(names.length < 20, names.join());

@@ -52,7 +52,7 @@ export function TopPrograms() {
         <h1>Top</h1>
         <SubjectChooser />
         <Show when={answer()}>
-          {(found) => <span class="muted">means on {count(found().hostsConsidered, 'host')}</span>}
+          {(found) => <span class="muted">mean use on {count(found().hostsConsidered, 'host')}</span>}
         </Show>
         <div class="controls">
           <Segmented

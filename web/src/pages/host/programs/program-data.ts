@@ -87,14 +87,14 @@ export interface ProgramLine extends Line {
   readonly key: string;
 }
 
-/** The peak counts, too, so that a short hog has its own line. */
+/** The peak and the last value count, too, so that a short hog has its own line, above all the one that a host has died of. */
 function weightOf(values: readonly number[]): number {
   let [total, peak] = [0, 0];
   for (const value of values) {
     total += value || 0;
     if (value > peak) peak = value;
   }
-  return total / values.length + peak / 2 || 0;
+  return total / values.length + (peak + (values.at(-1) || 0)) / 2 || 0;
 }
 
 /**

@@ -4,7 +4,7 @@ import './programs.css';
 import { LineChart, nearest } from '../../../charts/line-chart.tsx';
 import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
-import { bytes, dayAndTime, duration, timeOfDay } from '../../../parts/format.ts';
+import { bytes, day, duration, timeOfDay } from '../../../parts/format.ts';
 import { usualStep } from '../../../store/gaps.ts';
 import { cores, type Resource, RESOURCES } from '../../../store/programs.ts';
 import type { HostSource } from '../host-data.ts';
@@ -90,9 +90,8 @@ function Moment(props: { table: ProgramTable; step: number | undefined; view: Ti
   const when = () => {
     const ms = 1000 * (props.table.times[row()] ?? props.view.cursor() ?? 0);
     const step = props.step ?? 1;
-    return step > 1
-      ? `Mean of ${duration(step * 1000)} from ${step < 60 ? timeOfDay(ms) : dayAndTime(ms)}`
-      : `At ${timeOfDay(ms)}`;
+    const time = `${day(ms) === day(Date.now()) ? '' : `${day(ms)} `}${timeOfDay(ms, step < 60)}`;
+    return step > 1 ? `Mean of ${duration(step * 1000)} from ${time}` : `At ${time}`;
   };
   return (
     <section class="card panel moment">
