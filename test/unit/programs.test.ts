@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
 import type { ProcCollectorPorts } from '../../src/actors/agent/proc-collector.ts';
 import { limits } from '../../src/core/limits.ts';
-import { CONTAINER_NAME, PROGRAM_NAME, UNIT_NAME } from '../../src/core/programs/program.ts';
+import { placeName, PROGRAM_NAME } from '../../src/core/programs/program.ts';
 import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
 import { until } from '../support/until.ts';
 
@@ -87,7 +87,7 @@ function machine(ports: Partial<ProcCollectorPorts> = {}) {
 
 function byProgram({ series, values }: Sample, name: string, unit = 1): Record<string, number> {
   const found = series.flatMap(({ metric, labels }, at) => {
-    const shown = [labels[PROGRAM_NAME], labels[UNIT_NAME], labels[CONTAINER_NAME]].filter(Boolean).join(' in ');
+    const shown = [labels[PROGRAM_NAME], placeName(labels)].filter(Boolean).join(' in ');
     return metric === name ? [[shown, (values[at] ?? 0) / unit] as const] : [];
   });
   return Object.fromEntries(found);
