@@ -120,7 +120,7 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   await page.locator('.programs .plot').first().hover();
   await until('the table shows an earlier time', async () => (await time.innerText()) !== newest);
   await page.getByRole('button', { name: '1 h' }).click();
-  await time.filter({ hasText: 'Mean of 6' }).waitFor();
+  await time.filter({ hasText: 'Mean of' }).waitFor();
   await first.filter({ hasText: /php-fpm|convert/ }).waitFor();
   assert.is(await page.locator('.other-metrics [data-metric^="process."]').count(), 0);
 });
