@@ -506,6 +506,43 @@ test('a host that has been offline for hours still has charts', async ({ page, u
   await chart(page, 'Load').locator('.plot').waitFor();
 });
 
+test('a range on a chart says what has changed, and its address opens the same answer', async ({
+  page,
+  url,
+  broker,
+}) => {
+  const clients = createMonitorClients();
+  const lane = openForwarder(
+    clients.get(broker),
+    { ...createFleet(1, 1), metrics: ['system.cpu.load_average.1m'] },
+    'step',
+  );
+  const end = Math.floor(Date.now() / 1000) * 1000;
+  const timestamps = Array.from({ length: 100 }, (_, at) => end - (99 - at) * 1000);
+  await lane.room();
+  await lane.send({
+    timestamps,
+    hosts: [{ host: 'stepped', values: Float64Array.from(timestamps, (_, at) => (at < 70 ? 1 : 9)) }],
+  });
+  lane.close();
+  clients.close();
+  await page.goto(`${url}/hosts/stepped?from=${end - 100_000}&to=${end}`);
+  const plot = chart(page, 'Load').locator('.plot');
+  await plot.waitFor();
+  const { x = 0, y = 0, width = 0 } = (await plot.boundingBox()) ?? {};
+  await page.mouse.move(x + 0.75 * width, y + 50);
+  await page.mouse.down();
+  await page.mouse.move(x + width - 5, y + 50, { steps: 3 });
+  await page.mouse.up();
+  await page.getByRole('button', { name: 'What changed?' }).click();
+  const row = page.getByRole('region', { name: 'Changes' }).locator('tbody tr');
+  assert.match(await row.innerText(), /^system\.cpu\.load_average\.1m\s+1\.\d+\s+9\s/);
+  await page.reload();
+  await row.locator('svg').waitFor();
+  await page.keyboard.press('Escape');
+  await until('the answer is closed', async () => (await query(page, 'explain')) === null);
+});
+
 test('when one part of a stack is hidden, the others close the gap', async ({ page, url }) => {
   // The used memory of this machine may be less than a pixel high.
   const end = Math.floor(Date.now() / 1000);

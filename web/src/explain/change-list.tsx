@@ -77,7 +77,10 @@ const [WIDTH, HEIGHT] = [180, 26];
 const BORDER = 120;
 
 function Trend(props: { change: Change }) {
-  const { before, during } = props.change.trend;
+  const { trend } = props.change;
+  // A host may have begun late, or have died early.
+  const before = trend.before.slice(trend.before.findIndex((value) => value !== null));
+  const during = trend.during.slice(0, trend.during.findLastIndex((value) => value !== null) + 1);
   const values = [...before, ...during].filter((value) => value !== null);
   const [low, high] = [Math.min(0, ...values), Math.max(0, ...values)];
   const y = (value: number) => HEIGHT - 2 - ((value - low) / (high - low || 1)) * (HEIGHT - 4);

@@ -1,15 +1,18 @@
 // The address bar. The path selects the page. The query has its state (time range, sorting, filter), so that links reproduce it.
 // Links are normal `<a>` elements. A click on a link to another page of the dashboard does not reload.
-import { createSignal } from 'solid-js';
+import { batch, createSignal } from 'solid-js';
 
 const [path, setPath] = createSignal(location.pathname);
 const [search, setSearch] = createSignal(location.search);
 
 export { path };
 
+/** A new page must not see the query of the one before it. */
 function read(): void {
-  setPath(location.pathname);
-  setSearch(location.search);
+  batch(() => {
+    setPath(location.pathname);
+    setSearch(location.search);
+  });
 }
 
 /** A parameter of the query; null if it is missing. */
