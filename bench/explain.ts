@@ -6,6 +6,7 @@
 import type { Json } from '../src/actors/api/table/json.ts';
 import { benchFlags } from './flags.ts';
 import { startBrokers } from './support/brokers.ts';
+import { cpuSeconds } from './support/children.ts';
 import { createReport, ms } from './support/figures.ts';
 import { createFleet } from './support/fleet.ts';
 import { fillStore, timeQueries } from './support/query-client.ts';
@@ -33,7 +34,7 @@ async function benchSpeed(): Promise<void> {
   const fleet = createFleet(flags.hosts, flags.metrics);
   await whenStored(brokers, await fillStore(brokers, fleet, { startMs: endMs - 5 * RANGE_MS, endMs }));
   const range = `start=${endMs - RANGE_MS}&end=${endMs}`;
-  report.heading(`five minutes of ${flags.metrics} series a host`, '   median       p99');
+  report.heading(`five minutes of ${flags.metrics} series a host`, '   median       p99   brokers');
   for (const [what, path] of [
     ['one host', `explain?hosts=host-0&${range}`],
     ['one host, with a search for the onset', `explain?hosts=host-0&onset=find&${range}`],
@@ -41,8 +42,13 @@ async function benchSpeed(): Promise<void> {
     ['peer: the rows of one host in the range', `hosts/host-0/metrics?${range}`],
   ] as const) {
     report.progress(what);
-    const latency = await timeQueries(flags.seconds, () => get(path));
-    report.row(what, [latency.median, latency.p99].map((value) => ms(value).padStart(9)).join(' '), latency);
+    const usedMs = () => brokers.processes.reduce((sum, child) => sum + 1_000 * cpuSeconds(child), 0);
+    const beforeMs = usedMs();
+    let asked = 0;
+    const latency = await timeQueries(flags.seconds, () => get(path).finally(() => asked++));
+    const processorMs = (usedMs() - beforeMs) / asked;
+    const columns = [latency.median, latency.p99, processorMs].map((value) => ms(value).padStart(9));
+    report.row(what, columns.join(' '), { ...latency, processorMs });
   }
 }
 
