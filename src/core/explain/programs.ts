@@ -8,7 +8,7 @@ import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import { firstAtLeast } from '../history/series-runs.ts';
 import type { Millis } from '../ids.ts';
-import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, placeName } from '../programs/program.ts';
+import { isOther, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../programs/program.ts';
 import type { Work } from '../work.ts';
 import type { Measured } from './points.ts';
 
@@ -16,8 +16,6 @@ type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
 
 export const isProgram = ({ metric, labels }: Named): boolean =>
   (metric === PROGRAM_CPU || metric === PROGRAM_MEMORY) && Object.hasOwn(labels, PROGRAM_NAME);
-
-export const isRest = ({ labels }: Named): boolean => labels[PROGRAM_NAME] === OTHER && placeName(labels) === '';
 
 /** Shorter times without samples are gaps: the program was in the list. */
 const ABSENT_AT_EDGE_MS = 5_000;
@@ -40,7 +38,7 @@ export function* withPasts(programs: readonly Measured[], hostTimes: Float64Arra
   const whole: Measured[] = [];
   for (const metric of [PROGRAM_CPU, PROGRAM_MEMORY]) {
     const all = programs.filter(({ series }) => series.metric === metric);
-    const rest = all.find(({ series }) => isRest(series));
+    const rest = all.find(({ series }) => isOther(series.labels));
     const grid = rest ?? { times: hostTimes, weights: null };
     const absences = new Map<Measured, Absence[]>();
     for (const program of all.filter((one) => one !== rest)) {

@@ -1,10 +1,10 @@
 // Puts changes into words. They say what changed, never what caused it. The names in them are users' text.
 import { DERIVED_FROM } from '../host-figures/derived.ts';
 import { VERBATIM } from '../names.ts';
-import { PROGRAM_CPU, PROGRAM_NAME, placeName } from '../programs/program.ts';
+import { isOther, PROGRAM_CPU, PROGRAM_NAME, placeName } from '../programs/program.ts';
 import { sizeText } from '../units.ts';
 import type { Change } from './change.ts';
-import { isProgram, isRest } from './programs.ts';
+import { isProgram } from './programs.ts';
 
 type Series = Pick<Change, 'metric' | 'labels'>;
 
@@ -18,7 +18,7 @@ const isPlaceIo = ({ metric, labels }: Series): boolean =>
 
 /** True if the change names somebody who uses more than before. */
 const isUserOfMore = (change: Change): boolean =>
-  change.during > change.before && (isPlaceIo(change) || (isProgram(change) && !isRest(change)));
+  change.during > change.before && (isPlaceIo(change) || (isProgram(change) && !isOther(change.labels)));
 
 /** `CPU of pg_dump in backup.service`, or the metric with the values of its labels. */
 export function seriesName(series: Series): string {
@@ -28,7 +28,7 @@ export function seriesName(series: Series): string {
     return [metric, ...Object.entries(labels).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value))].join(
       ' ',
     );
-  const program = isRest(series) ? 'other programs' : labels[PROGRAM_NAME];
+  const program = isOther(labels) ? 'other programs' : labels[PROGRAM_NAME];
   return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === '' ? '' : ` in ${place}`}`;
 }
 
@@ -64,7 +64,9 @@ function clauseOf(change: Change, isOver: boolean): string {
     return `${quoted(seriesName(change))} ${verb} from ${shownValue(before, change)} to ${shownValue(during, change)}`;
   }
   const program = `${quoted(change.labels[PROGRAM_NAME] ?? '')}${place === '' ? '' : ` in ${quoted(place)}`}`;
-  const who = isRest(change) ? `other programs ${isOver ? 'used' : 'use'}` : `${program} ${isOver ? 'used' : 'uses'}`;
+  const who = isOther(change.labels)
+    ? `other programs ${isOver ? 'used' : 'use'}`
+    : `${program} ${isOver ? 'used' : 'uses'}`;
   if (metric !== PROGRAM_CPU) return `${who} ${sizeText(Math.round(amount))} ${isUp ? 'more' : 'less'} memory`;
   const cores = rounded(amount, amount < 10 ? 2 : 3);
   return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === '1' ? 'core' : 'cores'}`;
@@ -74,7 +76,7 @@ function clauseOf(change: Change, isOver: boolean): string {
 export function inOrderOfInterest(changes: readonly Change[], first = ''): Change[] {
   const rank = (change: Change): number => {
     if (isUserOfMore(change)) return change.metric === first ? 0 : 1;
-    return isRest(change) && change.during > change.before ? 2 : 3;
+    return isOther(change.labels) && change.during > change.before ? 2 : 3;
   };
   return changes.filter(({ notable }) => notable).sort((a, b) => rank(a) - rank(b));
 }
