@@ -522,6 +522,15 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     ]);
   });
 
+  check("the series of other hosts do not count toward the size of a host's result", async ({ store }) => {
+    const jobs = Array.from({ length: 300 }, (_, at) => series('cpu', { job: `${at}` }));
+    const own = hostRows('a', [series('cpu', { job: 'own' })], [START], [1]);
+    const other = hostRows('b', jobs, [START], new Array<number>(jobs.length).fill(2));
+    await store.store(0, { first: 1, last: 1 }, oneChunk([own, other]));
+    const query = queryFor({ fn: parseFunction('sum'), metrics: ['cpu'], hosts: ['a'], by: ['job'], stepMs: 1_000 });
+    await matches(store, { ...query, hosts: query.hosts.slice(0, 1) }, [own]);
+  });
+
   check('a query that is cancelled fails with the reason', async ({ store }) => {
     const reason = new Error('nobody waits');
     assert.is(await store.samples(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);

@@ -2,6 +2,7 @@
 // looks at hosts and schemas. `reduce` finds the chunks itself.
 import { cached } from '../../core/cached.ts';
 import type { Schema } from '../../core/frame.ts';
+import type { HostId } from '../../core/ids.ts';
 import { matchSeries } from '../../core/names.ts';
 import { matchHostNames } from '../../core/own-hosts.ts';
 import { CELL } from '../../core/compute/cells.ts';
@@ -16,6 +17,11 @@ import { later } from './find-series.ts';
 import type { ReadableShard } from './reader.ts';
 import { findStoredHosts, reduceStored } from './reduce-stored.ts';
 import { evictedThrough, type Sources } from './sources.ts';
+
+/** For more hosts, finding their schemas would hold the event loop too long. */
+const FEW_HOSTS = 256;
+
+type WindowedHost = readonly [HostId, ReadableShard['window']];
 
 export interface Plan {
   readonly job: Job;
@@ -83,9 +89,9 @@ function* planGroups(
   hostNumbers: number,
 ): Work<Plan> {
   const { fn, startMs, endMs, stepMs, top } = request;
-  const { hosts, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
+  const { hosts, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
-  const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory.schemas);
+  const { groups: seriesGroups, ...series } = yield* describeSeries(request, schemasOf(few, request, memory));
   const steps = stepsOf(request);
   checkCells(hostGroups.count * seriesGroups.keys.length * steps);
   const { slabs, headers } = memory;
@@ -114,15 +120,30 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
   const isByHostOnly = by.length === 1 && by[0] === 'host';
   // A top k needs the keys of only a few hosts, so they are made later.
   const names: string[] = [];
+  /** The hosts of a request that names only a few; otherwise null. */
+  let few: WindowedHost[] | null = patterns.length === 0 ? null : [];
   for (const { window, hosts: records } of shards)
     window.hosts.forEach(({ number }, host) => {
       if (!isWanted(host)) return;
+      if (few !== null && few.push([host, window]) > FEW_HOSTS) few = null;
       hosts[number] = isByHostOnly
         ? names.push(host) - 1
         : groups.numberOf(hostKey(by, host, records.get(host)?.labels));
     });
   const keyOf = (group: number) => (isByHostOnly ? [names[group]] : groups.keys[group]);
-  return { hosts, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };
+  return { hosts, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };
+}
+
+/** Leaves out the schemas of other hosts and times. Each host has programs of its own, which would take time and count toward the limit on cells. */
+function schemasOf(
+  hosts: readonly WindowedHost[] | null,
+  { startMs, endMs }: ReduceRequest,
+  { schemas }: WindowMemory,
+) {
+  if (hosts === null) return schemas;
+  const used = new Set<string>();
+  for (const [host, window] of hosts) for (const { hash } of window.schemas(host, startMs, endMs)) used.add(hash);
+  return schemas.map((schema) => (schema !== undefined && used.has(schema.hash) ? schema : undefined));
 }
 
 function* describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {

@@ -3,7 +3,7 @@ import type { DuckDBConnection } from '@duckdb/node-api';
 import { CELL, momentsOf } from '../../../core/compute/cells.ts';
 import type { ReduceFunction } from '../../../core/compute/functions.ts';
 import { type PartialResult, widened } from '../../../core/compute/partial.ts';
-import { firstStepOf, type ReduceRequest, stepsOf } from '../../../core/compute/request.ts';
+import { checkCells, firstStepOf, stepsOf } from '../../../core/compute/request.ts';
 import { invalidArgument } from '../../../core/errors.ts';
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import { clipRun, measuredRuns } from '../../../core/history/series-runs.ts';
@@ -53,23 +53,30 @@ async function reduceGroups(connection: DuckDBConnection, query: ReduceFiles): P
 
   const condition = metricCondition(request.metrics);
   const inLog = recent.map(({ series, labels }) => ({ ...series, text: labels }));
-  const definitions = [...(await seriesIn(connection, query, condition)), ...inLog].filter((one) => isWanted(one));
-  const candidates = new Map(definitions.map((one) => [`${one.metric} ${one.text}`, one]));
-  const [seriesGroups, hostGroups] = [new Groups(), new Groups()];
-  const series = [...candidates.values()];
-  if (series.length === 0 || hosts.length === 0) return NOTHING;
-  const seriesNumbers = series.map((one) => seriesGroups.numberOf(seriesGroupKey(by, one)));
-  const hostNumbers = hosts.map(({ host, labels }) => hostGroups.numberOf(hostKey(by, host, labels)));
+  async function groupSeries(selected: string) {
+    const definitions = [...(await seriesIn(connection, query, selected)), ...inLog].filter((one) => isWanted(one));
+    const series = [...new Map(definitions.map((one) => [`${one.metric} ${one.text}`, one])).values()];
+    const groups = new Groups();
+    return { series, groups, numbers: series.map((one) => groups.numberOf(seriesGroupKey(by, one))) };
+  }
+  const host = hosts.map((one) => one.host);
+  const where = `${condition} and ${inCondition('host', host)}`;
+  const hostGroups = new Groups();
+  const hostNumbers = hosts.map((one) => hostGroups.numberOf(hostKey(by, one.host, one.labels)));
   const steps = stepsOf(request);
+  const cellsFor = ({ keys }: Groups) => keys.length * hostGroups.keys.length * steps;
+  // The list of all hosts serves more queries from the cache. But it has the programs of all of them, which may be too many.
+  const ofAll = await groupSeries(condition);
+  const grouped = cellsFor(ofAll.groups) > limits.compute.cellsMax ? await groupSeries(where) : ofAll;
+  const { series, groups: seriesGroups, numbers: seriesNumbers } = grouped;
+  if (series.length === 0 || hosts.length === 0) return NOTHING;
+  checkCells(cellsFor(seriesGroups));
   const seriesGroupCount = seriesGroups.keys.length;
-  checkSize(request, seriesGroupCount * hostGroups.keys.length);
   const seriesTexts = { metric: series.map(({ metric }) => metric), labels: series.map(({ text }) => text) };
   await loadTable(connection, 'series', seriesTexts, { s: seriesNumbers.map((number) => number * steps) });
-  const host = hosts.map((one) => one.host);
   const h = hostNumbers.map((number) => number * seriesGroupCount * steps);
   await loadTable(connection, 'hosts', { host }, { h, since: hosts.map(({ sinceMs }) => sinceMs) });
 
-  const where = `${condition} and ${inCondition('host', host)}`;
   const step = (time: string) =>
     stepMs === null ? '0' : `(epoch_ms(${time}) // ${stepMs} - ${firstStepOf(request) / stepMs})`;
   const cells: Cells = {
@@ -173,14 +180,6 @@ function checkSamplesKept({ request: { fn, startMs }, keptFromMs }: ReduceFiles)
   const since = new Date(keptFromMs.raw).toISOString();
   const message = `${fn.name} needs all samples, and they are complete only since ${since}: start later, or use avg, min or max`;
   throw invalidArgument('start', message);
-}
-
-function checkSize(request: ReduceRequest, groups: number): void {
-  const cells = groups * stepsOf(request);
-  const { cellsMax } = limits.compute;
-  if (cells <= cellsMax) return;
-  const message = `the result may have ${cells} values; at most ${cellsMax} are allowed: use fewer groups or a longer step`;
-  throw invalidArgument('by', message);
 }
 
 /** Maps the numbers of cells in a result to groups. */
