@@ -1,7 +1,7 @@
 // Chooses the test files for the words after `npm test --`. Must run on old versions of Node, like setup.mjs.
 
 /** These folders take minutes. They run only if a word starts with their path, as in `npm run test:redis`. */
-const SLOW = ['test/redis', 'test/prometheus', 'test/install'];
+const SLOW = ['test/redis', 'test/prometheus', 'test/install', 'test/long'];
 
 /** @param file its path from the root of the repository. */
 export function isChosen(file, words) {

@@ -233,7 +233,7 @@ test('a broker does not join if its certificate does not name its address', asyn
 test('each role is refused every gRPC method that it does not need', async () => {
   const forAll = 'Check List Watch ServerReflectionInfo ListBrokers';
   const reads =
-    'GetMetrics StreamMetrics BatchGetMetrics Aggregate TopK Prometheus ListHosts Subscribe GetStatus ListNodes GetConfig';
+    'GetMetrics StreamMetrics BatchGetMetrics Aggregate TopK Explain Prometheus ListHosts Subscribe GetStatus ListNodes GetConfig';
   const reports = 'ReportMetrics Write Export';
   const changes = 'OpenSession AddBroker SetConfig RemoveBroker TransferLeadership ForgetHost TakeSnapshot';
   const allowed: Record<string, string> = {
