@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { constants, getPriority } from 'node:os';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ask, openDatabase } from '../../src/actors/history/engine/database.ts';
+import { ask, askAtOnce, openDatabase } from '../../src/actors/history/engine/database.ts';
 import { createEngine } from '../../src/actors/history/engine/engine.ts';
 import { mergeFiles } from '../../src/actors/history/engine/merge.ts';
 import { exactRows } from '../../src/actors/history/engine/short-values.ts';
@@ -426,6 +426,17 @@ test('files with many series and few samples each are merged, although the sort 
     where labels::integer = file_row_number // 80`,
   );
   assert.is(merged.numbers(0)[0], 2 * ROWS_EACH, 'all rows, in order');
+  connection.closeSync();
+});
+
+test('a result that is longer than expected still has each row once', async () => {
+  const connection = await (await openDatabase(2, 1e8, tempDirectory('history-at-once'))).connect();
+  for (const length of [0, 5_000, 5_001, 9_000]) {
+    const found: number[] = [];
+    for await (const rows of askAtOnce(connection, `select range::double from range(${length})`, 5_000))
+      found.push(...rows.numbers(0));
+    assert.equal(found, [...Array(length).keys()]);
+  }
   connection.closeSync();
 });
 

@@ -73,6 +73,11 @@ export class SampleCollector {
     return this.#count > this.#query.samplesMax || this.#all.length > this.#query.seriesMax;
   }
 
+  /** The number of samples and summaries that the answer will probably have. */
+  get expected(): number {
+    return Math.floor(this.#all.reduce((sum, series) => sum + series.expected, 0));
+  }
+
   /** The rollups before this time are needed. */
   get rollupsBeforeMs(): Millis {
     return this.#isUncut ? this.#query.endMs + 1 : this.exactFromMs;
@@ -129,7 +134,7 @@ export class SampleCollector {
     if (this.#all.length > seriesMax) return tooMany('series', this.#all.length);
     const work = this.#stored * (this.#shares.sampled + (1 - this.#shares.sampled) * SKIP_COST * scannedShare);
     if (work > workMax) return tooMany('work', Math.ceil(work));
-    const expected = Math.floor(this.#all.reduce((sum, series) => sum + series.expected, 0));
+    const { expected } = this;
     return expected > samplesMax ? this.#tooManySamples(expected) : null;
   }
 

@@ -82,7 +82,7 @@ export async function selectSamples(
     connection,
     { ...scan, paths, startMs: exactFromMs, where },
     {
-      ...{ level: 'raw', series: wanted, columns: SAMPLE_COLUMNS },
+      ...{ level: 'raw', series: wanted, columns: SAMPLE_COLUMNS, expected: collector.expected },
       visit({ collected }, [times, values], from, to) {
         if (times && values) collector.addRows(collected, times.subarray(from, to), values.subarray(from, to));
         return !collector.isFull;

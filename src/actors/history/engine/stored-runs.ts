@@ -4,7 +4,7 @@ import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { Selection } from '../../../core/history/found-series.ts';
 import { ascending, type RunDefinition, type SeriesRun } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
-import { askInChunks, loadTable } from './database.ts';
+import { askAtOnce, askInChunks, loadTable } from './database.ts';
 import { filesOf, inCondition, timeCondition } from './selection.ts';
 import { exactRows } from './short-values.ts';
 
@@ -69,7 +69,12 @@ export async function findStored(
   }
 }
 
+/** A scan that expects at most this many rows reads them at once. They take 12 MB. */
+const AT_ONCE_ROWS = 500_000;
+
 export interface WantedRows<Wanted> {
+  /** About how many rows there are, if that is known. */
+  readonly expected?: number;
   readonly level: 'raw' | 'minute';
   /** Series with one definition must share its object. */
   readonly series: readonly Wanted[];
@@ -83,7 +88,7 @@ export interface WantedRows<Wanted> {
 export async function scanRows<Wanted extends RunDefinition & { readonly host: HostId }>(
   connection: DuckDBConnection,
   scan: Scan,
-  { level, series: wanted, columns, visit }: WantedRows<Wanted>,
+  { level, series: wanted, columns, visit, expected = Number.POSITIVE_INFINITY }: WantedRows<Wanted>,
 ): Promise<void> {
   const { paths, hosts, startMs, endMs } = scan;
   if (wanted.length === 0 || paths.length === 0) return;
@@ -99,7 +104,8 @@ export async function scanRows<Wanted extends RunDefinition & { readonly host: H
     from (from ${exactRows(level, paths)} where ${scan.where}) join hosts using (host) join wanted using (${DEFINITION})
     where ${timeCondition(startMs, endMs + 1)} and ${inCondition('metric', texts.metric)}
       and ${await selectHosts(connection, scan, level === 'raw' ? 'time' : 'first_time')}`;
-  for await (const rows of askInChunks(connection, sql)) {
+  const pieces = expected > AT_ONCE_ROWS ? askInChunks(connection, sql) : askAtOnce(connection, sql, 2 * AT_ONCE_ROWS);
+  for await (const rows of pieces) {
     const [keys = new Float64Array(0), ...own] = rows.columns();
     for (let from = 0, to = 1; from < keys.length; from = to++) {
       while (keys[to] === keys[from]) to++;
