@@ -277,33 +277,4 @@ test('a host that sends two frames a second does not need a memory chunk for eac
   assert.ok(window.bytes < 4 * 128 * 3 * 8 + 1, `${window.bytes} bytes for 200 rows of two values`);
 });
 
-test('samples that arrive shortly after each other share an entry, but rows do not wait for more', () => {
-  const { clock, shard, raft } = replica();
-  const { gatherMs, gatherSamplesMs } = limits.shard;
-  const send = (host: string) => {
-    const sample = { times: Float64Array.of(START), columns: Uint16Array.of(0), values: Float64Array.of(7) };
-    shard.propose(
-      { rows: [], samples: [{ host: host as HostId, schema: schemaOf(CPU), ...sample }], hosts: [] },
-      () => {},
-    );
-  };
-  send('one');
-  clock.advance(gatherSamplesMs - 1);
-  send('two');
-  clock.advance(1);
-  raft.commit();
-  assert.equal(
-    [...shard.series.hosts.values()].map(({ newest }) => newest),
-    [START, START],
-  );
-
-  send('three');
-  shard.propose(rows('four', [START]), () => {});
-  clock.advance(gatherMs);
-  assert.equal(
-    raft.proposed.map(({ payload }) => timesOf(payload)),
-    [[START]],
-  );
-});
-
 test.run();

@@ -77,8 +77,7 @@ interface Added {
   readonly refused: RefusedSamples | null;
 }
 
-const { gatherMs, gatherSamplesMs, batchMs, batchBytes, waitingBytesMax, proposalTimeoutMs, settleTimeoutMs } =
-  limits.shard;
+const { gatherMs, batchMs, batchBytes, waitingBytesMax, proposalTimeoutMs, settleTimeoutMs } = limits.shard;
 /** The room in an entry that its estimated size may take. */
 const ENTRY_BYTES = limits.raft.entryBytesMax - 16 * 1024;
 /** The record of a host, without its labels. */
@@ -107,9 +106,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
   /** @param isGathered true if the rows waited while another entry was in progress. Then they need no more time to gather. */
   function schedule(isGathered = false): void {
     if (stopped || isDue) return;
-    const isBusy = pendingEntries.size > 0;
-    if (waitingBytes < batchBytes && (isBusy || (!isGathered && hasOnlySamples()))) {
-      timer ??= clock.after(isBusy ? batchMs : gatherSamplesMs, () => {
+    if (pendingEntries.size > 0 && waitingBytes < batchBytes) {
+      timer ??= clock.after(batchMs, () => {
         timer = null;
         flush();
       });
@@ -124,13 +122,6 @@ export function createProposer(ports: ProposerPorts): Proposer {
     };
     if (isGathered || waitingBytes >= batchBytes) clock.defer(begin);
     else clock.after(gatherMs, begin);
-  }
-
-  function hasOnlySamples(): boolean {
-    return (
-      announcements.size === 0 &&
-      waiting.every(({ proposal: { rows, samples = [] } }) => rows.length === 0 && samples.length > 0)
-    );
   }
 
   function flush(): void {

@@ -37,11 +37,6 @@ export const shard = {
    * written alone, and all others would wait until they are on disk.
    */
   gatherMs: 4,
-  /**
-   * Samples of other programs wait this long instead, unless rows arrive. Prometheus divides a scrape among requests that it sends at the
-   * same time, and an entry for each of them would cost more than its samples do.
-   */
-  gatherSamplesMs: 25,
   /** While an entry is in flight, rows are collected for at most this long, or up to this size, for the next entry. */
   batchMs: 100,
   batchBytes: 256 * KIB,
