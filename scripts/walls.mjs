@@ -6,6 +6,8 @@
 //      the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
+// It also checks that pages make their links and requests in the one way that works under a base path.
+//
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
 // and unhandled promises.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -74,6 +76,16 @@ const IO_GLOBALS =
   /(?<![.\w'])(?:process|Buffer|console|globalThis)\s*[.([]|\bfetch\s*\(|\bnew (?:WebSocket|Worker)\b|\brequire\s*\(/;
 /** Machines must not use promises, because their continuations cannot be cancelled. */
 const PROMISES = /\bnew Promise\b|\bPromise\.|\basync\b|\bawait\b/;
+/** The dashboard may be under a base path. Only these files make addresses by themselves. */
+const ADDRESS_FILES = [
+  'web/src/frame/address.ts',
+  'web/src/frame/base-path.ts',
+  'web/src/parts/api.ts',
+  'web/src/stream/',
+];
+const BARE_LINK = /\bhref=(?!\{link\()|\b(?:action|src)=\{?["'`]\//;
+const OWN_ADDRESS = /\blocation\.(?:origin|pathname|assign|replace|href\s*=(?!=))|\bhistory\.(?:push|replace)State\b/;
+const OWN_REQUEST = /(?<![.\w])fetch\(|\bnew (?:WebSocket|EventSource)\b/;
 
 const IMPORTS =
   /(?:import|export)\s[^;'"]*?from\s*['"]([^'"]+)['"]|import\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)/g;
@@ -151,7 +163,11 @@ function checkLines(file, text) {
   const isTimeless = isIn(file, TIMELESS_FOLDERS) && !isIn(file, ADAPTERS);
   const isMachine = file.startsWith('src/machines/');
   const isPure = isMachine || file.startsWith('src/core/');
+  const isPage = file.startsWith('web/src/') && !isIn(file, ADDRESS_FILES);
   const rules = [
+    [isPage, BARE_LINK, () => 'base path: write href={link(…)}, with link from web/src/frame/address.ts'],
+    [isPage, OWN_ADDRESS, (found) => `base path: use path, go or dashboardUrl of frame/address.ts, not ${found}`],
+    [isPage, OWN_REQUEST, (found) => `base path: use request of web/src/parts/api.ts, not ${found}`],
     [isTimeless, TIME_AND_RANDOM, (found) => `law 9: only port adapters may use ${found}; use a Clock or a Random`],
     [isPure, IO_GLOBALS, (found) => `law 1: ${found} does I/O; use events and effects instead`],
     [isIn(file, QUERY_FOLDERS), WINDOW, (found) => `law 6: use actors/reader/reader.ts instead of ${found}`],

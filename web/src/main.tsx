@@ -1,6 +1,6 @@
 import { createEffect, createMemo, Show } from 'solid-js';
 import { Dynamic, render } from 'solid-js/web';
-import { path } from './frame/address.ts';
+import { link, path } from './frame/address.ts';
 import { Frame } from './frame/frame.tsx';
 import { pages } from './pages/index.ts';
 
@@ -39,7 +39,7 @@ function Missing() {
     <section class="card empty">
       <h2>There is no page at {path()}</h2>
       <p class="muted">
-        <a href="/">All hosts</a> are on the first page.
+        <a href={link('/')}>All hosts</a> are on the first page.
       </p>
     </section>
   );

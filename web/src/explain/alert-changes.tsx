@@ -1,6 +1,6 @@
 // The sentence about what had changed on a host when its alert fired, with a link to the whole answer.
 import { For, Show } from 'solid-js';
-import { hostPath } from '../frame/address.ts';
+import { hostPath, link } from '../frame/address.ts';
 import type { Json } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
 import './explain.css';
@@ -18,7 +18,7 @@ export function AlertChanges(props: { alert: Json<'Alert'> }) {
         return (
           <p class="alert-changes">
             <For each={parts()}>{(part, at) => <>{at() % 2 === 0 ? part : <code>{part}</code>}</>}</For>{' '}
-            <a href={hostPath(props.alert.host) + range()}>All changes</a>
+            <a href={link(hostPath(props.alert.host) + range())}>All changes</a>
           </p>
         );
       }}

@@ -1,6 +1,6 @@
 // The series that changed, in order, each with a small chart and its means before and during the range.
 import { For, Show } from 'solid-js';
-import { hostPath } from '../frame/address.ts';
+import { hostPath, link } from '../frame/address.ts';
 import { bytes, percent, shortNumber } from '../parts/format.ts';
 import type { Json } from '../parts/api.ts';
 import { hostName } from '../store/host.ts';
@@ -54,7 +54,7 @@ export function ChangeList(props: { changes: readonly Change[]; showsHosts: bool
             <tr data-notable={change.notable}>
               <th scope="row" title={change.metric}>
                 <Show when={props.showsHosts}>
-                  <a href={hostPath(change.hostId) + location.search}>{hostName(change.hostId)}</a>{' '}
+                  <a href={link(hostPath(change.hostId) + location.search)}>{hostName(change.hostId)}</a>{' '}
                 </Show>
                 <bdi>{namesOf(change).title}</bdi> <bdi class="muted">{namesOf(change).detail}</bdi>
               </th>

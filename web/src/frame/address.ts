@@ -1,16 +1,27 @@
 // The address bar. The path selects the page. The query has its state (time range, sorting, filter), so that links reproduce it.
 // Links are normal `<a>` elements. A click on a link to another page of the dashboard does not reload.
+//
+// Pages know paths only without the base path, such as `/hosts/web-1`: `path`, `go` and `hostPath` all use that form. `link` adds the base
+// path, so every link is written `<a href={link(…)}>`. `npm run lint` checks that.
 import { batch, createSignal } from 'solid-js';
+import { basePath, dashboardUrl } from './base-path.ts';
 
-const [path, setPath] = createSignal(location.pathname);
+const isPath = (to: string) => to.startsWith('/') && !to.startsWith('//');
+const withoutBase = (to: string) => (to.startsWith(`${basePath}/`) ? to.slice(basePath.length) : to);
+const pathNow = () => (location.pathname === basePath ? '/' : withoutBase(location.pathname));
+
+const [path, setPath] = createSignal(pathNow());
 const [search, setSearch] = createSignal(location.search);
 
-export { path };
+export { dashboardUrl, path };
+
+/** The `href` for a path of the dashboard. Returns any other address as it is. */
+export const link = (to: string): string => (isPath(to) ? basePath + to : to);
 
 /** A new page must not see the query of the one before it. */
 function read(): void {
   batch(() => {
-    setPath(location.pathname);
+    setPath(pathNow());
     setSearch(location.search);
   });
 }
@@ -38,7 +49,7 @@ export function setQuery(changes: Readonly<Record<string, string | null>>, entry
 }
 
 export function go(to: string): void {
-  history.pushState(null, '', to);
+  history.pushState(null, '', link(to));
   read();
   scrollTo(0, 0);
 }
@@ -47,10 +58,10 @@ addEventListener('popstate', read);
 addEventListener('click', (event) => {
   if (event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey) return;
   const anchor = (event.target as Element | null)?.closest('a');
-  const href = anchor?.getAttribute('href');
-  if (href?.startsWith('/') !== true || anchor?.target === '_blank') return;
+  const href = anchor?.getAttribute('href') ?? '';
+  if (!isPath(href) || !href.startsWith(`${basePath}/`) || anchor?.target === '_blank') return;
   event.preventDefault();
-  go(href);
+  go(withoutBase(href));
 });
 
 export const hostPath = (hostId: string) => `/hosts/${encodeURIComponent(hostId)}`;

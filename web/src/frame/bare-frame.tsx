@@ -11,7 +11,7 @@ export function BareFrame(props: { title: string; children: JSX.Element }) {
   return (
     <>
       <header class="bar">
-        <Brand asleep={false} href="#" />
+        <Brand asleep={false} to="#" />
         <nav>
           <span class="muted">{props.title}</span>
         </nav>

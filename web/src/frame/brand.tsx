@@ -1,7 +1,9 @@
 // The logo. A vedette is a mounted sentry. The sentry sleeps while the cluster is unavailable (`isAsleep` in status-corner.tsx).
-export function Brand(props: { asleep: boolean; href?: string }) {
+import { link } from './address.ts';
+
+export function Brand(props: { asleep: boolean; to?: string }) {
   return (
-    <a class="brand" href={props.href ?? '/'} data-asleep={props.asleep}>
+    <a class="brand" href={link(props.to ?? '/')} data-asleep={props.asleep}>
       <svg viewBox="-11 -3 22 25" aria-hidden="true">
         <path d="M-9 19V9a9 9 0 0 1 18 0v10q0 2.5 -2.5 2.5h-13q-2.5 0 -2.5 -2.5z" fill="var(--accent)" />
         <g fill="#fff">

@@ -1,5 +1,6 @@
 // The frame of every page: navigation bar, notices, keyboard shortcuts.
 import { For, type JSX, Show } from 'solid-js';
+import { link } from './address.ts';
 import './colours.css';
 import './base.css';
 import '../parts/parts.css';
@@ -26,7 +27,7 @@ export function Frame(props: {
         <nav aria-label="Pages">
           <For each={sections}>
             {({ label, href }) => (
-              <a href={href} aria-current={props.section === label ? 'page' : undefined}>
+              <a href={link(href)} aria-current={props.section === label ? 'page' : undefined}>
                 {label}
                 <Show when={label === 'Alerts' && firing().length > 0}>
                   <span class="badge">{firing().length}</span>

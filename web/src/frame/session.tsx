@@ -1,12 +1,13 @@
 // Shows the role of the logged-in user, and a button to log out. Without a login it shows nothing.
 import { Show } from 'solid-js';
+import { link } from './address.ts';
 import { ownToken } from '../store/session.ts';
 
 export function SessionInfo() {
   return (
     <Show when={ownToken()}>
       {(token) => (
-        <form class="session" method="post" action="/logout">
+        <form class="session" method="post" action={link('/logout')}>
           <span title={`Token ${token().id}`}>{token().role}</span>
           <button type="submit" class="plain">
             Log out

@@ -1,5 +1,6 @@
 // HTTP requests to the dashboard. Their types come from the table of routes.
 import type { Answer, Call, CallArguments, Json, RouteAt } from '../../../src/actors/api/table/json.ts';
+import { basePath } from '../frame/base-path.ts';
 
 export type { Call, CallArguments, Json };
 export type RouteKey = RouteAt<'dashboard' | 'inspect'>;
@@ -33,7 +34,7 @@ export async function request<Key extends RouteKey>(key: Key, ...[call]: CallArg
   let response: Response;
   try {
     const json = { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
-    response = await fetch(path, { method, ...(body === undefined ? {} : json) });
+    response = await fetch(basePath + path, { method, ...(body === undefined ? {} : json) });
   } catch {
     throw new ApiError('UNREACHABLE', 'the dashboard does not answer');
   }
@@ -41,6 +42,6 @@ export async function request<Key extends RouteKey>(key: Key, ...[call]: CallArg
   if (response.ok) return answer;
   // The token was revoked, or the login has expired.
   if (response.status === UNAUTHENTICATED)
-    location.assign(`/login?next=${encodeURIComponent(location.pathname + location.search)}#wrong`);
+    location.assign(`${basePath}/login?next=${encodeURIComponent(location.pathname + location.search)}#wrong`);
   throw new ApiError(answer?.error?.code ?? 'INTERNAL', answer?.error?.message ?? response.statusText);
 }

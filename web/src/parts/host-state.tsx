@@ -1,5 +1,6 @@
 // The state of a host: a mark, and a text if something is wrong.
 import { Show } from 'solid-js';
+import { link } from '../frame/address.ts';
 import { alertsOf } from '../store/alerts.ts';
 import { isClusterUnavailable } from '../store/cluster.ts';
 import { type Host, hostName } from '../store/host.ts';
@@ -70,7 +71,7 @@ export const AlertNote = (props: { hostId: string }) => {
       <a
         class="pill"
         data-tone="bad"
-        href="/alerts"
+        href={link('/alerts')}
         title={alerts()
           .map(({ text }) => text)
           .join('\n')}

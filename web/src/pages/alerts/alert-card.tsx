@@ -2,7 +2,7 @@
 import { createMemo, createResource, createSignal, For, onCleanup, Show } from 'solid-js';
 import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
 import { AlertChanges } from '../../explain/alert-changes.tsx';
-import { hostPath } from '../../frame/address.ts';
+import { hostPath, link } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
@@ -75,7 +75,7 @@ function Annotations(props: { alert: Alert }) {
         <p class="small links">
           <For each={links()}>
             {([name, url]) => (
-              <a href={url} title={url} target="_blank" rel="noopener noreferrer">
+              <a href={link(url)} title={url} target="_blank" rel="noopener noreferrer">
                 {name.replace(/_?url$/i, '').replaceAll('_', ' ') || 'link'}
               </a>
             )}
@@ -110,7 +110,7 @@ export function AlertCard(props: {
     >
       <div class="about">
         <h2>
-          <a href={linkOf(props.alert)}>{props.alert.text}</a> <Severity of={props.alert.severity} />
+          <a href={link(linkOf(props.alert))}>{props.alert.text}</a> <Severity of={props.alert.severity} />
         </h2>
         <AlertChanges alert={props.alert} />
         <Annotations alert={props.alert} />

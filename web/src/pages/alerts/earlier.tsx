@@ -1,5 +1,6 @@
 // The alerts that have ended.
 import { For } from 'solid-js';
+import { link } from '../../frame/address.ts';
 import { duration, whenText } from '../../parts/format.ts';
 import { pastAlerts } from '../../store/alerts.ts';
 import { linkOf } from './alert-card.tsx';
@@ -29,7 +30,7 @@ export function Earlier() {
                 <tr>
                   <td>{whenText(alert.sinceMs)}</td>
                   <td class="words">
-                    <a href={linkOf(alert, `?from=${alert.firedMs - 600_000}&to=${alert.sinceMs + 120_000}`)}>
+                    <a href={link(linkOf(alert, `?from=${alert.firedMs - 600_000}&to=${alert.sinceMs + 120_000}`))}>
                       {alert.text}
                     </a>
                     {alert.acknowledged && <p class="muted small">acknowledged by {alert.acknowledged.by}</p>}

@@ -1,5 +1,6 @@
 // For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
 import { createSignal, For, Show } from 'solid-js';
+import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { whenText } from '../../parts/format.ts';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
@@ -78,7 +79,7 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
           <a
             class="pill"
             data-tone={silence.active ? 'warn' : ''}
-            href="/alerts"
+            href={link('/alerts')}
             title={silence.why || selectionText(silence)}
           >
             {text}

@@ -1,6 +1,7 @@
 // The dialog for a receiver: where its messages go, which alerts it gets, and when.
 import { For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
+import { dashboardUrl } from '../../frame/address.ts';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
 import type { Receiver } from './alerts-data.ts';
@@ -37,7 +38,7 @@ export function ReceiverDialog(props: {
   const first = {
     ...{ name: before?.name ?? props.name, url: before ? '' : props.url, kind: before?.kind ?? '', secret: '' },
     ...{ severity: severity.join(', '), hosts: hosts.join(', '), labels: labelsText(labels) },
-    ...{ after: before?.after ?? '', repeat: before?.repeat ?? '', dashboard: before?.dashboard ?? location.origin },
+    ...{ after: before?.after ?? '', repeat: before?.repeat ?? '', dashboard: before?.dashboard ?? dashboardUrl },
   };
   const [form, setForm] = createStore({ ...first });
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });

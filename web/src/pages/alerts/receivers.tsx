@@ -1,5 +1,6 @@
 // The list of receivers, and the form for a new one.
 import { createSignal, For, Show } from 'solid-js';
+import { dashboardUrl } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { count, spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
@@ -33,7 +34,7 @@ export function Receivers(props: { data: AlertsData }) {
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
     // With version 0, a new receiver never replaces one that has the same name.
-    const call = { params: { name: name() }, body: { url: url(), dashboard: location.origin, version: 0 } };
+    const call = { params: { name: name() }, body: { url: url(), dashboard: dashboardUrl, version: 0 } };
     if (props.data.receivers()?.some((receiver) => receiver.name === name()))
       setProblem(`There is already a receiver ${name()}. Press its name to change it.`);
     else if (await props.data.change('PUT /api/v1/alerts/receivers/{name}', call, setProblem)) clear();

@@ -1,5 +1,5 @@
 import { For, Show } from 'solid-js';
-import { hostPath } from '../../frame/address.ts';
+import { hostPath, link } from '../../frame/address.ts';
 import type { Broker, ClusterData } from './cluster-data.ts';
 
 const STATES: Readonly<Record<string, readonly [words: string, tone: string]>> = {
@@ -59,7 +59,7 @@ export function Brokers(props: { data: ClusterData }) {
               {(broker) => (
                 <tr data-broker={broker.id}>
                   <th scope="row">
-                    <a href={hostPath(`vedette/${broker.id}`)} title={`Charts of ${broker.id}`}>
+                    <a href={link(hostPath(`vedette/${broker.id}`))} title={`Charts of ${broker.id}`}>
                       {broker.id}
                     </a>
                   </th>

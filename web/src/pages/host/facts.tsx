@@ -1,5 +1,6 @@
 // One line about a host. Its labels are links to the hosts that share them.
 import { For } from 'solid-js';
+import { link } from '../../frame/address.ts';
 import { bytes, count, longDuration } from '../../parts/format.ts';
 import type { Table } from '../../store/host-rows.ts';
 import { newest } from '../../store/points.ts';
@@ -24,7 +25,11 @@ export function Facts(props: { table: Table; shard: number; labels: Readonly<Rec
         {([key, label]) => (
           <>
             {' · '}
-            <a class="muted" href={`/?q=${encodeURIComponent(`${key}=${label}`)}`} title={`Hosts with ${key}=${label}`}>
+            <a
+              class="muted"
+              href={link(`/?q=${encodeURIComponent(`${key}=${label}`)}`)}
+              title={`Hosts with ${key}=${label}`}
+            >
               {label}
             </a>
           </>

@@ -5,7 +5,7 @@ import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import { createTimeView } from '../../charts/time-view.ts';
 import { WhatChanged } from '../../explain/what-changed.tsx';
-import { go } from '../../frame/address.ts';
+import { go, link } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { DayChooser } from '../../parts/day-chooser.tsx';
 import { DeleteHost } from '../../parts/delete-host.tsx';
@@ -126,7 +126,7 @@ function HostView(props: { id: string }) {
         {(start) => <RuleDialog start={{ ...start(), hostId: props.id }} onClose={() => setWatching(null)} />}
       </Show>
       <div class="head">
-        <a href={broker === '' ? '/' : '/cluster'} class="muted">
+        <a href={link(broker === '' ? '/' : '/cluster')} class="muted">
           {broker === '' ? 'Hosts' : 'Cluster'}
         </a>
         <span class="muted">/</span>
@@ -199,7 +199,7 @@ function HostView(props: { id: string }) {
         <section class="card empty">
           <h2>There is no host {props.id}</h2>
           <p class="muted">
-            It appears when its agent reports. <a href="/">All hosts</a>
+            It appears when its agent reports. <a href={link('/')}>All hosts</a>
           </p>
         </section>
       </Show>

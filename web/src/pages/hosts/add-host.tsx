@@ -1,6 +1,7 @@
 // The dialog "Add a host": commands to copy, which install an agent on a host.
 import { createResource, createSignal, Match, onMount, Show, Switch } from 'solid-js';
 import { Portal } from 'solid-js/web';
+import { dashboardUrl } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { installScript } from './install-script.ts';
@@ -61,7 +62,7 @@ export function AddHostSteps() {
                   : 'Run this in a checkout of vedette, on the host that you want to watch.'}
               </p>
               <div class="command">
-                <code ref={code}>{installScript(info(), token(), location.origin)}</code>
+                <code ref={code}>{installScript(info(), token(), dashboardUrl)}</code>
                 <button type="button" onClick={() => void copy()}>
                   {copied() ? 'Copied' : 'Copy'}
                 </button>

@@ -1,6 +1,6 @@
 import { Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { hostPath } from '../../frame/address.ts';
+import { hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { bytesPerSecond, percent } from '../../parts/format.ts';
 import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx';
@@ -24,7 +24,7 @@ export function HostCard(props: { fleet: Fleet; host: Host }) {
     >
       <header>
         <StateMark state={stateOf(props.host)} />
-        <a href={hostPath(props.host.hostId)}>{hostName(props.host.hostId)}</a>
+        <a href={link(hostPath(props.host.hostId))}>{hostName(props.host.hostId)}</a>
         <span class="notes">
           <HostNotes host={props.host} newestRowMs={live.newestRow()} />
         </span>

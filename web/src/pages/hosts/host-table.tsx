@@ -1,6 +1,6 @@
 import { createEffect, createMemo, createSignal, For, on, onCleanup, onMount, Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { hostPath } from '../../frame/address.ts';
+import { hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { bytesPerSecond, percent, plainNumber } from '../../parts/format.ts';
 import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx';
@@ -154,7 +154,7 @@ function Row(props: { fleet: Fleet; host: Host }) {
   return (
     <tr data-host={props.host.hostId} data-state={stateOf(props.host)} data-old={isOld(props.host)}>
       <th scope="row">
-        <a href={hostPath(props.host.hostId)}>
+        <a href={link(hostPath(props.host.hostId))}>
           <StateMark state={stateOf(props.host)} />
           {hostName(props.host.hostId)}
         </a>

@@ -3,7 +3,7 @@ import { createEffect, createMemo, createSignal, For, on, Show } from 'solid-js'
 import './top.css';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { nextTop, shareScale } from '../../charts/value-scale.ts';
-import { hostPath, query, setQuery } from '../../frame/address.ts';
+import { hostPath, link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { count, timeOfDay } from '../../parts/format.ts';
 import { MetricChooser } from '../../parts/metric-chooser.tsx';
@@ -149,7 +149,7 @@ function Top() {
                 <h2>No host reports {result().terms.metric.label}</h2>
                 <p class="muted">
                   None did in the last {WINDOWS.find(([seconds]) => seconds === result().terms.window)?.[1]}. The page{' '}
-                  <a href="/">Hosts</a> lists all hosts, and shows how to add one.
+                  <a href={link('/')}>Hosts</a> lists all hosts, and shows how to add one.
                 </p>
                 <button type="button" onClick={() => setChoosing(true)}>
                   Choose another metric
@@ -166,7 +166,9 @@ function Top() {
                 <li data-host={hostId}>
                   <a
                     class="lane"
-                    href={`${hostPath(hostId)}${location.search.includes('window=') ? `?window=${terms().window}` : ''}`}
+                    href={link(
+                      `${hostPath(hostId)}${location.search.includes('window=') ? `?window=${terms().window}` : ''}`,
+                    )}
                   >
                     <span class="rank">{at() + 1}</span>
                     <b>{hostName(hostId)}</b>

@@ -1,6 +1,6 @@
 // The programs that use the most CPU or memory in the fleet.
 import { createEffect, createMemo, createSignal, Index, onCleanup, Show } from 'solid-js';
-import { hostPath, query, setQuery } from '../../frame/address.ts';
+import { hostPath, link, query, setQuery } from '../../frame/address.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
 import { Segmented } from '../../parts/segmented.tsx';
@@ -95,7 +95,7 @@ export function TopPrograms() {
                 <li>
                   <a
                     class="lane"
-                    href={`${hostPath(program().hostId)}${query('window') === null ? '' : `?window=${window()}`}`}
+                    href={link(`${hostPath(program().hostId)}${query('window') === null ? '' : `?window=${window()}`}`)}
                   >
                     <span class="rank">{at + 1}</span>
                     <b title={`${program().name} ${program().container || program().unit}`}>

@@ -4,7 +4,7 @@ import { LineChart } from '../../../charts/line-chart.tsx';
 import { createTimeView } from '../../../charts/time-view.ts';
 import { shareScale } from '../../../charts/value-scale.ts';
 import { useKeys } from '../../../frame/keyboard.ts';
-import { hostPath } from '../../../frame/address.ts';
+import { hostPath, link } from '../../../frame/address.ts';
 import { count, percent } from '../../../parts/format.ts';
 import { browserNow } from '../../../parts/now.ts';
 import { type Gap, usualStep } from '../../../store/gaps.ts';
@@ -91,7 +91,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
     <section class="card meanwhile">
       <header>
         <h2>
-          Meanwhile, <a href={hostPath(props.hostId)}>{props.hostId}</a>
+          Meanwhile, <a href={link(hostPath(props.hostId))}>{props.hostId}</a>
         </h2>
         <span class="muted small">
           CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>, one row a second
