@@ -46,6 +46,7 @@ const ADAPTERS = [
   'src/streams/real-clock.ts',
   'src/actors/transports/',
   'src/actors/stores/node-disk.ts',
+  'src/actors/stores/user-file.ts',
   'scenarios/engine/live/',
   // The runner measures its real speed.
   'scenarios/engine/sim/main.ts',

@@ -1,10 +1,11 @@
 // `vedette scenario run`: loads and runs scenario files. A file with a `version` is a run of Raft groups that `fuzz` has saved.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createRecorder } from '../../src/actors/inspector/recorder.ts';
 import type { Recording } from '../../src/actors/inspector/recording.ts';
 import { encodeRecording } from '../../src/actors/inspector/recording-file.ts';
+import { readUserFile } from '../../src/actors/stores/user-file.ts';
 import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
 import { FieldError, pathText } from './fields.ts';
 import { planText } from './format/plan.ts';
@@ -39,21 +40,15 @@ type Loaded =
   | { readonly kind: 'scenario'; readonly file: string; readonly scenario: Scenario }
   | { readonly kind: 'raft'; readonly file: string; readonly scenario: SimScenario };
 
+const isModule = (file: string): boolean => /\.[cm]?[jt]s$/.test(file);
+
 /** @throws VedetteError INVALID_ARGUMENT if the file is unreadable or invalid. It names the field and, for YAML, the line. */
 export async function loadScenario(file: string): Promise<Scenario> {
-  return /\.[cm]?[jt]s$/.test(file) ? loadModule(file) : parse(read(file), file);
+  return isModule(file) ? loadModule(file) : parse(readUserFile(file), file);
 }
 
 const parse = (text: string, file: string): Scenario =>
   readYaml(text, file, (value, path) => scenario.read(value, path));
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw invalidArgument('file', describeFileError(file, error));
-  }
-}
 
 /** Node.js before 22.18 cannot run TypeScript. In that case this function uses tsx, which is installed with the sources. */
 async function importModule(url: string): Promise<unknown> {
@@ -83,7 +78,7 @@ async function loadModule(file: string): Promise<Scenario> {
 }
 
 async function load(file: string, seed: string | undefined): Promise<Loaded> {
-  const text = /\.[cm]?[jt]s$/.test(file) ? '' : read(file);
+  const text = isModule(file) ? '' : readUserFile(file);
   if (/^\s*"?version"?\s*:/m.test(text)) {
     const kept = parseScenario(text, file);
     return {
@@ -92,7 +87,7 @@ async function load(file: string, seed: string | undefined): Promise<Loaded> {
       scenario: seed === undefined ? kept : { ...kept, options: { ...kept.options, seed } },
     };
   }
-  const loaded = text === '' ? await loadScenario(file) : parse(text, file);
+  const loaded = isModule(file) ? await loadScenario(file) : parse(text, file);
   return { kind: 'scenario', file, scenario: seed === undefined ? loaded : { ...loaded, seed } };
 }
 

@@ -36,6 +36,10 @@ export const limits = {
   transport,
   rowQueue,
   moving,
+  userFile: {
+    /** The size of a file that a user names: configuration, rules, a scenario, a token or a certificate. A larger one is refused. */
+    bytesMax: 64 * MIB,
+  },
   certificates: {
     /** The interval at which the files are read, to notice changes. */
     readEveryMs: 5_000,

@@ -117,7 +117,7 @@ test('errors name the wrong part and suggest a valid one', () => {
   );
   assert.throws(
     () => parseFlags(command, ['--config', '/no/such', '--brokers', 'a'], {}),
-    usage(/--config \/no\/such/),
+    usage(/--config: \/no\/such does not exist/),
   );
 });
 

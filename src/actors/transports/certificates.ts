@@ -1,6 +1,5 @@
 // The certificates in a directory that `vedette certs init` made. They are read again when the files change, without a restart.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { experimental } from '@grpc/grpc-js';
@@ -9,6 +8,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { countText, DAY_MS } from '../../core/units.ts';
 import type { CertificateRole } from '../api/caller.ts';
+import { readPemFile } from '../stores/user-file.ts';
 
 interface Pair {
   readonly cert: Buffer;
@@ -172,7 +172,7 @@ function loadPair(directory: string, name: string): Pair {
 
 function read(path: string): Buffer {
   try {
-    return readFileSync(path);
+    return readPemFile(path);
   } catch (error) {
     const message = `--certs: ${describeError(error)}. "vedette certs init" creates the files`;
     throw new VedetteError('FAILED_PRECONDITION', message, { field: 'certs' });

@@ -1,6 +1,5 @@
 // Implements RedisLink with ioredis. Most of its automatic error handling is turned off. Otherwise it would queue commands without a
 // limit, repeat commands that may have been carried out, and write to a primary that was replaced.
-import { readFileSync } from 'node:fs';
 import { Cluster, Command, Redis, type RedisOptions } from 'ioredis';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import type { RedisStorage } from '../../core/storage-url.ts';
@@ -13,6 +12,7 @@ import type {
   RedisLinkEvents,
   RedisRole,
 } from '../redis/link.ts';
+import { readPemFile } from '../stores/user-file.ts';
 
 /** The timeout that detects a frozen or unreachable server. */
 const SILENCE_MS = 2_000;
@@ -53,7 +53,7 @@ function readCertificates(storage: RedisStorage): Certificates {
   for (const name of PEM_FILES) {
     if (storage[name] === '') continue;
     try {
-      certificates[name] = readFileSync(storage[name]);
+      certificates[name] = readPemFile(storage[name]);
     } catch (error) {
       throw invalidArgument('storage', `--storage: cannot read the option ${name}: ${describeError(error)}`);
     }

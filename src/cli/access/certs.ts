@@ -1,8 +1,9 @@
 // `vedette certs init`: creates a certificate authority, and signs certificates for brokers and dashboards with it.
 import { createPrivateKey } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { readPemFile } from '../../actors/stores/user-file.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { isOwnCertificate, parseCertificate } from '../../actors/transports/certificates.ts';
@@ -50,7 +51,7 @@ async function runCerts(values: Values): Promise<number> {
   let authority: Authority;
   if (hasAuthority) {
     checkKey(file('ca.crt'), file('ca.key'));
-    authority = await openAuthority(readFileSync(file('ca.crt'), 'utf8'), readFileSync(file('ca.key'), 'utf8'));
+    authority = await openAuthority(String(readPemFile(file('ca.crt'))), String(readPemFile(file('ca.key'))));
   } else {
     authority = await createAuthority();
     writeKey(file('ca.key'), authority.key);
@@ -89,7 +90,7 @@ function writeKey(path: string, key: string): void {
 
 function isFromOtherAuthority(path: string): boolean {
   try {
-    return !isOwnCertificate(parseCertificate(readFileSync(path), path));
+    return !isOwnCertificate(parseCertificate(readPemFile(path), path));
   } catch {
     // A missing or damaged file is replaced.
     return false;
@@ -99,8 +100,8 @@ function isFromOtherAuthority(path: string): boolean {
 /** With a wrong key, nobody would accept the new certificates. */
 function checkKey(certificatePath: string, keyPath: string): void {
   try {
-    const certificate = parseCertificate(readFileSync(certificatePath), certificatePath);
-    if (!certificate.checkPrivateKey(createPrivateKey(readFileSync(keyPath))))
+    const certificate = parseCertificate(readPemFile(certificatePath), certificatePath);
+    if (!certificate.checkPrivateKey(createPrivateKey(readPemFile(keyPath))))
       throw new Error(`it is not the key of ${certificatePath}`);
   } catch (error) {
     throw new VedetteError(
@@ -111,7 +112,7 @@ function checkKey(certificatePath: string, keyPath: string): void {
 }
 
 function readNames(path: string, hostsOf: (certificate: string) => string[]): string[] {
-  const text = readFileSync(path, 'utf8');
+  const text = String(readPemFile(path));
   try {
     return hostsOf(text);
   } catch {

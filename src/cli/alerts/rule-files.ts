@@ -1,23 +1,13 @@
 // Reads the rule files that a command names: single files, and all those in a folder and below it.
-import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { readdirSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { isStandardInput } from '../../actors/stores/user-file.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { countText } from '../../core/units.ts';
+import { readTextFile } from '../common/read-file.ts';
 import { emptyRuleFile, parseRuleFile, type RuleFile } from './rule-file.ts';
 
 const RULE_FILE = /\.(?:ya?ml|rules)$/i;
-
-/** Returns the line with the first wrong byte if the file is neither UTF-8 nor UTF-16. A file starts with a mark or with ASCII. */
-function decode(bytes: Buffer): string | number {
-  const start = bytes.subarray(0, 2).toString('hex');
-  const encoding = /^(?:fffe|..00)$/.test(start) ? 'utf-16le' : /^(?:feff|00..)$/.test(start) ? 'utf-16be' : 'utf-8';
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    const text = new TextDecoder(encoding).decode(bytes);
-    return text.slice(0, text.indexOf('\ufffd')).split('\n').length;
-  }
-}
 
 /** @throws VedetteError INVALID_ARGUMENT if a file cannot be read, or a folder has no rule file. */
 export function readRuleFiles(paths: readonly string[]): RuleFile {
@@ -27,9 +17,14 @@ export function readRuleFiles(paths: readonly string[]): RuleFile {
   const isNew = (path: string): boolean => seen.size < seen.add(realpathSync(path)).size;
 
   function read(path: string): void {
-    const text = decode(readFileSync(path));
-    if (typeof text === 'string') parseRuleFile(text, path, file, resolve(path));
-    else file.problems.push(`${path}:${text}: this is not UTF-8; save the file as UTF-8`);
+    let text: string;
+    try {
+      text = readTextFile(path);
+    } catch (error) {
+      file.problems.push(describeError(error));
+      return;
+    }
+    parseRuleFile(text, path, file, resolve(path));
   }
 
   /** Hidden names are left out: Kubernetes keeps a second copy of each mounted file in `..data`. */
@@ -56,9 +51,9 @@ export function readRuleFiles(paths: readonly string[]): RuleFile {
 
   for (const path of paths)
     try {
-      const stats = statSync(path);
-      if (stats.isDirectory()) readFolder(path);
-      else if (!stats.isFile() || isNew(path)) read(path);
+      const stats = isStandardInput(path) ? null : statSync(path);
+      if (stats?.isDirectory() === true) readFolder(path);
+      else if (stats?.isFile() !== true || isNew(path)) read(path);
     } catch (error) {
       throw invalidArgument('words', describeError(error));
     }

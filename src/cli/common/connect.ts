@@ -1,17 +1,18 @@
 // Connects commands to brokers, with the right certificates and token.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CertificateRole } from '../../actors/api/caller.ts';
 import { type AdminClient, createAdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { openCertificates } from '../../actors/transports/certificates.ts';
 import type { Credentials } from '../../actors/transports/credentials.ts';
-import { describeFileError, invalidArgument } from '../../core/errors.ts';
+import { invalidArgument } from '../../core/errors.ts';
 import { parseAddresses } from '../../core/units.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import type { Flag, Flags, Values } from './flags.ts';
 import { say, warn } from './log.ts';
 import { randomName } from './process.ts';
+import { readTextFile } from './read-file.ts';
 
 export const certsFlag: Flag = {
   value: 'DIR',
@@ -39,12 +40,7 @@ export function credentialsOf(values: Values, role: CertificateRole | null = nul
 function tokenOf(values: Values): string | null {
   const file = values.optional('token-file');
   if (file === undefined) return values.optional('token') ?? null;
-  let token: string;
-  try {
-    token = readFileSync(file, 'utf8').trim();
-  } catch (error) {
-    throw invalidArgument('token-file', `--token-file: ${describeFileError(file, error)}`);
-  }
+  const token = readTextFile(file, 'token-file').trim();
   if (token === '') throw invalidArgument('token-file', `--token-file: ${file} is empty`);
   return token;
 }

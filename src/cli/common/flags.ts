@@ -1,11 +1,11 @@
 // Command-line flags. Each can also be set by an environment variable or in the configuration file. The order of precedence is: flag,
 // variable, file, default.
-import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { didYouMean, nearest } from '../../core/did-you-mean.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { parseCount } from '../../core/units.ts';
+import { readTextFile } from './read-file.ts';
 import { readYaml } from './yaml.ts';
 
 export interface Flag {
@@ -188,7 +188,7 @@ function fromEnvironment(field: string, flag: Flag | undefined, environment: Nod
   const path = environment[`${name}_FILE`];
   if (path === undefined || path === '') return undefined;
   try {
-    return readFileSync(path, 'utf8').trim();
+    return readTextFile(path).trim();
   } catch (error) {
     throw invalidArgument(field, `${name}_FILE: ${describeError(error)}`);
   }
@@ -197,9 +197,10 @@ function fromEnvironment(field: string, flag: Flag | undefined, environment: Nod
 function readConfig(path: string | undefined, flags: Flags): Map<string, string> {
   const values = new Map<string, string>();
   if (path === undefined) return values;
+  const text = readTextFile(path, 'config', { keepsWrongBytes: true });
   let parsed: unknown;
   try {
-    parsed = readYaml(readFileSync(path, 'utf8'));
+    parsed = readYaml(text);
   } catch (error) {
     throw invalidArgument('config', `--config ${path}: ${describeError(error)}`);
   }

@@ -1,6 +1,5 @@
 // The part of `vedette doctor` that checks only this host.
 import { spawnSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
 import {
   closeSync,
   existsSync,
@@ -13,7 +12,8 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { expiryText, renewalAdvice } from '../../actors/transports/certificates.ts';
+import { readPemFile } from '../../actors/stores/user-file.ts';
+import { expiryText, parseCertificate, renewalAdvice } from '../../actors/transports/certificates.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { describeError, describeFileError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -111,7 +111,7 @@ export function checkCertificates(directory: string): Finding[] {
     const names = readdirSync(directory).filter((name) => name.endsWith('.crt'));
     if (names.length === 0) throw new Error(`there are none in ${directory}`);
     return names.map((name): Finding => {
-      const certificate = new X509Certificate(readFileSync(join(directory, name)));
+      const certificate = parseCertificate(readPemFile(join(directory, name)), join(directory, name));
       const left = Date.parse(certificate.validTo) - Date.now();
       const text = `${join(directory, name)} ${expiryText(left)}`;
       if (left > limits.certificates.warnBeforeMs) return { about, state: 'ok', text };

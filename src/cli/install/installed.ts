@@ -1,7 +1,8 @@
 // The services that `vedette install` has created on this host.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { localAddress } from '../../core/units.ts';
 import type { Command } from '../common/flags.ts';
+import { readTextFile } from '../common/read-file.ts';
 import { readYaml } from '../common/yaml.ts';
 import { configFile, PROGRAM_DIRECTORY, unitFile } from './plan.ts';
 import { type Role, ROLES } from './roles.ts';
@@ -16,7 +17,7 @@ export const isArchiveInstalled = (): boolean => existsSync(`${PROGRAM_DIRECTORY
 /** The flags of the installed services. Only root and the services themselves may read them. */
 export function installedSettings(roles: readonly Role[] = ROLES): Settings[] {
   const paths = roles.map(configFile).filter((path) => existsSync(path));
-  return paths.map((path) => readYaml(readFileSync(path, 'utf8')) as Settings);
+  return paths.map((path) => readYaml(readTextFile(path, 'config', { keepsWrongBytes: true })) as Settings);
 }
 
 /** On the host of a broker, commands ask that broker by default, with its certificates. */

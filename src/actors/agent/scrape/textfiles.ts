@@ -2,7 +2,8 @@
 // the files. A file with a wrong line is left out whole, because its script may have failed halfway.
 import { constants } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { decodeText } from '../../../core/decode-text.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { readSample, readSeries } from '../../../core/protocols/scrape/exposition.ts';
@@ -61,18 +62,9 @@ async function readTextfile(path: string, room: number): Promise<{ text: string;
     if (!stats.isFile()) throw new Error('it is not a regular file');
     if (stats.size > room)
       throw new Error(`it has ${sizeText(stats.size)}; all files together may have ${sizeText(textfileBytesMax)}`);
-    return { text: decoded(await file.readFile()), size: stats.size, modifiedMs: stats.mtimeMs };
+    return { text: decodeText(await file.readFile(), basename(path)), size: stats.size, modifiedMs: stats.mtimeMs };
   } finally {
     await file.close();
-  }
-}
-
-function decoded(bytes: Uint8Array): string {
-  const encoding = bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8';
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch {
-    throw new Error('save it as UTF-8');
   }
 }
 

@@ -1,0 +1,59 @@
+// Reads a text file that a user wrote. Commands call `readTextFile` in src/cli/common, which also names the flag in errors.
+import { closeSync, openSync, readSync } from 'node:fs';
+import { type DecodeOptions, decodeText } from '../../core/decode-text.ts';
+import { describeFileError, invalidArgument } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { sizeText } from '../../core/units.ts';
+
+const PIECE_BYTES = 65_536;
+const WAIT_MS = 20;
+
+export const isStandardInput = (path: string): boolean => path === '-' || path === '/dev/stdin';
+
+/** Another program may have made a shared pipe or terminal non-blocking. */
+function readPiece(descriptor: number, piece: Buffer): number {
+  for (;;)
+    try {
+      return readSync(descriptor, piece);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);
+    }
+}
+
+/** Reads in pieces, because a pipe or a device has no size and may have no end. */
+function readBytes(descriptor: number): Buffer {
+  const { bytesMax } = limits.userFile;
+  const piece = Buffer.allocUnsafe(PIECE_BYTES);
+  const pieces: Buffer[] = [];
+  for (let total = 0; total <= bytesMax; ) {
+    const count = readPiece(descriptor, piece);
+    if (count === 0) return Buffer.concat(pieces);
+    pieces.push(Buffer.from(piece.subarray(0, count)));
+    total += count;
+  }
+  throw new Error(`it is larger than ${sizeText(bytesMax)}`);
+}
+
+/**
+ * Returns the text as `decodeText` does.
+ * @param path `-` is standard input.
+ * @throws VedetteError INVALID_ARGUMENT with one line that names the file and the cause.
+ */
+export function readUserFile(path: string, options: DecodeOptions = {}): string {
+  const name = isStandardInput(path) ? 'standard input' : path;
+  let descriptor = 0;
+  let bytes: Buffer;
+  try {
+    if (!isStandardInput(path)) descriptor = openSync(path, 'r');
+    bytes = readBytes(descriptor);
+  } catch (error) {
+    throw invalidArgument('file', describeFileError(name, error));
+  } finally {
+    if (descriptor !== 0) closeSync(descriptor);
+  }
+  return decodeText(bytes, name, options);
+}
+
+/** Reads certificates or keys. The text around their blocks may be in any encoding. @throws VedetteError INVALID_ARGUMENT */
+export const readPemFile = (path: string): Buffer => Buffer.from(readUserFile(path, { keepsWrongBytes: true }));
