@@ -3,6 +3,7 @@
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
+import { checks } from './limits/checks.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
@@ -177,6 +178,7 @@ export const limits = {
     retryMaxMs: 60_000,
   },
   alerts,
+  checks,
   agent,
   fleet,
   inspector: {

@@ -33,8 +33,9 @@ export interface HttpReply<Body = unknown> {
  * - `json`: the parsed value, from `application/json`.
  * - `form`: URLSearchParams, from `application/x-www-form-urlencoded`. Forms of other sites can send it, so the route must not change anything.
  * - `bytes`: a Uint8Array, from any type that forms of other sites cannot send, such as `application/x-protobuf`.
+ * - `ignored`: none. Clients may send anything, or nothing.
  */
-export type BodyKind = 'json' | 'form' | 'bytes';
+export type BodyKind = 'json' | 'form' | 'bytes' | 'ignored';
 
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';

@@ -248,7 +248,7 @@ function requestUrl(request: IncomingMessage): URL | null {
 }
 
 async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
-  if (request.method === 'GET' || request.method === 'HEAD') return undefined;
+  if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
   const bytesMax = kind === 'bytes' ? limits.protocols.requestBytesMax : BODY_BYTES_MAX;
   const chunks: Buffer[] = [];
   let bytes = 0;

@@ -8,6 +8,7 @@
 // Routes refer to schemas by name, so that a process can serve them without zod. It loads the schemas when it first needs one.
 import { access } from './access.ts';
 import { alerts } from './alerts.ts';
+import { checks } from './checks.ts';
 import { cluster } from './cluster.ts';
 import type { Entry, Server } from './entry.ts';
 import { faults } from './faults.ts';
@@ -17,9 +18,19 @@ import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
 
 /** The names become the tags of the OpenAPI document. */
-export const features = { hosts, cluster, alerts, access, protocols, machines, faults, processes };
+export const features = { hosts, cluster, alerts, checks, access, protocols, machines, faults, processes };
 
-const table = { ...hosts, ...cluster, ...alerts, ...access, ...protocols, ...machines, ...faults, ...processes };
+const table = {
+  ...hosts,
+  ...cluster,
+  ...alerts,
+  ...checks,
+  ...access,
+  ...protocols,
+  ...machines,
+  ...faults,
+  ...processes,
+};
 
 export type Table = typeof table;
 export type RouteKey = keyof Table;

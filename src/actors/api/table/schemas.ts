@@ -1,6 +1,7 @@
 // The schemas of all bodies and answers, by name. This file loads zod: import it for types only, or with `loadSchemas` (../check-body.ts).
 import { accessSchemas } from './access-schemas.ts';
 import { alertSchemas } from './alerts-schemas.ts';
+import { checkSchemas } from './checks-schemas.ts';
 import { clusterSchemas } from './cluster-schemas.ts';
 import { Failure } from './common-schemas.ts';
 import { faultSchemas } from './faults-schemas.ts';
@@ -14,6 +15,7 @@ export const schemas = {
   ...hostSchemas,
   ...clusterSchemas,
   ...alertSchemas,
+  ...checkSchemas,
   ...accessSchemas,
   ...protocolSchemas,
   ...machineSchemas,

@@ -1,0 +1,87 @@
+// The bodies and answers of checks.ts. The parser in src/core/checks checks the body, because it also reads the stored documents.
+import { z } from 'zod';
+import { PHASES } from '../../../core/checks/probe.ts';
+import { completeness, count, labels, text, time, version } from './common-schemas.ts';
+
+const duration = text.describe('A duration such as 30s, 2m or 6h.');
+const state = z.enum(['up', 'down', 'unknown']);
+const share = z.number().describe('From 0 to 1.');
+
+const definition = z
+  .strictObject({
+    every: duration.describe('The interval: 30s by default, and at least 1s.'),
+    timeout: duration.describe('10s by default.'),
+    from: labels.describe('Labels of the agents that may run it. Values may be globs.'),
+    expect: z.strictObject({
+      status: z
+        .union([count, z.array(count)])
+        .exactOptional()
+        .describe('By default, 200 to 299.'),
+      text: text.exactOptional().describe('The body, or one answer of DNS, must contain it.'),
+    }),
+    headers: labels.describe('Answers show each value as `…`. Send that to keep the value.'),
+    ca: text.describe('The certificates to trust instead of the usual ones, as PEM.'),
+    insecure: z.boolean().describe('True if the service is up even with an invalid certificate.'),
+    heartbeat: duration.describe(
+      'Makes it the check of a job, which must call `ping` within this time. It has no other fields.',
+    ),
+  })
+  .partial();
+
+const CheckAgent = z.object({
+  hostId: text,
+  zone: text.describe('Its label `zone`, or else `region`; empty if it has neither.'),
+  state: state.describe('`unknown` if it has no vote now.'),
+  reason: text.describe('Empty if it is up.'),
+  atMs: time.nullable().describe('The end of its last run.'),
+  durationMs: z.number().nullable(),
+  phases: z.partialRecord(z.enum(PHASES), z.number()).describe('Milliseconds.'),
+  certificateEndMs: time.nullable(),
+});
+
+const Check = z.object({
+  name: text,
+  version,
+  url: text.describe('The URL, with `…` for its secret parts. Empty for a job.'),
+  ...definition.shape,
+  state,
+  reason: text.describe('Says why it is down or unknown. If it is up, this names the agents that fail, or is empty.'),
+  agents: z.array(CheckAgent).describe('The agents that run it. Empty for a job.'),
+  durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
+  certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
+  lastPingMs: time.nullable().describe('The last call of a job.'),
+});
+
+const Availability = z.object({
+  startMs: time.describe('The start of the first step. Steps are whole hours or days of UTC.'),
+  stepMs: count,
+  checks: z.array(
+    z.object({
+      name: text,
+      up: share.nullable().describe('The share of the known time in which it was up; null if no time is known.'),
+      known: share.describe(
+        'The share of the range in which it was up or down. Below 1, `up` is about only a part of the range.',
+      ),
+      steps: z.array(share.nullable()).describe('Like `up`, for each step.'),
+    }),
+  ),
+  ...completeness,
+});
+
+export const checkSchemas = {
+  Check,
+  CheckAgent,
+  NewCheck: definition.extend({
+    url: text
+      .exactOptional()
+      .describe(
+        'http://, https://, tcp://, tls:// or dns://. Leave it out, or send it as GET shows it, to keep the stored one.',
+      ),
+    version: version
+      .exactOptional()
+      .describe('The version to replace; 0 to create a check. Without it, any version is replaced.'),
+  }),
+  CheckList: z.object({ checks: z.array(Check), ...completeness }),
+  Ping: z.object({ name: text, atMs: time }),
+  Availability,
+};

@@ -1,0 +1,161 @@
+// Checks, as people write them and as the control group stores them (docs/checks.md).
+//
+//   { "url": "https://example.com/health", "every": "30s", "from": {"region": "eu"}, "expect": {"status": 200, "text": "ok"} }
+//   { "heartbeat": "25h" }                               a job, which calls us
+//
+// Invariant: no error repeats a URL or the value of a header, because they may hold secrets.
+import { checkFields, labelsOf, spanOf, textOf } from '../alerts/fields.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
+import { limits } from '../limits.ts';
+import { durationText } from '../units.ts';
+import { parseTarget } from './target.ts';
+
+type Texts = Readonly<Record<string, string>>;
+type Fields = Readonly<Record<string, unknown>>;
+
+export interface ServiceCheck {
+  readonly kind: 'service';
+  /** `parseTarget` accepts it. */
+  readonly url: string;
+  readonly everyMs: Millis;
+  /** For a whole run, with all its redirects. */
+  readonly timeoutMs: Millis;
+  /** Labels that an agent must have to run it. Values are names or globs. */
+  readonly from: Texts;
+  readonly expect: {
+    /** Only for HTTP. Empty accepts 200 to 299. A redirect is followed unless its status is listed. */
+    readonly status: readonly number[];
+    /** The body of HTTP, or one answer of DNS, must contain it. '' accepts any. */
+    readonly text: string;
+  };
+  /** Only for HTTP. The values are secrets. */
+  readonly headers: Texts;
+  /** The certificates to trust instead of the usual ones, as PEM; or ''. */
+  readonly ca: string;
+  /** True if the service is up even with an invalid certificate. */
+  readonly insecure: boolean;
+}
+
+export interface JobCheck {
+  readonly kind: 'job';
+  /** The longest time between two calls. */
+  readonly heartbeatMs: Millis;
+}
+
+export type Check = ServiceCheck | JobCheck;
+
+const SERVICE_FIELDS = ['url', 'every', 'timeout', 'from', 'expect', 'headers', 'ca', 'insecure'];
+const { everyMaxMs, timeoutMaxMs, heartbeatMaxMs, lengthMax } = limits.checks;
+
+/** @throws VedetteError INVALID_ARGUMENT naming the field. */
+export function parseCheck(written: unknown): Check {
+  const json = checkFields(written, [...SERVICE_FIELDS, 'heartbeat'], 'check');
+  const { length } = JSON.stringify(json);
+  if (length > lengthMax)
+    throw invalidArgument('body', `the check has ${length} characters; at most ${lengthMax} are allowed`);
+  if ((json['heartbeat'] ?? null) === null) return parseService(json);
+  const other = SERVICE_FIELDS.find((field) => (json[field] ?? '') !== '');
+  if (other !== undefined)
+    throw invalidArgument(other, `a check with heartbeat waits for the calls of a job: leave out ${other}`);
+  return { kind: 'job', heartbeatMs: spanWithin(json, 'heartbeat', 0, 1_000, heartbeatMaxMs) };
+}
+
+function parseService(json: Fields): ServiceCheck {
+  if (typeof json['url'] !== 'string' || json['url'].trim() === '')
+    throw invalidArgument('url', 'url is missing: write one such as https://example.com, or heartbeat for a job');
+  const url = json['url'].trim();
+  const { protocol } = parseTarget(url);
+  const expect = expectOf(json['expect'] ?? {});
+  const headers = headersOf(json['headers'] ?? {});
+  const ca = textOf(json, 'ca').trim();
+  if (ca.includes('PRIVATE KEY')) throw invalidArgument('ca', 'ca contains a private key: give only the certificate');
+  if (ca !== '' && !/^-----BEGIN CERTIFICATE-----\r?\n/m.test(ca))
+    throw invalidArgument(
+      'ca',
+      'ca is no certificate: give the text of the PEM file, with its line -----BEGIN CERTIFICATE-----',
+    );
+  const insecure = json['insecure'] ?? false;
+  if (typeof insecure !== 'boolean')
+    throw invalidArgument('insecure', `insecure is ${JSON.stringify(insecure)}; it must be true or false`);
+  for (const [field, isGiven, protocols] of [
+    ['expect.status', expect.status.length > 0, ['http', 'https']],
+    ['expect.text', expect.text !== '', ['http', 'https', 'dns']],
+    ['headers', Object.keys(headers).length > 0, ['http', 'https']],
+    ['ca', ca !== '', ['http', 'https', 'tls']],
+    ['insecure', insecure, ['http', 'https', 'tls']],
+  ] as const)
+    if (isGiven && !protocols.some((each) => each === protocol))
+      throw invalidArgument(field, `${field} is for ${protocols.join(', ')}: leave it out for ${protocol}://`);
+  return {
+    ...{ kind: 'service', url, expect, headers, ca, insecure },
+    everyMs: spanWithin(json, 'every', 30_000, 1_000, everyMaxMs),
+    timeoutMs: spanWithin(json, 'timeout', 10_000, 10, timeoutMaxMs),
+    from: fromOf(json['from'] ?? {}),
+  };
+}
+
+function spanWithin(json: Fields, field: string, preset: Millis, least: Millis, most: Millis): Millis {
+  const ms = Math.round(spanOf(json, field, preset));
+  if (ms >= least && ms <= most) return ms;
+  throw invalidArgument(
+    field,
+    `${field} is ${JSON.stringify(json[field])}; it must be ${durationText(least)} to ${durationText(most)}`,
+  );
+}
+
+function fromOf(written: unknown): Texts {
+  if (isObject(written) && Object.values(written).every((value) => typeof value !== 'object'))
+    return labelsOf(written, 'from');
+  throw invalidArgument('from', `from is ${JSON.stringify(written)}; it must have labels, such as {"region": "eu"}`);
+}
+
+function expectOf(written: unknown): ServiceCheck['expect'] {
+  if (!isObject(written))
+    throw invalidArgument('expect', `expect is ${JSON.stringify(written)}; write {"status": 200, "text": "ok"}`);
+  const json = checkFields(written, ['status', 'text'], "check's expect");
+  const status = [json['status'] ?? []].flat().map((given: unknown) => {
+    if ((typeof given === 'number' || typeof given === 'string') && /^[1-5]\d\d$/.test(String(given)))
+      return Number(given);
+    throw invalidArgument(
+      'expect.status',
+      `expect.status is ${JSON.stringify(given)}; it must be a status such as 200, or a list of them`,
+    );
+  });
+  return { status, text: textOf({ 'expect.text': json['text'] }, 'expect.text') };
+}
+
+function headersOf(written: unknown): Texts {
+  if (!isObject(written))
+    throw invalidArgument('headers', 'headers must be an object such as {"Authorization": "Bearer TOKEN"}');
+  return Object.fromEntries(
+    Object.entries(written).map(([name, value]: [string, unknown]) => {
+      if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name))
+        throw invalidArgument(
+          'headers',
+          'the name of a header has a space, a colon or the like: write {"Name": "value"}',
+        );
+      const text = typeof value === 'number' ? String(value) : value;
+      if (typeof text === 'string' && /^[\t -~]*$/.test(text.trim())) return [name, text.trim()];
+      throw invalidArgument('headers', `the header ${name} must be one line of ASCII text`);
+    }),
+  );
+}
+
+/** Returns the check in the form that `parseCheck` reads. */
+export function checkJson(check: Check) {
+  if (check.kind === 'job') return { url: '', heartbeat: durationText(check.heartbeatMs) };
+  const { url, everyMs, timeoutMs, from, expect, headers, ca, insecure } = check;
+  const [status, ...more] = expect.status;
+  return {
+    ...{ url, every: durationText(everyMs), timeout: durationText(timeoutMs), from },
+    expect: {
+      ...(status !== undefined && { status: more.length === 0 ? status : expect.status }),
+      ...(expect.text !== '' && { text: expect.text }),
+    },
+    ...(Object.keys(headers).length > 0 && { headers }),
+    ...(ca !== '' && { ca }),
+    ...(insecure && { insecure }),
+  };
+}

@@ -1,0 +1,24 @@
+// One run of a check. The real probes are in actors/transports/probes, and their twin in scenarios/engine/world/memory-probes.ts.
+import type { Millis } from '../ids.ts';
+import type { ServiceCheck } from './check.ts';
+
+/** In their order. `wait` ends with the first byte of the answer. A DNS check has only `dns`. */
+export const PHASES = ['dns', 'connect', 'tls', 'wait', 'transfer'] as const;
+export type Phase = (typeof PHASES)[number];
+
+export type ProbeInput = Pick<ServiceCheck, 'url' | 'timeoutMs' | 'expect' | 'headers' | 'ca' | 'insecure'>;
+
+export interface ProbeResult {
+  readonly up: boolean;
+  /** A few words such as `connection refused`, `status 502` or `no answer within 10s`; '' if it is up. Never a part of the body. */
+  readonly reason: string;
+  /** The time of the whole run, also of a failed one. */
+  readonly durationMs: Millis;
+  /** The phases that took place, summed over redirects. */
+  readonly phases: Readonly<Partial<Record<Phase, Millis>>>;
+  /** The time at which the certificate expires, also an invalid one. Null if the run saw none. */
+  readonly certificateEndMs: Millis | null;
+}
+
+/** Opens a new connection. Resolves within `timeoutMs`, or soon after `signal` is aborted. A failure is a result, so it never rejects. */
+export type Probe = (input: ProbeInput, signal: AbortSignal) => Promise<ProbeResult>;

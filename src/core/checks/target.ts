@@ -1,0 +1,76 @@
+// The URL of a check.
+//
+//   http://host/path   https://user:password@host:8443/path?query
+//   tcp://host:5432    tls://host   tls://host:993
+//   dns://example.com?type=MX        asks the resolver of the agent's host
+//   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
+import { invalidArgument } from '../errors.ts';
+
+const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
+
+export interface Endpoint {
+  /** A name in ASCII, or an IP address without brackets. */
+  readonly host: string;
+  readonly port: number;
+}
+
+export type Target =
+  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' } & Endpoint)
+  | {
+      readonly protocol: 'dns';
+      readonly name: string;
+      readonly type: (typeof DNS_TYPES)[number];
+      /** Null for the resolver of the agent's host. */
+      readonly server: Endpoint | null;
+    };
+
+const PORTS = { http: 80, https: 443, tcp: 0, tls: 443, dns: 53 } as const;
+const wrong = (problem: string) => invalidArgument('url', problem);
+
+/** @throws VedetteError INVALID_ARGUMENT naming `url`. The message does not contain the URL. */
+export function parseTarget(text: string): Target {
+  const scheme = /^(https?|tcp|tls|dns):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
+  if (scheme === undefined) throw wrong('url must begin with http://, https://, tcp://, tls:// or dns://, and a host');
+  const protocol = scheme as keyof typeof PORTS;
+  if (!URL.canParse(text)) throw wrong(`url has no valid host or port: write ${protocol}://HOST:PORT`);
+  const url = new URL(text);
+  const endpoint = { host: asciiName(url.hostname), port: url.port === '' ? PORTS[protocol] : Number(url.port) };
+  if (endpoint.port === 0) throw wrong(`url needs a port from 1 to 65535: write ${protocol}://HOST:PORT`);
+  if (protocol === 'http' || protocol === 'https') {
+    if (decoded(`${url.username}:${url.password}`) === null)
+      throw wrong('the user or the password in url has a %: write it as %25');
+    return { protocol, ...endpoint };
+  }
+  if (url.username !== '' || url.password !== '') throw wrong(`${protocol}:// takes no user or password`);
+  if (protocol === 'dns') return dnsTarget(url, endpoint);
+  if (url.pathname.length > 1 || url.search !== '')
+    throw wrong(`${protocol}:// takes no path: write ${protocol}://HOST:PORT`);
+  return { protocol, ...endpoint };
+}
+
+function dnsTarget({ pathname, port, searchParams }: URL, endpoint: Endpoint): Target {
+  const asked = (searchParams.get('type') ?? 'A').toUpperCase();
+  const type = DNS_TYPES.find((each) => each === asked);
+  if (type === undefined || [...searchParams.keys()].some((name) => name !== 'type'))
+    throw wrong(`dns:// takes only ?type=, with one of ${DNS_TYPES.join(', ')}`);
+  if (pathname.length > 1) return { protocol: 'dns', name: asciiName(pathname.slice(1)), type, server: endpoint };
+  if (port !== '' || /^[\d.]+$|:/.test(endpoint.host))
+    throw wrong('url has no name to look up: write dns://NAME, or dns://SERVER/NAME');
+  return { protocol: 'dns', name: endpoint.host, type, server: null };
+}
+
+/** URL turns names into ASCII, and addresses such as 0x7f.1 into their usual form, only for the schemes of the web. */
+function asciiName(name: string): string {
+  const url = `http://${name}`;
+  if (/[/@]/.test(name) || !URL.canParse(url)) throw wrong('url has no valid host name');
+  return new URL(url).hostname.replace(/^\[|\]$/g, '');
+}
+
+/** Null if the text has a % that begins no escape. */
+export function decoded(text: string): string | null {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return null;
+  }
+}
