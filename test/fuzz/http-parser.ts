@@ -58,6 +58,7 @@ const samples = createSampleIntake({
 const login = loginRoutes({ check: async () => ({ role: 'viewer' }), isEncrypted: true });
 
 const BODIES: Record<NonNullable<Route['body']>, (text: string) => unknown> = {
+  ignored: () => undefined,
   json: (text) => JSON.parse(text) as unknown,
   form: (text) => new URLSearchParams(text),
   bytes: (text) => Buffer.from(text, 'latin1'),
