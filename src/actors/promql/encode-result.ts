@@ -40,7 +40,7 @@ interface Series {
 
 /** @param limit how many series to return at most. */
 export function* encodeResult(
-  { value, warnings: found }: PromqlAnswer<QueryValue>,
+  { value, warnings: found, omitted = 0 }: PromqlAnswer<QueryValue> & { readonly omitted?: number },
   { startMs, endMs, stepMs }: PromqlRange,
   limit: number,
 ): Work<Uint8Array> {
@@ -81,6 +81,7 @@ export function* encodeResult(
     yield* writeSeries(isRange ? yield* sortedByLabels(value.series) : value.series, isRange);
   else if (isRange) yield* writeSeries([{ labels: {}, values: value.values }], true);
   else output.write(`"scalar","result":[${stepTimes[0]},"${numberText(value.values[0] ?? Number.NaN)}"]`);
-  output.write(`}${warnings.length === 0 ? '' : `,"warnings":${JSON.stringify(warnings)}`}}`);
+  output.write(omitted === 0 ? '}' : `},"omitted":${omitted}`);
+  output.write(`${warnings.length === 0 ? '' : `,"warnings":${JSON.stringify(warnings)}`}}`);
   return yield* output.bytes();
 }

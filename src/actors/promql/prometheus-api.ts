@@ -19,6 +19,7 @@ import { runWork } from '../../streams/run-work.ts';
 import { checkAnswerBytes, encodeResult } from './encode-result.ts';
 import { federate, FEDERATE_PATH } from './federate.ts';
 import { asLabelList } from './label-lists.ts';
+import { keepLargest } from './largest-series.ts';
 import { instantFrom, limitFrom, rangeFrom, selectorsFrom, timeFrom, timeoutFrom } from './prometheus-parameters.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
 import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
@@ -57,8 +58,9 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
 
   function* query(parameters: URLSearchParams, range: PromqlRange, warnings: Warning[]): Evaluation<Uint8Array> {
     const limit = limitFrom(parameters);
-    const value = yield* evaluateText(textFrom(parameters), range, warnings);
-    return yield* encodeResult({ value, warnings }, range, limit);
+    const largest = limitFrom(parameters, false, 'largest');
+    const whole = yield* evaluateText(textFrom(parameters), range, warnings);
+    return yield* encodeResult({ ...(yield* keepLargest(whole, largest)), warnings }, range, limit);
   }
 
   /** The calls that read series. They wait in the queue of queries. */

@@ -84,10 +84,10 @@ export function rangeFrom(parameters: URLSearchParams): PromqlRange {
 }
 
 /** Infinity if there is no limit. @param mayBeNegative true if a negative number stands for no limit, too. */
-export function limitFrom(parameters: URLSearchParams, mayBeNegative = false): number {
-  const text = parameters.get('limit') || '0';
+export function limitFrom(parameters: URLSearchParams, mayBeNegative = false, name = 'limit'): number {
+  const text = parameters.get(name) || '0';
   if (!(mayBeNegative ? /^[+-]?\d+$/ : /^\+?\d+$/).test(text))
-    throw invalidArgument('limit', `invalid parameter "limit": ${JSON.stringify(text)} must be a whole number from 0`);
+    throw invalidArgument(name, `invalid parameter "${name}": ${JSON.stringify(text)} must be a whole number from 0`);
   return Number(text) > 0 ? Number(text) : Number.POSITIVE_INFINITY;
 }
 

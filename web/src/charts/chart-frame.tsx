@@ -1,5 +1,7 @@
 // The frame of a chart: title, legend, and the cursor and zoom that all charts of a page share.
 import { createSignal, type JSX, Show } from 'solid-js';
+import { ExploreLink, whenOf } from '../panels/explore-link.tsx';
+import type { PanelSpec } from '../panels/panel-spec.ts';
 import { dayAndTime, timeOfDay } from '../parts/format.ts';
 import './charts.css';
 import type { TimeView } from './time-view.ts';
@@ -17,6 +19,10 @@ export function ChartFrame(props: {
   view: TimeView;
   legend: JSX.Element;
   onAlert?: (() => void) | undefined;
+  /** The queries that draw the same in Explore. */
+  explore?: PanelSpec | undefined;
+  /** Shown below the plot. */
+  notes?: JSX.Element;
   /** The content of the plot area. */
   children: JSX.Element;
 }) {
@@ -84,11 +90,14 @@ export function ChartFrame(props: {
               title={`Alert me about ${props.title}`}
               onClick={() => open()()}
             >
-              <svg class="bell" viewBox="0 0 16 16" aria-hidden="true">
+              <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
                 <path d="M3 11.5c1.5-1.5 1-3.5 1.3-5.2a3.8 3.8 0 0 1 7.4 0c.3 1.7-.2 3.7 1.3 5.2zM6.5 13.5a1.6 1.6 0 0 0 3 0" />
               </svg>
             </button>
           )}
+        </Show>
+        <Show when={props.explore}>
+          {(spec) => <ExploreLink spec={spec()} when={whenOf(view)} about={props.title} />}
         </Show>
         {props.legend}
       </figcaption>
@@ -125,6 +134,7 @@ export function ChartFrame(props: {
           )}
         </Show>
       </div>
+      {props.notes}
     </figure>
   );
 }

@@ -1,5 +1,6 @@
 // A heat map for many series of one kind, such as the cores of a host. It shares the cursor and zoom of the page.
 import { createEffect, createMemo, createSignal, onCleanup, onMount } from 'solid-js';
+import type { PanelSpec } from '../panels/panel-spec.ts';
 import { percent } from '../parts/format.ts';
 import { buckets } from '../store/buckets.ts';
 import { gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
@@ -28,6 +29,7 @@ export function HeatChart(props: {
   loaded: Loaded | undefined;
   rows: readonly HeatRow[];
   view: TimeView;
+  explore?: PanelSpec | undefined;
 }) {
   let canvas!: HTMLCanvasElement;
   const [size, setSize] = createSignal(0);
@@ -99,7 +101,7 @@ export function HeatChart(props: {
     </div>
   );
   return (
-    <ChartFrame title={props.title} view={props.view} legend={legend()}>
+    <ChartFrame title={props.title} view={props.view} explore={props.explore} legend={legend()}>
       <canvas ref={canvas} />
     </ChartFrame>
   );

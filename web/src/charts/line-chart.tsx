@@ -1,12 +1,14 @@
 // Line charts, drawn by uPlot. Lines can be stacked, or the second one mirrored below zero.
-import { createEffect, createMemo, createSignal, For, onCleanup, onMount, untrack } from 'solid-js';
+import { createEffect, createMemo, createSignal, type JSX, onCleanup, onMount, untrack } from 'solid-js';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { theme } from '../frame/theme.ts';
+import type { PanelSpec } from '../panels/panel-spec.ts';
 import { breakAtGaps, type Gap, gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
 import { type Points, sum, withValues } from '../store/points.ts';
 import { colour, mix } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
+import { Legend, nearest } from './legend.tsx';
 import { type AlertMark, type Band, drawAlerts, drawBands, drawGaps, drawLeaderless } from './line-marks.ts';
 import { timeMarks } from './time-axis.ts';
 import type { TimeView } from './time-view.ts';
@@ -16,8 +18,12 @@ export interface Line {
   readonly name: string;
   /** A variable of colours.css. */
   readonly colour: string;
+  /** Tells lines of the same colour apart. */
+  readonly pattern?: keyof typeof DASHES | undefined;
   readonly points: Points;
 }
+
+const DASHES = { solid: [], dashed: [7, 4], dotted: [1.5, 3] } as const;
 
 /** An `area` is filled, and has a dot for each row. `signed` lines may have negative values. */
 export type Form = 'lines' | 'area' | 'stacked' | 'mirrored' | 'signed';
@@ -29,7 +35,11 @@ export interface LineChartProps {
   readonly scale: ValueScale;
   /** The top of the axis. By default it follows the values. */
   readonly top?: number | undefined;
+  /** The axis reaches at least this far. */
+  readonly reach?: number;
   readonly times: readonly number[];
+  /** True if `times` has every step. A line then ends at each step without a value, and no gap is hatched. */
+  readonly isComplete?: boolean;
   readonly loaded?: Loaded | undefined;
   readonly lines: readonly Line[];
   readonly bands?: readonly Band[];
@@ -39,6 +49,9 @@ export interface LineChartProps {
   readonly alerts?: readonly AlertMark[];
   /** Opens the dialog for a rule about this chart. */
   readonly onAlert?: (() => void) | undefined;
+  /** The queries that draw the same in Explore. */
+  readonly explore?: PanelSpec | undefined;
+  readonly notes?: JSX.Element;
 }
 
 const FONT = '11px system-ui, sans-serif';
@@ -66,14 +79,20 @@ export function LineChart(props: LineChartProps) {
       (before) => new Set(before.has(name) ? [...before].filter((other) => other !== name) : [...before, name]),
     );
 
-  const filled = createMemo(() => withValues(props.times, props.lines));
+  /** The name in the legend that the pointer is on. */
+  const [focused, setFocused] = createSignal<string | null>(null);
+
+  const filled = createMemo(() =>
+    props.isComplete ? { times: props.times, lines: props.lines } : withValues(props.times, props.lines),
+  );
   const drawn = createMemo((before: Drawn | null): Drawn => {
-    const end = props.view.range()[1];
+    const gapsOf = (times: readonly number[]) =>
+      props.isComplete ? [] : gapsIn(times, props.view.range()[1], props.loaded);
     const shown = filled().lines.filter(({ name }) => !hidden().has(name));
     const points = shown.map(({ points: own }, at) =>
       props.form === 'stacked' ? sum(shown.slice(0, at + 1).map((line) => line.points)) : own,
     );
-    let highest = 0;
+    let highest = props.reach ?? 0;
     const sizeOf = (value: number) => (props.form === 'signed' ? Math.abs(value) : value);
     for (const line of points)
       for (const value of line) if (value !== null && sizeOf(value) > highest) highest = sizeOf(value);
@@ -81,11 +100,11 @@ export function LineChart(props: LineChartProps) {
     for (const { high } of bands) for (const value of high) if (value !== null && value > highest) highest = value;
     const isBelow = (name: string | undefined) => props.form === 'mirrored' && name === props.lines[1]?.name;
     const signed = points.map((line, at) => (isBelow(shown[at]?.name) ? flipped(line) : line));
-    const broken = breakAtGaps(filled().times, signed, gapsIn(filled().times, end, props.loaded));
+    const broken = breakAtGaps(filled().times, signed, gapsOf(filled().times));
     return {
       lines: shown,
       data: [broken.times, ...broken.lines] as uPlot.AlignedData,
-      gaps: gapsIn(props.times, end, props.loaded),
+      gaps: gapsOf(props.times),
       top: props.top ?? nextTop(props.scale, before?.top ?? 0, highest),
       times: props.times,
       step: usualStep(props.times, props.loaded?.step),
@@ -101,16 +120,23 @@ export function LineChart(props: LineChartProps) {
       hasHead={props.hasHead}
       view={props.view}
       onAlert={props.onAlert}
+      explore={props.explore}
+      notes={props.notes}
       legend={
         <Legend
           scale={props.scale}
           view={props.view}
           newest={props.times[nearest(props.times, props.view.range()[1])] ?? 0}
           times={filled().times}
-          step={usualStep(filled().times, props.loaded?.step)}
+          step={
+            props.isComplete
+              ? (props.times[1] ?? 0) - (props.times[0] ?? 0)
+              : usualStep(filled().times, props.loaded?.step)
+          }
           lines={filled().lines}
           hidden={hidden()}
           toggle={toggle}
+          onFocus={setFocused}
         />
       }
     >
@@ -119,6 +145,7 @@ export function LineChart(props: LineChartProps) {
         scale={props.scale}
         view={props.view}
         drawn={drawn()}
+        focused={focused()}
         leaderless={props.leaderless ?? []}
         alerts={props.alerts ?? []}
       />
@@ -134,57 +161,12 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
 
 const isPoint = (value: number | null | undefined) => value !== null && value !== undefined;
 
-/** The index of the element of `times` that is nearest to `time`. */
-export function nearest(times: readonly number[], time: number): number {
-  const after = times.findIndex((candidate) => candidate >= time);
-  const next = after < 0 ? times.length - 1 : after;
-  return next > 0 && time - (times[next - 1] ?? 0) < (times[next] ?? 0) - time ? next - 1 : next;
-}
-
-/** Names and values: at the cursor, or otherwise the newest visible ones. */
-function Legend(props: {
-  scale: ValueScale;
-  view: TimeView;
-  /** The time of the newest visible row. The lines may have no value in it. */
-  newest: number;
-  times: readonly number[];
-  step: number;
-  lines: readonly Line[];
-  hidden: ReadonlySet<string>;
-  toggle: (name: string) => void;
-}) {
-  const at = createMemo(() => {
-    const { times, step, view } = props;
-    const time = view.cursor() ?? props.newest;
-    const found = nearest(times, time);
-    return Math.abs((times[found] ?? 0) - time) <= 2.5 * step ? found : -1;
-  });
-  const isWide = () => props.scale.format(0).endsWith('/s');
-  return (
-    <div class="legend">
-      <For each={props.lines.map(({ name }) => name)}>
-        {(name, index) => (
-          <button
-            type="button"
-            aria-pressed={!props.hidden.has(name)}
-            title={`Show or hide ${name}`}
-            onClick={() => props.toggle(name)}
-          >
-            <i style={{ background: `var(${props.lines[index()]?.colour})` }} />
-            <span>{name}</span>
-            <b data-wide={isWide()}>{props.scale.format(props.lines[index()]?.points[at()])}</b>
-          </button>
-        )}
-      </For>
-    </div>
-  );
-}
-
 function Plot(props: {
   form: Form;
   scale: ValueScale;
   view: TimeView;
   drawn: Drawn;
+  focused: string | null;
   leaderless: readonly Gap[];
   alerts: readonly AlertMark[];
 }) {
@@ -195,7 +177,12 @@ function Plot(props: {
   const hasBelow = () => props.form === 'mirrored' || props.form === 'signed';
   /** uPlot cannot change the lines of a plot. So a new plot is created when the lines or colours change. */
   const shape = createMemo(() =>
-    [theme(), width() > 0, ...props.drawn.lines.map((line) => `${line.name}:${line.colour}`)].join('|'),
+    [
+      theme(),
+      width() > 0,
+      props.form,
+      ...props.drawn.lines.map((line) => `${line.name}:${line.colour}:${line.pattern}`),
+    ].join('|'),
   );
 
   function series(): uPlot.Series[] {
@@ -206,7 +193,8 @@ function Plot(props: {
       const hasArea = props.form !== 'lines' && props.form !== 'signed';
       const dots = props.form === 'area' ? { show: true } : { show: false, filter: isolatedPoints };
       const points = { ...dots, size: 4, fill: stroke, width: 0 };
-      return { stroke, width: isStacked() ? 1 : 1.5, points, ...(hasArea ? { fill } : {}) };
+      const dash = DASHES[line.pattern ?? 'solid'].map((length) => length * uPlot.pxRatio);
+      return { stroke, dash, width: isStacked() ? 1 : 1.5, points, ...(hasArea ? { fill } : {}) };
     });
   }
 
@@ -282,6 +270,8 @@ function Plot(props: {
         props.view.range();
         void props.leaderless;
         void props.alerts;
+        const focused = isStacked() ? -1 : props.drawn.lines.findIndex(({ name }) => name === props.focused);
+        plot.series.slice(1).forEach((line, at) => (line.alpha = focused < 0 || focused === at ? 1 : 0.15));
         plot.setData(data());
       });
       createEffect(() => plot.setSize({ width: width(), height: frame.clientHeight }));

@@ -5,12 +5,14 @@
 //
 // All times here are in seconds since 1970.
 import { type Accessor, createMemo, createSignal, type Setter } from 'solid-js';
-import { query, setQuery } from '../frame/address.ts';
+import { query as fromAddress, setQuery as toAddress } from '../frame/address.ts';
 
 export type Range = readonly [from: number, to: number];
 
 export interface TimeView {
   readonly range: Accessor<Range>;
+  /** The right end of a live range. */
+  readonly end: Accessor<number>;
   readonly isLive: Accessor<boolean>;
   /** The length of the live range. */
   readonly window: Accessor<number>;
@@ -29,18 +31,26 @@ export interface TimeView {
 
 const SHORTEST_SECONDS = 4;
 
-function millis(name: string): number | null {
-  const text = query(name);
+/** Holds the parameters of the range. */
+export type RangeStore = typeof ADDRESS;
+const ADDRESS = { query: fromAddress, setQuery: toAddress };
+
+function millis(text: string | null): number | null {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) / 1000 : null;
 }
 
 /** @param end the right end of a live range. */
-export function createTimeView(windows: readonly number[], defaultWindow: number, end: Accessor<number>): TimeView {
+export function createTimeView(
+  windows: readonly number[],
+  defaultWindow: number,
+  end: Accessor<number>,
+  { query, setQuery }: RangeStore = ADDRESS,
+): TimeView {
   const [cursor, setCursor] = createSignal<number | null>(null);
   const [dragged, setDragged] = createSignal<Range | null>(null);
   const window = createMemo(() => windows.find((seconds) => String(seconds) === query('window')) ?? defaultWindow);
   const fixedRange = createMemo((): Range | null => {
-    const [from, to] = [millis('from'), millis('to')];
+    const [from, to] = [millis(query('from')), millis(query('to'))];
     return from !== null && to !== null && to > from ? [from, to] : null;
   });
   const range = createMemo((): Range => fixedRange() ?? [end() - window(), end()]);
@@ -51,6 +61,7 @@ export function createTimeView(windows: readonly number[], defaultWindow: number
   const goLive = () => setQuery({ from: null, to: null }, isPaused(range()) ? 'replace' : 'push');
   return {
     range,
+    end,
     isLive: () => fixedRange() === null,
     window,
     cursor,

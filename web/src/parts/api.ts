@@ -18,6 +18,8 @@ export class ApiError extends Error {
 type Texts = Readonly<Record<string, string>>;
 
 const UNAUTHENTICATED = 401;
+/** The routes of Prometheus's API have errors in its format. */
+const PROMETHEUS_CODES: Texts = { unavailable: 'UNAVAILABLE', timeout: 'DEADLINE_EXCEEDED', internal: 'INTERNAL' };
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
@@ -43,5 +45,7 @@ export async function request<Key extends RouteKey>(key: Key, ...[call]: CallArg
   // The token was revoked, or the login has expired.
   if (response.status === UNAUTHENTICATED)
     location.assign(`${basePath}/login?next=${encodeURIComponent(location.pathname + location.search)}#wrong`);
+  if (typeof answer?.error === 'string')
+    throw new ApiError(PROMETHEUS_CODES[answer.errorType] ?? 'INVALID_ARGUMENT', answer.error);
   throw new ApiError(answer?.error?.code ?? 'INTERNAL', answer?.error?.message ?? response.statusText);
 }

@@ -16,6 +16,8 @@ const vector = z.object({
 });
 const single = z.object({ resultType: z.enum(['scalar', 'string']), result: sample });
 
+const omitted = count.exactOptional().describe('The number of series that `largest` has left out.');
+
 const ranking = z.array(z.object({ name: text, value: count }));
 
 const PrometheusAlert = z.object({ labels, annotations: labels, state: text, activeAt: text, value: text });
@@ -46,8 +48,8 @@ const ruleGroup = z.object({
 });
 
 export const protocolSchemas = {
-  PrometheusResult: success(z.union([vector, matrix, single])),
-  PrometheusMatrix: success(matrix),
+  PrometheusResult: success(z.union([vector, matrix, single])).extend({ omitted }),
+  PrometheusMatrix: success(matrix).extend({ omitted }),
   PrometheusText: success(text),
   PrometheusNames: success(texts),
   PrometheusSeries: success(z.array(labels)),

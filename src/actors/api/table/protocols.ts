@@ -7,6 +7,13 @@ const PROTOBUF = 'application/x-protobuf';
 
 const promql = { query: { about: 'A PromQL query.', isRequired: true } } as const;
 const limit = { limit: { about: 'The largest number of results; 0 for all.', type: 'integer' } } as const;
+const largest = {
+  largest: {
+    about:
+      'Returns only this many series: those with the value that is farthest from zero. `omitted` counts the others.',
+    type: 'integer',
+  },
+} as const;
 const timeout = {
   timeout: { about: 'Ends the query after this time: seconds, or a duration. At most 30 s.' },
 } as const;
@@ -26,7 +33,7 @@ const asForm = <Get extends Entry & { query: Parameters }>({ query, ...entry }: 
 
 const instant = get(
   'Evaluates a PromQL query at one time.',
-  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit, ...timeout, ...lookback },
+  { ...promql, time: { about: `${TIME} By default, now.` }, ...limit, ...largest, ...timeout, ...lookback },
   'PrometheusResult',
 );
 const overRange = get(
@@ -37,6 +44,7 @@ const overRange = get(
     end: { about: TIME, isRequired: true },
     step: { about: 'Seconds, or a duration such as `1m`.', isRequired: true },
     ...limit,
+    ...largest,
     ...timeout,
     ...lookback,
   },

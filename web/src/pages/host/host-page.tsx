@@ -3,13 +3,11 @@ import { createMemo, createSignal, For, Show } from 'solid-js';
 import './host.css';
 import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
-import { createTimeView } from '../../charts/time-view.ts';
+import { createPageView, TIME_KEYS, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { go, link } from '../../frame/address.ts';
-import { useKeys } from '../../frame/keyboard.ts';
-import { DayChooser } from '../../parts/day-chooser.tsx';
 import { DeleteHost } from '../../parts/delete-host.tsx';
-import { bytes, duration, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
+import { bytes, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
 import {
   AlertNote,
   duplicatesText,
@@ -20,14 +18,12 @@ import {
   toneOf,
 } from '../../parts/host-state.tsx';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
-import { Segmented } from '../../parts/segmented.tsx';
 import { type Retention, retention } from '../../store/cluster.ts';
 import type { Gap } from '../../store/gaps.ts';
 import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, withValues } from '../../store/points.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';
-import { serverNow } from '../../stream/connection.ts';
 import { HostSilence } from '../alerts/host-silence.tsx';
 import type { Page } from '../page.ts';
 import { Containers } from './containers.tsx';
@@ -43,17 +39,6 @@ import { Programs } from './programs/programs.tsx';
 import { createHostSource } from './host-data.ts';
 import { marksOf } from './alert-marks.ts';
 import { useLeaderless } from './leaderless.ts';
-
-const WINDOWS = [
-  [60, '1 min'],
-  [300, '5 min'],
-  [900, '15 min'],
-  [3600, '1 h'],
-  [6 * 3600, '6 h'],
-  [24 * 3600, '24 h'],
-  [7 * 86_400, '7 d'],
-  [30 * 86_400, '30 d'],
-] as const;
 
 /** Shorter times without a leader are not shown. */
 const NOTICED_SECONDS = 1;
@@ -72,17 +57,7 @@ function HostView(props: { id: string }) {
     return source.rows.times.at(-1);
   };
   const end = createMemo(() => newestMoment(source.host(), newestRow()));
-  const view = createTimeView(
-    WINDOWS.map(([seconds]) => seconds),
-    300,
-    end,
-  );
-  useKeys({
-    ' ': view.toggle,
-    Escape: view.goLive,
-    ArrowLeft: () => view.move('earlier'),
-    ArrowRight: () => view.move('later'),
-  });
+  const view = createPageView(end);
   const metrics = useMetricList(props.id, view);
   const others = () => metrics()?.others;
 
@@ -109,8 +84,6 @@ function HostView(props: { id: string }) {
       .map(([start, end]): Gap => [(start + skew) / 1000, (end + skew) / 1000])
       .filter(([start, end]) => end >= from && start <= to && end - start >= NOTICED_SECONDS);
   });
-  /** The time since which history is kept, in seconds since 1970. A host can have samples from before it was first seen. */
-  const oldest = () => Math.max(0, serverNow() - (retention()?.minutesMs ?? Number.POSITIVE_INFINITY)) / 1000;
   /** Only agents report labels of their host. */
   const hasAgent = () => broker !== '' || Object.keys(source.host()?.labels ?? {}).length > 0;
   const duplicates = () => {
@@ -118,7 +91,6 @@ function HostView(props: { id: string }) {
     return host === null ? '' : duplicatesText(host);
   };
   const [watching, setWatching] = createSignal<RuleDraft | null>(null);
-  const behind = () => Math.round(end() - view.range()[1]);
 
   return (
     <>
@@ -151,47 +123,7 @@ function HostView(props: { id: string }) {
         </Show>
         <Show when={!source.isUnknown()}>
           <div class="controls">
-            <Show when={!view.isLive() && behind() > 0}>
-              <span class="muted small">{duration(behind() * 1000)} behind</span>
-            </Show>
-            <Segmented
-              label="Window"
-              choices={WINDOWS}
-              chosen={view.isLive() ? view.window() : null}
-              onChoose={view.setWindow}
-            />
-            <fieldset class="segmented">
-              <legend class="unseen">Move</legend>
-              <button type="button" aria-label="Earlier" title="Earlier (←)" onClick={() => view.move('earlier')}>
-                ‹
-              </button>
-              <button
-                type="button"
-                aria-label="Later"
-                title="Later (→)"
-                disabled={view.isLive()}
-                onClick={() => view.move('later')}
-              >
-                ›
-              </button>
-            </fieldset>
-            <DayChooser
-              label="Day"
-              range={view.isLive() ? null : view.range()}
-              since={oldest()}
-              now={end()}
-              onChoose={view.zoom}
-            />
-            <button
-              type="button"
-              class="hold"
-              classList={{ primary: !view.isLive() }}
-              aria-pressed={!view.isLive()}
-              title="Space holds and resumes. Drag on a chart to zoom; Escape goes back to live."
-              onClick={view.toggle}
-            >
-              {view.isLive() ? 'Hold' : 'Back to live'}
-            </button>
+            <TimeControls view={view} />
           </div>
         </Show>
       </div>
@@ -319,12 +251,6 @@ export const hostPage: Page = {
   path: /^\/hosts\/([^/]+)$/,
   section: 'Hosts',
   title: hostName,
-  keys: [
-    ['/', 'search'],
-    ['Space', 'hold'],
-    ['←', 'earlier'],
-    ['→', 'later'],
-    ['Esc', 'live'],
-  ],
+  keys: [['/', 'search'], ...TIME_KEYS],
   view: HostView,
 };

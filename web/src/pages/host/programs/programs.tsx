@@ -1,7 +1,8 @@
 // The programs of a host: their CPU and memory as stacks, and a table of the moment under the cursor.
 import { createMemo, createSignal, For, Index, Show } from 'solid-js';
 import './programs.css';
-import { LineChart, nearest } from '../../../charts/line-chart.tsx';
+import { nearest } from '../../../charts/legend.tsx';
+import { LineChart } from '../../../charts/line-chart.tsx';
 import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
 import { bytes, day, duration, timeOfDay } from '../../../parts/format.ts';

@@ -1,0 +1,83 @@
+// The results of queries, and the names of their series.
+
+export type Labels = Readonly<Record<string, string>>;
+
+export interface ResultSeries {
+  readonly labels: Labels;
+  /** Seconds since 1970, and the value as Prometheus writes it. */
+  readonly samples: readonly (readonly [time: number, value: string])[];
+}
+
+export interface Result {
+  readonly promql: string;
+  /** The name that the user has given to its series. */
+  readonly name?: string | undefined;
+  /** `samples` are those of a range vector, at their own times. */
+  readonly type: 'values' | 'samples' | 'string';
+  readonly unit: string;
+  readonly series: readonly ResultSeries[];
+  /** The number of smaller series that are left out. */
+  readonly omitted: number;
+  readonly warnings: readonly string[];
+  /** The reason why the query has failed; otherwise ''. */
+  readonly problem: string;
+}
+
+/** The times of evaluation, in seconds since 1970. `step` is 0 for a single one. */
+export interface Grid {
+  readonly start: number;
+  readonly end: number;
+  readonly step: number;
+}
+
+export const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));
+
+/** A label may be called `constructor`. */
+export const labelOf = (labels: Labels, name: string): string =>
+  Object.hasOwn(labels, name) ? (labels[name] ?? '') : '';
+
+const FIRST = ['__name__', 'instance'];
+
+/** The names of all labels: the metric, the host, and then the others in order. */
+export function labelNames(series: readonly Pick<ResultSeries, 'labels'>[]): string[] {
+  const names = new Set(series.flatMap(({ labels }) => Object.keys(labels)));
+  return [...FIRST.filter((name) => names.delete(name)), ...[...names].sort()];
+}
+
+export const inOrder = new Intl.Collator('en', { numeric: true }).compare;
+
+export interface NamedSeries extends ResultSeries {
+  /** No other series of the panel has it. */
+  readonly name: string;
+  readonly result: Result;
+}
+
+const PLACEHOLDER = /\{\{\s*(.*?)\s*\}\}/g;
+
+/** Names each series by the name of its query, and by the labels in which it differs from the others. */
+export function namedSeries(results: readonly Result[]): NamedSeries[] {
+  const taken = new Map<string, number>();
+  const withSeries = results.filter(({ series }) => series.length > 0);
+  return withSeries.flatMap((result) => {
+    const { series, name = '', promql } = result;
+    const differing = labelNames(series).filter(
+      (label) => new Set(series.map(({ labels }) => labelOf(labels, label))).size > 1,
+    );
+    const nameOf = ({ labels }: ResultSeries) => {
+      const filled = name.replace(PLACEHOLDER, (_, label: string) => labelOf(labels, label)).trim();
+      if (filled !== '' && filled !== name.trim()) return filled;
+      const values = (names: readonly string[]) => names.map((label) => labelOf(labels, label)).filter(Boolean);
+      if (filled !== '') return [filled, ...values(differing)].join(' · ');
+      if (withSeries.length > 1) return [...values(differing), promql].join(' · ');
+      return values(differing.length > 0 ? differing : labelNames(series)).join(' · ') || promql;
+    };
+    return series
+      .map((one) => ({ ...one, result, name: nameOf(one) }))
+      .sort((a, b) => inOrder(a.name, b.name))
+      .map((one) => {
+        const count = (taken.get(one.name) ?? 0) + 1;
+        taken.set(one.name, count);
+        return count === 1 ? one : { ...one, name: `${one.name} (${count})` };
+      });
+  });
+}
