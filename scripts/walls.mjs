@@ -25,6 +25,7 @@ const ACTORS = [
   ...['agent', 'fleet', 'ingest'],
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
   ...['protocols', 'promql', 'alerts'],
+  ...['dashboards', 'annotations'],
   ...['broker', 'dashboard', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */

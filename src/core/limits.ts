@@ -4,6 +4,7 @@ import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
+import { annotations, dashboards } from './limits/dashboards.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
@@ -27,6 +28,8 @@ export const limits = {
   queries,
   compute,
   explain,
+  dashboards,
+  annotations,
   webTransport,
   promql,
   supervisor,

@@ -25,6 +25,8 @@ import { failureOf } from '../../src/core/alerts/messages/answers.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
+import { idOf, parseAnnotation } from '../../src/core/annotations/annotation.ts';
+import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
 import { CELL } from '../../src/core/compute/cells.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
@@ -395,6 +397,20 @@ export const networkParsers: readonly Parser[] = [
   ),
   ofValues('recording rules', [{ promql: 'sum by (host) (a)', every: '30s', labels: { b: 'c' } }], (rule) =>
     parseRecordingRule('job:load:avg', rule),
+  ),
+  ofValues(
+    'dashboards',
+    [
+      {
+        hosts: ['db-*'],
+        window: '6h',
+        panels: [{ title: 'a', kind: 'table', queries: ['a{instance=~"$hosts"} # b'] }],
+      },
+    ],
+    (dashboard) => finish(checkDashboard('a', dashboard)),
+  ),
+  ofValues('annotations', [{ text: 'deployed', hosts: ['web-*', 'db-1'], atMs: NOW }], (annotation) =>
+    idOf(parseAnnotation(annotation, NOW)),
   ),
   ofValues('requests for tokens', [{ role: 'agent', name: 'a', hosts: ['web-*', 'db-1'] }], (body) =>
     checkBody('NewToken', body),

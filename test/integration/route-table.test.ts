@@ -165,6 +165,21 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('DELETE /api/v1/silences/{id}', { params: { id: params.name } });
 }
 
+async function keepViews({ call }: Client): Promise<void> {
+  const params = { name: 'Web servers' };
+  const body: Required<Json<'NewDashboard'>> = {
+    ...{ ...params, version: 0, description: 'a', hosts: ['web-*'], window: '6h' },
+    panels: [{ title: 'Up', kind: 'number', queries: ['up{instance=~"$hosts"}'] }],
+  };
+  await call('PUT /api/v1/dashboards/{name}', { params, body });
+  await call('GET /api/v1/dashboards/{name}', { params });
+  await call('GET /api/v1/dashboards');
+  await call('DELETE /api/v1/dashboards/{name}', { params });
+  const { id } = await call('POST /api/v1/annotations', { body: { text: 'a', hosts: [HOST], atMs: Date.now() } });
+  await call('GET /api/v1/annotations', { query: { start: '-1h', end: '', hosts: HOST, limit: '1' } });
+  await call('DELETE /api/v1/annotations/{id}', { params: { id } });
+}
+
 async function speakProtocols({ server, call, post, form }: Client): Promise<void> {
   const now = Math.floor(Date.now() / 1000);
   const selector = `{instance="${HOST}"}`;
@@ -192,7 +207,8 @@ async function inspect({ call }: Client): Promise<void> {
 
 for (const client of [broker, dashboard]) {
   test(`a ${client.server} answers as the table says`, async () => {
-    for (const story of [readHosts, manageCluster, manageAlerts, speakProtocols, inspect]) await story(client);
+    for (const story of [readHosts, manageCluster, manageAlerts, keepViews, speakProtocols, inspect])
+      await story(client);
   });
 }
 

@@ -2,9 +2,9 @@
 import { firstValueFrom, race, Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { withTimeout } from '../../streams/with-timeout.ts';
 import { changed, type Route } from '../api/http-route.ts';
-import type { ClusterAccess, ClusterTokens } from './cluster-access.ts';
+import { completenessOf } from '../control/stored-documents.ts';
+import type { ClusterAccess } from './cluster-access.ts';
 import { hashOf, type Tokens } from './tokens.ts';
 import { route } from '../api/route.ts';
 
@@ -24,7 +24,7 @@ export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | '
     route('GET /api/v1/tokens/known', async ({ query }) => {
       const callerVersion = query.get('version');
       if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock);
-      const isCurrent = await hasCaughtUp(tokens, clock);
+      const { complete: isCurrent } = await completenessOf(tokens.caughtUp, clock);
       const version = versionOf(tokens);
       return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent, index: tokens.index() };
     }),
@@ -41,12 +41,4 @@ async function untilChanged(tokens: Tokens, clock: Clock): Promise<void> {
   const timer = clock.after(limits.access.longPollMs, () => timeout.next());
   await firstValueFrom(race(tokens.changes, timeout), { defaultValue: undefined });
   timer.cancel();
-}
-
-/** True if the broker confirms in time that it has the latest tokens. A broker that is cut off from the others cannot. */
-function hasCaughtUp(tokens: Pick<ClusterTokens, 'caughtUp'>, clock: Clock): Promise<boolean> {
-  return withTimeout(clock, limits.access.catchUpMs, 'the tokens may be old', tokens.caughtUp()).then(
-    () => true,
-    () => false,
-  );
 }

@@ -3,7 +3,7 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { type Caller, localCaller } from '../api/caller.ts';
-import { changed, fieldsOf, type Route } from '../api/http-route.ts';
+import { changed, fieldsOf, optionalVersion, type Route } from '../api/http-route.ts';
 import type { Alerts } from './alerts.ts';
 import { route } from '../api/route.ts';
 
@@ -72,11 +72,4 @@ function nameIn(body: unknown): string {
   if (name === undefined || name === '') throw invalidArgument('name', 'name is missing');
   if (typeof name !== 'string') throw invalidArgument('name', `name is ${JSON.stringify(name)}; it must be a string`);
   return name;
-}
-
-/** With a version, the change is made only if this is still the newest one. */
-function optionalVersion(version: unknown): number | undefined {
-  if (version === undefined || (typeof version === 'number' && Number.isSafeInteger(version) && version >= 0))
-    return version;
-  throw invalidArgument('version', `version is ${JSON.stringify(version)}; it must be the number that GET returned`);
 }

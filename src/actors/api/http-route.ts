@@ -74,3 +74,10 @@ export function fieldsOf(body: unknown): Readonly<Record<string, unknown>> {
   if (isObject(body)) return { ...body };
   throw invalidArgument('body', 'the body must be a JSON object');
 }
+
+/** With a version, the change is made only if this is still the newest one. */
+export function optionalVersion(version: unknown): number | undefined {
+  if (version === undefined || (typeof version === 'number' && Number.isSafeInteger(version) && version >= 0))
+    return version;
+  throw invalidArgument('version', `version is ${JSON.stringify(version)}; it must be the number that GET returned`);
+}

@@ -10,6 +10,8 @@ import { changeTexts } from '../access/change-text.ts';
 import { changed, reply, type Route } from '../api/http-route.ts';
 import { type AskMachines, answerMachines, gatherMachines } from '../inspector/machine-questions.ts';
 import { machineRoutes } from '../inspector/machine-routes.ts';
+import { annotationRoutes } from '../annotations/annotation-routes.ts';
+import { dashboardRoutes } from '../dashboards/dashboard-routes.ts';
 import { recordingRoutes } from '../promql/recording-rules.ts';
 import { protocolRoutes } from '../protocols/protocol-routes.ts';
 import { commonRoutes } from '../api/common-routes.ts';
@@ -50,6 +52,8 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
       write: (request, caller) => broker.service.write(request, { ...caller, forwarded: false, remoteAddress: 'HTTP' }),
     }),
     ...recordingRoutes(broker.recordingRules),
+    ...dashboardRoutes(broker.documents, clock),
+    ...annotationRoutes(broker.documents, pool, clock),
     // Agents are not asked about `messages`: those are the messages between brokers.
     ...machineRoutes((question) => (question.about === 'messages' ? askOwn(question) : askAll(question))),
     ...commonRoutes(metricsText),

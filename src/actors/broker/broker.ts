@@ -15,6 +15,7 @@ import type { BrokerFigures } from './broker-figures.ts';
 import type { Health } from './broker-health.ts';
 import type { BrokerSnapshotPorts } from '../raft/snapshots/broker-snapshots.ts';
 import type { ClusterView } from '../control/cluster-view.ts';
+import type { DocumentPorts } from '../control/stored-documents.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
@@ -91,6 +92,7 @@ export interface Broker {
   /** The figures of the remote write; null if there is none. */
   remoteWrite(): RemoteWriteFigures | null;
   readonly recordingRules: RecordingRules;
+  readonly documents: DocumentPorts;
   figures(): BrokerFigures;
   /** The durations of agents' batches and clients' queries. */
   readonly durations: { readonly writes: Histogram; readonly queries: Histogram };

@@ -96,5 +96,7 @@ export function createControlClients({
     warn,
   });
 
-  return { remoteWrite, recordingRules, alerts, access };
+  const documents = { ...stored, warn, hasNewFormats: () => control.features.has('alerts') };
+
+  return { remoteWrite, recordingRules, alerts, access, documents };
 }

@@ -382,6 +382,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     storage: storage.figures,
     remoteWrite: () => clients.remoteWrite?.figures() ?? null,
     recordingRules: clients.recordingRules,
+    documents: clients.documents,
     figures: () =>
       figuresOf({
         ...parts,

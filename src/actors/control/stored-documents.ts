@@ -3,6 +3,9 @@ import { cached } from '../../core/cached.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import type { Document, DocumentKind } from '../../core/control/documents.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { withTimeout } from '../../streams/with-timeout.ts';
 
 export interface StoredDocuments {
   /** Returns a function that gives the documents of a kind by name. It parses each version of a document once. */
@@ -20,6 +23,12 @@ export interface StoredDocumentsPorts {
   /** Resolves when this broker knows everything that was agreed on before. */
   readonly caughtUp: () => Promise<void>;
   readonly warn: (message: string) => void;
+}
+
+/** The ports of a feature that has nothing but documents. */
+export interface DocumentPorts extends StoredDocumentsPorts {
+  /** True once the cluster has the feature `alerts`. */
+  readonly hasNewFormats: () => boolean;
 }
 
 export function createStoredDocuments({ state, change, caughtUp, warn }: StoredDocumentsPorts): StoredDocuments {
@@ -41,8 +50,20 @@ export function createStoredDocuments({ state, change, caughtUp, warn }: StoredD
 
 export const missingDocument = (kind: DocumentKind, name: string): VedetteError =>
   new VedetteError('NOT_FOUND', `there is no ${kind} ${JSON.stringify(name)}`, {
-    field: kind === 'silence' || kind === 'token' ? 'id' : 'name',
+    field: ['silence', 'token', 'annotation'].includes(kind) ? 'id' : 'name',
   });
+
+/** Waits a moment for the changes that other brokers have made. Without a quorum, the documents can still be read, but may be old. */
+export function completenessOf(
+  caughtUp: () => Promise<void>,
+  clock: Clock,
+): Promise<{ readonly complete: boolean; readonly incompleteReason?: string }> {
+  const incompleteReason = 'this broker could not confirm that it has the latest changes';
+  return withTimeout(clock, limits.access.catchUpMs, incompleteReason, caughtUp()).then(
+    () => ({ complete: true }),
+    () => ({ complete: false, incompleteReason }),
+  );
+}
 
 function parsedDocuments<T>(
   { state, warn }: Pick<StoredDocumentsPorts, 'state' | 'warn'>,

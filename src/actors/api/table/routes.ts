@@ -10,6 +10,7 @@ import { access } from './access.ts';
 import { alerts } from './alerts.ts';
 import { checks } from './checks.ts';
 import { cluster } from './cluster.ts';
+import { dashboards } from './dashboards.ts';
 import type { Entry, Server } from './entry.ts';
 import { faults } from './faults.ts';
 import { hosts } from './hosts.ts';
@@ -18,13 +19,14 @@ import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
 
 /** The names become the tags of the OpenAPI document. */
-export const features = { hosts, cluster, alerts, checks, access, protocols, machines, faults, processes };
+export const features = { hosts, cluster, alerts, checks, dashboards, access, protocols, machines, faults, processes };
 
 const table = {
   ...hosts,
   ...cluster,
   ...alerts,
   ...checks,
+  ...dashboards,
   ...access,
   ...protocols,
   ...machines,

@@ -4,6 +4,7 @@ import { alertSchemas } from './alerts-schemas.ts';
 import { checkSchemas } from './checks-schemas.ts';
 import { clusterSchemas } from './cluster-schemas.ts';
 import { Failure } from './common-schemas.ts';
+import { dashboardSchemas } from './dashboards-schemas.ts';
 import { faultSchemas } from './faults-schemas.ts';
 import { hostSchemas } from './hosts-schemas.ts';
 import { machineSchemas } from './machines-schemas.ts';
@@ -17,6 +18,7 @@ export const schemas = {
   ...alertSchemas,
   ...checkSchemas,
   ...accessSchemas,
+  ...dashboardSchemas,
   ...protocolSchemas,
   ...machineSchemas,
   ...faultSchemas,

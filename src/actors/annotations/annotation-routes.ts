@@ -1,0 +1,93 @@
+// Annotations over HTTP (docs/dashboards.md). They are documents of the control group, which deletes the oldest at its limit.
+import { hostWarnings } from '../../core/alerts/warnings.ts';
+import { type Annotation, hostBeyond, idOf, isAbout, parseAnnotation } from '../../core/annotations/annotation.ts';
+import { needsNewFormats } from '../../core/control/features.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { OWN_HOSTS } from '../../core/own-hosts.ts';
+import { mapped } from '../../core/work.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { runWork } from '../../streams/run-work.ts';
+import { withTimeout } from '../../streams/with-timeout.ts';
+import { localCaller } from '../api/caller.ts';
+import { changed, type Route } from '../api/http-route.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { checkParameters, listOf, timeOf } from '../api/query-parameters.ts';
+import { route } from '../api/route.ts';
+import { completenessOf, createStoredDocuments, type DocumentPorts } from '../control/stored-documents.ts';
+import { createFetchHosts } from '../queries/fetch-hosts.ts';
+
+export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: Clock): Route[] {
+  const stored = createStoredDocuments(ports);
+  const annotations = stored.parsed('annotation', (_, written) => parseAnnotation(written, null));
+  const fetchHosts = createFetchHosts(pool);
+
+  async function warningsAbout({ hosts: patterns }: Annotation): Promise<string[]> {
+    if (patterns.length === 0) return [];
+    const asked = withTimeout(clock, limits.annotations.hostsDeadlineMs, 'no hosts', fetchHosts(['*', OWN_HOSTS]));
+    const answer = await asked.catch(() => null);
+    const known = answer?.complete === true ? answer.hosts.map(({ hostId }) => hostId) : null;
+    return known === null ? [] : hostWarnings(patterns, known);
+  }
+
+  async function add(id: string, annotation: Annotation): Promise<void> {
+    try {
+      await stored.put('annotation', id, annotation, 0);
+    } catch (error) {
+      if (!(error instanceof VedetteError) || error.code !== 'ABORTED') throw error;
+      await ports.caughtUp();
+      // The id is taken. That is fine if the request is a repeated one.
+      if (JSON.stringify(annotations().get(id)) !== JSON.stringify(annotation)) throw error;
+    }
+  }
+
+  return [
+    route('GET /api/v1/annotations', async ({ query, signal }) => {
+      checkParameters(query, 'GET /api/v1/annotations');
+      const start = timeOf(query, 'start', clock.now()) ?? 0;
+      const end = timeOf(query, 'end', clock.now()) ?? Number.POSITIVE_INFINITY;
+      if (end < start) throw invalidArgument('end', `end is ${end}; it must not be before start, which is ${start}`);
+      const [hosts, limit] = [listOf(query, 'hosts'), limitOf(query)];
+      const completeness = await completenessOf(ports.caughtUp, clock);
+      const inRange = [...annotations()].filter(([, { atMs }]) => start <= atMs && atMs <= end);
+      const isWanted = isAbout(hosts);
+      const matching = mapped(
+        inRange,
+        ([, one]) => 10 * (1 + one.hosts.length * hosts.length),
+        ([id, one]) => (isWanted(one) ? [{ id, ...one }] : []),
+      );
+      const found = (await runWork(matching, clock, signal)).flat();
+      const incompleteReason = `these are the newest ${limit} of ${found.length} annotations`;
+      return {
+        annotations: found.slice(-limit).reverse(),
+        ...(found.length > limit ? { complete: false, incompleteReason } : completeness),
+      };
+    }),
+    route('POST /api/v1/annotations', async ({ body, caller = localCaller }) => {
+      const annotation = parseAnnotation(body, clock.now());
+      const beyond = hostBeyond(caller.hosts, annotation);
+      if (beyond !== undefined)
+        throw new VedetteError(
+          'PERMISSION_DENIED',
+          `the token is for ${caller.hosts.join(', ')}, so it cannot annotate ${beyond === '*' ? 'all hosts' : JSON.stringify(beyond)}`,
+          { field: 'hosts' },
+        );
+      if (!ports.hasNewFormats()) throw needsNewFormats('text', 'an annotation');
+      const id = idOf(annotation);
+      await add(id, annotation);
+      return { id, ...annotation, warnings: await warningsAbout(annotation) };
+    }),
+    route('DELETE /api/v1/annotations/{id}', async ({ params: { id } }) => {
+      const text = annotations().get(id)?.text ?? '';
+      await stored.remove('annotation', id);
+      return changed({ id }, `deleted the annotation ${id} ${JSON.stringify(text)}`);
+    }),
+  ];
+}
+
+function limitOf(query: URLSearchParams): number {
+  const { listed, stored } = limits.annotations;
+  const text = query.get('limit') || String(listed);
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= stored.max) return Number(text);
+  throw invalidArgument('limit', `limit is ${JSON.stringify(text)}; it must be a whole number from 1 to ${stored.max}`);
+}
