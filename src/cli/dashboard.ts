@@ -53,6 +53,10 @@ import { withOpenApi } from '../actors/api/served-routes.ts';
 export const dashboardCommand: Command = {
   name: 'dashboard',
   summary: 'serve the web pages, the REST API and live streams',
+  confusion: {
+    words: ['list', 'export', 'check', 'apply', 'delete'],
+    hint: 'saved dashboards are managed by "vedette dashboards", with an s',
+  },
   flags: {
     brokers: seedBrokersFlag,
     ...credentialFlags,

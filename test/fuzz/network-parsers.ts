@@ -25,7 +25,7 @@ import { failureOf } from '../../src/core/alerts/messages/answers.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
-import { idOf, parseAnnotation } from '../../src/core/annotations/annotation.ts';
+import { parseAnnotation } from '../../src/core/annotations/annotation.ts';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
 import { CELL } from '../../src/core/compute/cells.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
@@ -410,7 +410,7 @@ export const networkParsers: readonly Parser[] = [
     (dashboard) => finish(checkDashboard('a', dashboard)),
   ),
   ofValues('annotations', [{ text: 'deployed', hosts: ['web-*', 'db-1'], atMs: NOW }], (annotation) =>
-    idOf(parseAnnotation(annotation, NOW)),
+    parseAnnotation(annotation, NOW),
   ),
   ofValues('requests for tokens', [{ role: 'agent', name: 'a', hosts: ['web-*', 'db-1'] }], (body) =>
     checkBody('NewToken', body),

@@ -55,6 +55,8 @@ test('running brokers are saved, and one new broker has the shards of all of the
   await until('the brokers are ready', () => before.every(({ output }) => output().includes('ready')), 60_000);
   const rule = { metric: 'system.cpu.utilization', when: 'above', threshold: 0.5, recover: 0.4, for: '1m' };
   assert.is((await ask(first + 1, '/api/v1/alerts/rules/kept', 'PUT', rule)).status, 200);
+  assert.is((await ask(first + 1, '/api/v1/dashboards/kept', 'PUT', { panels: [{ query: 'up' }] })).status, 200);
+  assert.is((await ask(first + 1, '/api/v1/annotations', 'POST', { text: 'kept' })).status, 200);
   const gauge = { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] };
   const resourceMetrics = HOSTS.map((host) => ({
     resource: { attributes: [{ key: 'host.name', value: { stringValue: host } }] },
@@ -92,6 +94,8 @@ test('running brokers are saved, and one new broker has the shards of all of the
   const after = startVedette('broker', ...flagsOf('b1', third), ...restored);
   await until('the restored broker is ready', () => after.output().includes('ready'), 60_000);
   assert.is((await ask(third + 1, '/api/v1/alerts/rules/kept')).status, 200);
+  assert.is((await ask(third + 1, '/api/v1/dashboards/kept')).status, 200);
+  assert.match(await (await ask(third + 1, '/api/v1/annotations')).text(), '"text":"kept"');
   for (const host of HOSTS) {
     const answer = await (await ask(third + 1, `/api/v1/hosts/${host}/metrics`)).text();
     assert.match(answer, '"values":[1]', host);

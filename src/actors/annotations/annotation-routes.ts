@@ -86,8 +86,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
 }
 
 function limitOf(query: URLSearchParams): number {
-  const { listed, stored } = limits.annotations;
-  const text = query.get('limit') || String(listed);
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= stored.max) return Number(text);
-  throw invalidArgument('limit', `limit is ${JSON.stringify(text)}; it must be a whole number from 1 to ${stored.max}`);
+  const text = query.get('limit') || String(limits.annotations.listed);
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw invalidArgument('limit', `limit is ${JSON.stringify(text)}; it must be a whole number above 0`);
 }

@@ -31,6 +31,8 @@ export interface Command {
   readonly details?: string;
   /** The arguments that are not flags, as shown in --help. Without this field, the command takes none. */
   readonly words?: string;
+  /** Words and flags that belong to a command with a similar name. The error for one of them has the hint. */
+  readonly confusion?: { readonly words: readonly string[]; readonly hint: string };
   readonly flags: Flags;
   /** The configuration file, if none is given. */
   readonly config?: string;
@@ -108,6 +110,8 @@ export function parseFlags(command: Command, args: readonly string[], environmen
   const given = new Map<string, string>();
   const words: string[] = [];
   for (const token of tokens) {
+    if (token.kind !== 'option-terminator')
+      checkConfusion(command, token.kind === 'option' ? token.rawName : token.value);
     if (token.kind === 'positional') words.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
@@ -172,6 +176,11 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       return invalidArgument(field, named === message ? `${variable}: ${message}` : named);
     },
   };
+}
+
+function checkConfusion({ name, confusion }: Command, word: string): void {
+  if (confusion?.words.includes(word) === true)
+    throw invalidArgument('words', `vedette ${name} takes no ${JSON.stringify(word)}; ${confusion.hint}`);
 }
 
 function unknownFlag(raw: string, known: readonly string[], command: string) {

@@ -1,0 +1,112 @@
+// `vedette annotate` adds a line of text to the charts of some hosts. `vedette annotations` lists and deletes such lines.
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { invalidArgument } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { splitSelectors } from '../../core/names.ts';
+import { durationOf, parseDate, parseDuration, shortList } from '../../core/units.ts';
+import { print, timeText } from '../alerts/output.ts';
+import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import { credentialFlags } from '../common/connect.ts';
+import type { Command, Flag, Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+import { sinceFlag } from '../common/time-range.ts';
+
+const HOSTS_SHOWN = 5;
+
+const hostsFlag: Flag = {
+  value: 'NAME,…',
+  repeats: true,
+  variable: 'VEDETTE_ANNOTATION_HOSTS',
+  help: 'names or globs, such as "web-*"; by default all hosts',
+};
+const jsonFlag: Flag = { help: 'print JSON, as the HTTP API does' };
+
+const hostsText = (hosts: readonly string[]): string =>
+  hosts.length === 0 ? 'all hosts' : shortList(hosts, HOSTS_SHOWN);
+
+export const annotateCommand: Command = {
+  name: 'annotate',
+  summary: 'add a line of text, such as a deploy, to the charts of some hosts',
+  words: 'TEXT',
+  details:
+    'For example: vedette annotate "deployed 1.4.2" --hosts "web-*". To list or delete, use vedette annotations.',
+  flags: {
+    brokers: brokersFlag,
+    ...credentialFlags,
+    hosts: hostsFlag,
+    at: { value: 'TIME', help: 'when it happened, such as -10m or 2026-01-31T12:00Z; by default now' },
+    json: jsonFlag,
+  },
+  async run(values) {
+    const [text, extra] = values.words;
+    // More words are usually hosts: `--hosts web-1 web-2`, or a glob that the shell has expanded.
+    if (text === undefined || extra !== undefined)
+      throw invalidArgument(
+        'words',
+        'vedette annotate takes one text, in quotes: vedette annotate "deployed 1.4.2" --hosts web-1,web-2. To list or delete, use vedette annotations',
+      );
+    if (text === 'list') throw invalidArgument('words', 'did you mean vedette annotations list?');
+    const at = values.optional('at');
+    const hosts = splitSelectors(values.optional('hosts') ?? '');
+    const body = { text, hosts, ...(at !== undefined && { atMs: parseAt(at) }) };
+    const answer = await (await findBrokers(values))('POST /api/v1/annotations', { body });
+    const done = `annotated ${hostsText(answer.hosts)} at ${timeText(answer.atMs)} (id ${answer.id})`;
+    print(values.switch('json') ? jsonLine(answer) : `${printable(done)}\n`);
+    for (const warning of answer.warnings) hint(`warning: ${warning}`);
+    return 0;
+  },
+};
+
+function parseAt(text: string): Millis {
+  const before = text.startsWith('-') ? durationOf(text.slice(1)) : null;
+  const time = before !== null ? Date.now() - before : /^\d{4}-/.test(text) ? parseDate(text) : Number.NaN;
+  if (!Number.isNaN(time)) return time;
+  throw invalidArgument('at', `--at ${JSON.stringify(text)} is not a time: write -10m or 2026-01-31T12:00Z`);
+}
+
+export const annotationsCommand: Command = {
+  name: 'annotations',
+  summary: 'list and delete the lines of text that charts show',
+  words: 'list | delete ID',
+  details: 'To add one, use vedette annotate.',
+  flags: { brokers: brokersFlag, ...credentialFlags, hosts: hostsFlag, since: sinceFlag('7d'), json: jsonFlag },
+  run(values) {
+    const [action = 'list', ...words] = values.words;
+    if (action === 'list') return list(values, words);
+    if (action === 'delete') return remove(values, words);
+    const meant = didYouMean(action, ['list', 'delete'], 'there are list and delete. To add one, use vedette annotate');
+    throw invalidArgument('words', `vedette annotations has no action ${JSON.stringify(action)}${meant}`);
+  },
+};
+
+async function list(values: Values, [extra]: readonly string[]): Promise<number> {
+  if (extra !== undefined)
+    throw invalidArgument('words', `vedette annotations list takes no ${JSON.stringify(extra)}; did you mean --hosts?`);
+  const since = values.text('since');
+  const start = `-${parseDuration(since, 'since')}ms`;
+  const query = { start, hosts: values.optional('hosts') ?? '', limit: String(limits.annotations.stored.max) };
+  const answer = await (await findBrokers(values))('GET /api/v1/annotations', { query });
+  const rows = answer.annotations
+    .toReversed()
+    .map(({ id, atMs, hosts, text }) => [
+      ...[cell(id, 'dim'), cell(timeText(atMs)), cell(hostsText(hosts))],
+      cell(text.replaceAll(/\s+/g, ' ')),
+    ]);
+  if (values.switch('json')) print(jsonLine(answer));
+  else if (rows.length === 0) print(`There are no annotations in the last ${since}.\n`);
+  else print(table(['id', 'time', 'hosts', 'text'], rows));
+  if (!answer.complete) hint(`warning: ${answer.incompleteReason}`);
+  return 0;
+}
+
+async function remove(values: Values, [id, extra]: readonly string[]): Promise<number> {
+  if (id === undefined || extra !== undefined)
+    throw invalidArgument('words', 'vedette annotations delete takes one id; vedette annotations lists them');
+  const answer = await (await findBrokers(values))('DELETE /api/v1/annotations/{id}', { params: { id } });
+  print(values.switch('json') ? jsonLine(answer) : `the annotation ${printable(id)} is deleted\n`);
+  return 0;
+}
