@@ -8,7 +8,7 @@ import { splitCredentials } from './fetch-text.ts';
 import { http } from './node-http.ts';
 
 const HEADERS = { Accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'Accept-Encoding': 'gzip', 'User-Agent': 'vedette' };
-const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+export const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Transform>([
   ['gzip', createUnzip],
   ['x-gzip', createUnzip],
@@ -80,7 +80,8 @@ async function get(url: URL, headers: Readonly<Record<string, string>>, signal: 
   });
 }
 
-function bodyOf(response: IncomingMessage): Readable {
+/** Returns the body without its compression. */
+export function bodyOf(response: IncomingMessage): Readable {
   const encoding = response.headers['content-encoding']?.trim().toLowerCase() ?? '';
   const decoder = DECODERS.get(encoding);
   // Errors reach the reader through the decoder.

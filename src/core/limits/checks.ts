@@ -10,6 +10,11 @@ export const checks = {
   heartbeatMaxMs: 400 * 24 * 60 * 60 * 1000,
   /** Characters in the reason of a failure. The rest is cut. */
   reasonMax: 200,
+  /** A run reads this much of a body, after decompression, and ignores the rest. */
+  bodyBytesMax: 4 * MIB,
+  /** With larger headers in a response, or more redirects, the service is down. */
+  headerBytesMax: 256 * KIB,
+  redirectsMax: 10,
   /** The agents that run one check. */
   agentsPerCheck: 3,
   /** The agents with --run-checks that the leader keeps track of. Further ones get no checks. */

@@ -1,0 +1,53 @@
+// What the steps of one run share: its end, its sockets, the time of its phases, and the certificates that it has seen.
+import type { Socket } from 'node:net';
+import type { Phase } from '../../../core/checks/probe.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+
+export class Run {
+  /** Aborted when the run ends, for whatever reason. */
+  readonly signal: AbortSignal;
+  phase: Phase = 'dns';
+  certificateEndMs: Millis | null = null;
+  /** The origin of the current request, if a redirect has led away from that of the check. */
+  elsewhere = '';
+  private readonly phases: Partial<Record<Phase, Millis>> = {};
+  private readonly sockets: Socket[] = [];
+  private readonly began = performance.now();
+  private phaseBegan: Millis | null = null;
+
+  constructor(signal: AbortSignal) {
+    this.signal = signal;
+    // Newest first: Node.js 20 crashes if a socket is destroyed before the TLS on top of it, at the end of a handshake.
+    whenAborted(signal, () => this.sockets.toReversed().forEach((socket) => socket.destroy()));
+  }
+
+  /** Closes the socket at the end of the run. Its errors do not end the process while no step listens. */
+  own<Kind extends Socket>(socket: Kind): Kind {
+    this.sockets.push(socket.on('error', () => {}));
+    return socket;
+  }
+
+  /** Ends the current phase, and begins this one. It throws after the end of the run, so that a late step opens nothing. */
+  enter(phase: Phase): void {
+    this.signal.throwIfAborted();
+    const now = performance.now();
+    this.count(now);
+    this.phase = phase;
+    this.phaseBegan = now;
+  }
+
+  sawCertificate(endMs: Millis): void {
+    this.certificateEndMs = Math.min(endMs, this.certificateEndMs ?? endMs);
+  }
+
+  finish(): { readonly durationMs: Millis; readonly phases: Partial<Record<Phase, Millis>> } {
+    const now = performance.now();
+    this.count(now);
+    return { durationMs: now - this.began, phases: { ...this.phases } };
+  }
+
+  private count(now: Millis): void {
+    if (this.phaseBegan !== null) this.phases[this.phase] = (this.phases[this.phase] ?? 0) + now - this.phaseBegan;
+  }
+}

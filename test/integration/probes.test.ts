@@ -1,0 +1,318 @@
+// One run of a check, against servers on loopback. The rule about link-local addresses is tested without any connection.
+import { strict as assert } from 'node:assert';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import { systemAuthorities } from '../../src/actors/transports/probes/authorities.ts';
+import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
+import { isLinkLocal, usableAddresses } from '../../src/core/checks/addresses.ts';
+import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
+import type { Probe, ProbeResult } from '../../src/core/checks/probe.ts';
+import {
+  closedPort,
+  connections,
+  inDays,
+  issue,
+  seenOverTls,
+  startDns,
+  startRaw,
+  startSecureSite,
+  startSite,
+  type Zone,
+} from '../support/probe-servers.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+
+const HERE = { A: ['127.0.0.1'] };
+const LOOPBACK_6 = '1'.padStart(32, '0');
+const zone: Zone = {
+  'shop.test': {
+    ...HERE,
+    ...{ MX: ['10 Mail.shop.test'], TXT: ['v=spf1| -all'], NS: ['ns.shop.test'], SRV: ['1 2 443 www.shop.test'] },
+    SOA: ['ns.shop.test admin.shop.test 7 1 1 1 1'],
+  },
+  'xn--bcher-kva.test': HERE,
+  'db.corp.test': HERE,
+  'twelve.test': { A: ['127.0.0.12'] },
+  'several.test': { A: ['127.0.0.3', '127.0.0.4', '127.0.0.1'] },
+  'six.test': { AAAA: [LOOPBACK_6] },
+  'half.test': { ...HERE, AAAA: 'silent' },
+  'empty.test': {},
+  'broken.test': 2,
+  'hung.test': 'silent',
+};
+const dns = await startDns(zone);
+const directory = tempDirectory('probes');
+const askedOfSystem: string[] = [];
+const sources = {
+  ...{ hostsFile: join(directory, 'hosts'), resolvConf: join(directory, 'resolv.conf'), servers: [dns.address] },
+  askSystem(name: string): Promise<string[]> {
+    askedOfSystem.push(name);
+    return name === 'nas.local' ? Promise.resolve(['127.0.0.1']) : new Promise(() => {});
+  },
+};
+writeFileSync(sources.hostsFile, '# ours\r\n127.0.0.1\tPrinter printer.lan # the old one\r\n');
+writeFileSync(sources.resolvConf, 'search other.test corp.test\n');
+
+const probe = createNodeProbe(sources);
+const port = await startSite();
+const site = `http://127.0.0.1:${port}`;
+const other = `http://127.0.0.1:${await startSite()}`;
+const root = await issue('root', { days: 1000 });
+const hosts = ['shop.test', 'xn--bcher-kva.test', '127.0.0.1'];
+const securePort = await startSecureSite(await issue('shop', { days: 60, hosts, by: root }));
+
+const run = (url: string, more: object = {}, using: Probe = probe): Promise<ProbeResult> =>
+  using(parseCheck({ url, ...more }) as ServiceCheck, new AbortController().signal);
+
+async function verdict(url: string, more?: object, using?: Probe): Promise<string> {
+  const { up, reason } = await run(url, more, using);
+  assert.equal(up, reason === '');
+  return reason || 'up';
+}
+
+const text = (expected: string) => ({ expect: { text: expected } });
+
+test.after.each(() => until('no connection is left open', () => connections.open.size === 0));
+
+test('a site is up with a status of 2xx, or with the expected one', async () => {
+  assert.equal(await verdict(site), 'up');
+  assert.equal(await verdict(`${site}/status?204`), 'up');
+  assert.equal(await verdict(`${site}/status?502`), 'status 502');
+  assert.equal(await verdict(`${site}/status?401`, { expect: { status: [401, 403] } }), 'up');
+  assert.equal(await verdict(site, { expect: { status: 401 } }), 'status 200');
+  assert.equal(await verdict(`http://127.0.0.1:${await closedPort()}/secret?token=1`), 'connection refused');
+});
+
+test('the text is found across pieces, in compressed bodies and in other charsets', async () => {
+  for (const path of ['', 'bytes', 'packed?gzip', 'packed?deflate', 'packed?br', 'latin1', 'meta']) {
+    assert.equal(await verdict(`${site}/${path}`, text('Grüße aus Köln')), 'up', path);
+    assert.equal(await verdict(`${site}/${path}`, text('Grüße aus Bonn')), 'expected text not found', path);
+  }
+  for (const encoding of ['gzip', 'br'])
+    assert.equal(await verdict(`${site}/damaged?${encoding}`, text('Köln')), 'compressed body is damaged');
+});
+
+test('a body is read up to a limit, and the reason says so', async () => {
+  assert.equal(await verdict(`${site}/endless`), 'up');
+  for (const path of ['endless', 'bomb'])
+    assert.match(await verdict(`${site}/${path}`, text('end')), /^expected text not found in the first 4 ?MiB$/);
+});
+
+test('sloppy HTTP is accepted, and broken HTTP is down', async () => {
+  const raw = async (answer: string, more?: object) => verdict(`http://127.0.0.1:${await startRaw(answer)}`, more);
+  assert.equal(await raw('HTTP/1.0 200 OK\nServer: printer\n\nready', text('ready')), 'up');
+  assert.equal(await raw('HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\n\r\n'), 'up');
+  assert.equal(await verdict(`${site}/large-headers`), 'up');
+  assert.equal(await raw('HTTP/1.1 101 Go\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n'), 'status 101');
+  assert.equal(await raw('SSH-2.0-OpenSSH\r\n'), 'response is not valid HTTP');
+  assert.equal(await raw(''), 'connection closed by the server');
+  assert.equal(await verdict(`${site}/cut`), 'connection closed by the server');
+});
+
+test('redirects are followed up to a limit, unless one is expected', async () => {
+  assert.equal(await verdict(`${site}/hops?10`, text('Köln')), 'up');
+  assert.equal(await verdict(`${site}/hops?11`), 'more than 10 redirects');
+  assert.equal(await verdict(`${site}/cookie`), 'up');
+  assert.equal(await verdict(`${site}/moved`, { expect: { status: 302 } }), 'up');
+  assert.equal(await verdict(`${site}/moved?ftp://127.0.0.1/`), 'redirect to something other than HTTP');
+  assert.equal(await verdict(`${site}/moved?${other}/status?503`), `status 503 (redirected to ${other})`);
+});
+
+test('only the origin of the URL gets the password and the headers', async () => {
+  const login = site.replace('//', '//ops:p%40ss@');
+  const sees = (expected: string) => ({ headers: { 'X-Key': 'k1' }, ...text(expected) });
+  assert.equal(await verdict(`${login}/moved?/echo`, sees(`Basic ${btoa('ops:p@ss')} k1 127.0.0.1:${port}.`)), 'up');
+  assert.equal(await verdict(`${login}/moved?${other}/echo`, sees('undefined undefined')), 'up');
+});
+
+test('the timeout covers every phase, and names it', async () => {
+  const silent = await startRaw();
+  const reasons = await Promise.all(
+    ['http://hung.test', `tls://127.0.0.1:${silent}`, `${site}/silent`, `${site}/stalled`].map((url) =>
+      verdict(url, { timeout: '1s', ...(url.startsWith('tls') && { ca: root.cert }) }),
+    ),
+  );
+  const missing = ['no answer from DNS', 'no TLS handshake', 'no answer', 'no complete answer'];
+  assert.deepEqual(
+    reasons,
+    missing.map((what) => `${what} within 1s`),
+  );
+});
+
+test('an agent that stops ends its runs', async () => {
+  const stopping = new AbortController();
+  const check = parseCheck({ url: `${site}/silent`, timeout: '60s' }) as ServiceCheck;
+  const result = probe(check, stopping.signal);
+  await until('it has connected', () => connections.open.size === 1);
+  stopping.abort();
+  assert.equal((await result).up, false);
+  assert.equal((await probe(check, stopping.signal)).up, false);
+});
+
+test('each run has a new connection and a new look-up, and its phases add up', async () => {
+  const [before, asked] = [connections.total, dns.asked.length];
+  for (let round = 0; round < 2; round++) {
+    const { phases, durationMs } = await run(`https://shop.test:${securePort}`, { ca: root.cert });
+    assert.deepEqual(Object.keys(phases), ['dns', 'connect', 'tls', 'wait', 'transfer']);
+    assert.ok(Object.values(phases).reduce((sum, ms) => sum + ms) <= durationMs);
+  }
+  assert.equal(connections.total - before, 2);
+  assert.equal(dns.asked.slice(asked).filter((question) => question === 'A shop.test').length, 2);
+  assert.deepEqual(Object.keys((await run(`tcp://127.0.0.1:${port}`)).phases), ['connect']);
+  assert.equal(await verdict(`tcp://127.0.0.1:${await closedPort()}`), 'connection refused');
+});
+
+test('the end of a certificate is known even if it is invalid, and then nothing is sent', async () => {
+  const middle = await issue('middle', { days: 20, by: root });
+  const stranger = await issue('stranger', { days: 500 });
+  const strangersMiddle = await issue('middle of stranger', { days: 400, by: stranger });
+  for (const [options, days, expected] of [
+    [{ days: 60, hosts, by: root }, 60, ''],
+    [{ days: 60, hosts, by: middle }, 20, ''],
+    [{ days: -3, hosts, by: root }, -3, 'certificate expired'],
+    [{ days: 60, hosts, by: await issue('old middle', { days: -1, by: root }) }, -1, 'certificate expired'],
+    [{ days: 60, from: 2, hosts, by: root }, 60, 'certificate not yet valid'],
+    [{ days: 30, hosts }, 30, 'certificate is self-signed'],
+    [{ days: 40, hosts: ['else.test'], by: root }, 40, 'certificate is for another name'],
+    [{ days: 50, hosts, by: strangersMiddle }, 50, 'certificate from an unknown authority'],
+    [{ days: 50, hosts, by: stranger }, 50, 'certificate from an unknown authority, or its chain is incomplete'],
+  ] as const) {
+    const at = await startSecureSite(await issue('shop', options));
+    for (const url of [`https://shop.test:${at}`, `tls://127.0.0.1:${at}`]) {
+      seenOverTls.paths.length = 0;
+      const { reason, certificateEndMs } = await run(url, { ca: root.cert });
+      assert.deepEqual([reason, certificateEndMs], [expected, inDays(days)]);
+      if (expected !== '') assert.deepEqual(seenOverTls.paths, []);
+    }
+    const tolerant = await run(`https://shop.test:${at}`, { ca: root.cert, insecure: true });
+    assert.deepEqual([tolerant.up, tolerant.certificateEndMs], [true, inDays(days)]);
+  }
+  assert.equal(await verdict(`https://127.0.0.1:${port}`, { ca: root.cert }), 'the server does not speak TLS');
+});
+
+test("a private authority is trusted only if the check or the agent's host has it", async () => {
+  const { reason, certificateEndMs } = await run(`${site}/moved?https://shop.test:${securePort}/`);
+  assert.match(reason, /^certificate from an unknown authority.*redirected to https:\/\/shop.test/);
+  assert.equal(certificateEndMs, inDays(60));
+  const file = join(directory, 'ca.pem');
+  writeFileSync(file, root.cert);
+  assert.deepEqual(systemAuthorities({ SSL_CERT_FILE: file }), [root.cert]);
+  assert.equal(systemAuthorities({ NODE_EXTRA_CA_CERTS: file }).slice(1).at(-1), root.cert);
+});
+
+test('the handshake names the site: in punycode, without a final dot, or as the header Host says', async () => {
+  for (const [host, headers, name] of [
+    ['Bücher.test', {}, 'xn--bcher-kva.test'],
+    ['shop.test.', {}, 'shop.test'],
+    ['127.0.0.1', { Host: 'shop.test:443' }, 'shop.test'],
+  ] as const) {
+    assert.equal(await verdict(`https://${host}:${securePort}`, { ca: root.cert, headers }), 'up');
+    assert.equal(seenOverTls.names.at(-1), name);
+  }
+  assert.equal(await verdict(`tls://Bücher.test:${securePort}`, { ca: root.cert }), 'up');
+});
+
+test('names come from the hosts file, search domains and DNS, and one working address is enough', async () => {
+  for (const host of ['printer', 'localhost', 'app.localhost', 'db', 'nas.local', 'several.test', 'half.test'])
+    assert.equal(await verdict(`tcp://${host}:${port}`), 'up', host);
+  assert.equal(await verdict('tcp://missing.test:1'), 'name not found');
+  assert.equal(await verdict('tcp://empty.test:1'), 'name has no address');
+  assert.equal(await verdict('tcp://broken.test:1'), 'DNS server failure');
+  writeFileSync(sources.hostsFile, '127.0.0.1 missing.test\n');
+  assert.equal(await verdict(`tcp://missing.test:${port}`), 'up');
+});
+
+test('IPv6 works by address and by name, where the host has it', async () => {
+  const at = await startSite('::1').catch(() => null);
+  if (at === null) return assert.notEqual(await verdict(`tcp://[::1]:${await closedPort()}`), 'up');
+  assert.equal(await verdict(`http://[::1]:${at}/echo`, text(`[::1]:${at}.`)), 'up');
+  assert.equal(await verdict(`tcp://six.test:${at}`), 'up');
+});
+
+test('names that hang take one thread at most, and delay no other check', async () => {
+  const [stopping, own] = [new AbortController(), createNodeProbe(sources)];
+  askedOfSystem.length = dns.asked.length = 0;
+  const hanging = ['hung.test', 'a.local', 'b.local', 'hung.test', 'c.local', 'hung.test', 'hung.test'].map((host) =>
+    own(parseCheck({ url: `tcp://${host}:1`, timeout: '60s' }) as ServiceCheck, stopping.signal),
+  );
+  await until('DNS was asked for all', () => dns.asked.includes('AAAA c.local.corp.test') && askedOfSystem.length > 0);
+  assert.equal(await verdict(`http://shop.test:${port}/packed?gzip`, text('Köln'), own), 'up');
+  assert.equal(askedOfSystem.length, 1);
+  stopping.abort();
+  await Promise.all(hanging);
+});
+
+test('a DNS check asks for a type of record, at any server', async () => {
+  const at = `dns://${dns.address}`;
+  const gone = await startDns({});
+  await gone.close();
+  for (const [url, expected, result] of [
+    ['dns://shop.test', '127.0.0.1', 'up'],
+    ['dns://six.test', '0:0::1', 'up'],
+    ['dns://bücher.test', '', 'up'],
+    ['dns://twelve.test', '127.0.0.1', 'expected text not found'],
+    ['dns://twelve.test', '127.0.0.', 'up'],
+    ['dns://nowhere.test', '', 'name not found'],
+    ['dns://six.test?type=A', '', 'no A record'],
+    ['dns://shop.test?type=mx', '10 mail.shop.test.', 'up'],
+    [`${at}/shop.test?type=TXT`, 'v=spf1 -all', 'up'],
+    [`${at}/shop.test?type=NS`, 'ns.shop.test', 'up'],
+    [`${at}/shop.test?type=SRV`, '443 www.shop.test', 'up'],
+    [`${at}/shop.test?type=SOA`, 'admin.shop.test 7', 'up'],
+    [`${at}/shop.test?type=CNAME`, '', 'no CNAME record'],
+    [`${at.replace('127.0.0.1', 'shop.test')}/twelve.test`, '', 'up'],
+    [`${at}/broken.test`, '', 'DNS server failure'],
+    [`dns://${gone.address}/shop.test`, '', 'DNS server unreachable'],
+  ] as const)
+    assert.equal(await verdict(url, text(expected)), result, url);
+});
+
+test('link-local addresses are known in every spelling', () => {
+  const v4 = [
+    '169.254.0.1',
+    '169.254.255.255.',
+    '2851995649',
+    '0xA9FE0001',
+    '0251.0376.0.1',
+    '169.254.1',
+    '169.16646145',
+  ];
+  const odd = ['１６９。２５４。０。１', '%31%36%39.254.0.1', '224.0.0.251'];
+  const v6 = ['fe80::1', '[FE80::1]', 'fe80::1%eth0', 'febf:0:0:0:0:0:0:1', 'ff02::fb'];
+  const embedded = [
+    '::ffff:169.254.0.1',
+    '::ffff:a9fe:1',
+    '::ffff:0:a9fe:1',
+    '::a9fe:1',
+    '64:ff9b::a9fe:1',
+    '2002:a9fe:1::',
+  ];
+  for (const address of [...v4, ...odd, ...v6, ...embedded]) {
+    assert.ok(isLinkLocal(address), address);
+    assert.deepEqual(usableAddresses([address]), [], address);
+  }
+  for (const address of ['169.253.255.255', '169.255.0.0', '10.169.254.1', '::', '::1', 'fec0::1', 'fe7f::1', 'fe8::1'])
+    assert.deepEqual(usableAddresses([address]), [address]);
+  assert.deepEqual(usableAddresses(['fe80::1', '::1', 'a.test', '10.0.0.1', '0xa.2', '10.0.0.1']), [
+    '10.0.0.1',
+    '::1',
+    '10.0.0.2',
+  ]);
+});
+
+test('the rule judges every address that a run uses: as written, after DNS, and after a redirect', async () => {
+  // A loopback address of this test stands in for a link-local one.
+  const strict = createNodeProbe(sources, (found) => found.filter((address) => address !== '127.0.0.12'));
+  await startSite('127.0.0.12', port);
+  assert.equal(await verdict(`http://twelve.test:${port}`), 'up');
+  const before = connections.total;
+  for (const scheme of ['http', 'https', 'tcp', 'tls'])
+    for (const host of ['0x7f.12', 'twelve.test'])
+      assert.equal(await verdict(`${scheme}://${host}:${port}`, {}, strict), 'link-local address refused');
+  assert.equal(await verdict(`dns://twelve.test:${port}/shop.test`, {}, strict), 'link-local address refused');
+  assert.match(await verdict(`${site}/moved?http://twelve.test:${port}/`, {}, strict), /^link-local address refused/);
+  assert.equal(connections.total, before + 1);
+});
+
+test.run();
