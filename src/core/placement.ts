@@ -191,6 +191,23 @@ function balanceLeaders(zones: readonly Placement[]): BrokerId[][] {
   });
 }
 
+/**
+ * Returns a leader for each shard, so that `brokers` lead as equal numbers of shards as their replicas allow.
+ * @param first the leaders to begin with. They stay unless a move helps.
+ */
+export function evenLeaders(
+  brokers: readonly BrokerId[],
+  replicas: readonly (readonly BrokerId[])[],
+  first: readonly BrokerId[],
+): BrokerId[] {
+  const leaders = [...first];
+  const leads = new Map<BrokerId, number>();
+  for (const leader of leaders) leads.set(leader, count(leads, leader) + 1);
+  const busiestFirst = () => brokers.toSorted((a, b) => count(leads, b) - count(leads, a));
+  while (busiestFirst().some((from) => relieve(from, replicas, leaders, leads)));
+  return leaders;
+}
+
 /** The brokers of each shard in all zones. The zone whose first broker the shard ranks highest comes first. */
 function joinZones(zones: readonly Placement[]): BrokerId[][] {
   return (zones[0]?.replicas ?? []).map((_, shard) =>

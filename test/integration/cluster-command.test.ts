@@ -82,16 +82,23 @@ function fakeBroker(grpc: string) {
   return { admin, view, access: {} } as unknown as Broker;
 }
 
-async function setUp() {
+async function setUp(changes: Partial<AdminService> = {}) {
   const address = `127.0.0.1:${(await freePortBase(1)) + 1}`;
   // Each variant has its own broker, in the same state.
   const [overGrpc, overHttp] = [fakeBroker(address), fakeBroker(address)];
   const peers = createGrpcPeers('b-1' as BrokerId);
-  const server = await startGrpcServer({ address, service: {} as MonitorService, admin: overGrpc.admin, peers });
+  const server = await startGrpcServer({
+    address,
+    service: {} as MonitorService,
+    admin: { ...overGrpc.admin, ...changes },
+    peers,
+  });
   const admin = createAdminClient({ addresses: [address], clock, random: createRandom('cluster command') });
   const routes = brokerRoutes(overHttp, clock, createInspector({ clock }), () => '');
+  const run = (...words: string[]) => actionOf(parseFlags(clusterCommand, words, {}))(admin);
   return {
-    say: async (...words: string[]) => (await actionOf(parseFlags(clusterCommand, words, {}))(admin)).output,
+    run,
+    say: async (...words: string[]) => (await run(...words)).output,
     setConfig: (config: Record<string, number>) => admin.ask(adminDefinition.SetConfig, { version: 3, config }),
     async http(method: Route['method'], path: string, body?: object) {
       const route = routes.find((each) => each.method === method && each.path === `/api/v1/cluster/${path}`);
@@ -157,11 +164,49 @@ test('an unknown key of the configuration is refused, in any language', async ()
   await close();
 });
 
-test('rebalance explains that shards move automatically', () => {
-  assert.throws(
-    () => actionOf(parseFlags(clusterCommand, ['rebalance'], {})),
-    /vedette cluster rebalance is not available in this release\. Shards move automatically/,
+/** Runs rebalance in a cluster whose shards have these leaders. Each shard has a replica on all three brokers. */
+async function rebalance(leaders: readonly (string | null)[], down?: string, refusing?: string) {
+  const ids = ['a', 'b', 'c'];
+  const { admin: fake } = fakeBroker('');
+  const now = [...leaders];
+  const status = (): ClusterStatus => ({
+    ...fake.status(),
+    brokers: ids.map((id) => ({ ...(fake.nodes()[0] as NodeStatus), id, state: id === down ? 'down' : 'up' })),
+    shards: now.map((leader, id) => {
+      const replicas = [...ids.slice(id % 3), ...ids.slice(0, id % 3)];
+      return { id, leader, replicas, state: 'active', samplesPerSecond: 0 };
+    }),
+  });
+  async function transfer(group: string, to: string): Promise<void> {
+    if (to === refusing) throw invalidArgument('to', 'no space');
+    now[Number(group.slice('shard-'.length))] = to;
+  }
+  const { run, close } = await setUp({ status, transfer });
+  const { output, code } = await run('rebalance');
+  const again = JSON.parse((await run('rebalance', '--json')).output) as unknown;
+  await close();
+  return { output, code, now, again };
+}
+
+test('rebalance gives each shard to its usual leader, and prints what moved', async () => {
+  const { output, code, now, again } = await rebalance(['a', 'a', 'a', 'a', 'a', 'a']);
+  assert.equal([code, now], [0, ['a', 'b', 'c', 'a', 'b', 'c']]);
+  assert.match(output, /^shard-1 +a +b\n[^]*\nmoved 4 leaders: a leads 2, b leads 2, c leads 2\n$/m);
+  assert.equal(again, { moved: [], skipped: [], leads: { a: 2, b: 2, c: 2 } });
+});
+
+test('rebalance leaves even leaders alone, and gives nothing to a broker that is down', async () => {
+  assert.match((await rebalance(['c', 'a', 'b'])).output, /^nothing to move/);
+  assert.match(
+    (await rebalance(['a', 'a', 'a', 'a'], 'c')).output,
+    'moved 2 leaders: a leads 2, b leads 2, c leads 0 (down)',
   );
+});
+
+test('rebalance names the shards that it could not move, moves the others, and fails', async () => {
+  const { output, code, now } = await rebalance(['a', 'a', 'a', null], undefined, 'b');
+  assert.equal([code, now], [1, ['a', 'a', 'c', null]]);
+  assert.match(output, 'shard-3 was skipped: it has no leader\nshard-1 was skipped: b did not take over: no space\n');
 });
 
 test.run();

@@ -14,6 +14,7 @@ import { parseAddress } from '../../core/units.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
+import { rebalanceLeaders, transferLeadership } from './cluster-rebalance.ts';
 import { recover } from './cluster-recover.ts';
 import { nodeOf, remove } from './cluster-remove.ts';
 import { configTable, nodesTable, statusScreen } from './cluster-tables.ts';
@@ -22,7 +23,7 @@ export const clusterCommand: Command = {
   name: 'cluster',
   summary: 'show and manage the cluster',
   words:
-    'status | nodes | add ID --grpc ADDR | remove ID | config get [KEY…] | config set KEY=NUMBER… | transfer GROUP BROKER | snapshot GROUP | recover',
+    'status | nodes | add ID --grpc ADDR | remove ID | config get [KEY…] | config set KEY=NUMBER… | rebalance | transfer GROUP BROKER | snapshot GROUP | recover',
   flags: {
     brokers: {
       value: 'ADDR,…',
@@ -32,7 +33,7 @@ export const clusterCommand: Command = {
     ...credentialFlags,
     grpc: { value: 'ADDR', help: 'add: gRPC address of the new broker' },
     zone: { value: 'NAME', help: 'add: rack or data centre of the new broker' },
-    data: { value: 'DIR', help: 'recover: data directory of a stopped broker' },
+    data: { value: 'DIR', help: 'recover: data directory of a stopped broker (default: that of the installed one)' },
     id: { value: 'ID', help: 'recover: id of that broker' },
     yes: { help: 'recover: carry out the recovery; without this flag it only prints the plan' },
     'accept-data-loss': { help: 'recover: continue even if acknowledged data may be lost' },
@@ -46,14 +47,14 @@ export const clusterCommand: Command = {
 interface Answer {
   readonly data: unknown;
   readonly text: () => string;
-  /** The exit code: 1 if `status` finds a group without a leader. */
+  /** The exit code: 1 if `status` finds a group without a leader, or `rebalance` has skipped a shard. */
   readonly code?: 0 | 1;
 }
 type Action = (admin: AdminClient, words: readonly string[], values: Values) => Promise<Answer>;
 
 /** The only action that works without a running cluster. */
 const OFFLINE = 'recover';
-const ACTIONS: Readonly<Record<string, Action>> = { status, nodes, add, remove, config, transfer, snapshot };
+const ACTIONS: Readonly<Record<string, Action>> = { status, nodes, add, remove, config, rebalance, transfer, snapshot };
 
 async function runCluster(values: Values): Promise<number> {
   const [name, ...words] = values.words;
@@ -74,11 +75,6 @@ export function actionOf(
   values: Values,
 ): (admin: AdminClient) => Promise<{ readonly output: string; readonly code: number }> {
   const [name, ...words] = values.words;
-  if (name === 'rebalance')
-    throw invalidArgument(
-      'words',
-      'vedette cluster rebalance is not available in this release. Shards move automatically when brokers join or leave',
-    );
   const action = findAction(name, ACTIONS, 'cluster', [OFFLINE]);
   return async (admin) => {
     const { data, text, code = 0 } = await action(admin, words, values);
@@ -158,6 +154,11 @@ async function snapshot(admin: AdminClient, [group, ...rest]: readonly string[])
   };
 }
 
+function rebalance(admin: AdminClient, words: readonly string[]): Promise<Answer> {
+  refuseExtraWords(words, 'rebalance');
+  return rebalanceLeaders(admin);
+}
+
 async function transfer(admin: AdminClient, [group, to, ...rest]: readonly string[]): Promise<Answer> {
   refuseExtraWords(rest, 'transfer GROUP BROKER');
   if (group === undefined || to === undefined)
@@ -165,12 +166,7 @@ async function transfer(admin: AdminClient, [group, to, ...rest]: readonly strin
       'words',
       'vedette cluster transfer needs a GROUP (control, or shard-N) and the BROKER that should lead it',
     );
-  const { deadlineMs, clientDeadlineMs } = limits.control;
-  await admin.ask(
-    adminDefinition.TransferLeadership,
-    { group, to },
-    { attemptMs: deadlineMs, deadlineMs: clientDeadlineMs },
-  );
+  await transferLeadership(admin, group, to);
   return { data: { group, leader: to }, text: () => `${to} is now the leader of ${group}\n` };
 }
 
