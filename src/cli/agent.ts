@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { counterFileAt } from '../actors/agent/host/counter-file.ts';
@@ -9,7 +10,7 @@ import { createNodeDisk } from '../actors/stores/node-disk.ts';
 import { hasRecords, openQueue } from '../actors/stores/queue.ts';
 import { isClockSynchronized, listFailedUnits } from '../actors/transports/systemd.ts';
 import { listContainers } from '../actors/transports/container-runtimes.ts';
-import { invalidArgument } from '../core/errors.ts';
+import { describeError, invalidArgument } from '../core/errors.ts';
 import { checkHostLabels } from '../core/frame-check.ts';
 import { parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
@@ -80,6 +81,8 @@ async function runAgent(values: Values): Promise<number> {
       'scrape',
       `--textfile uses the name ${TEXTFILE_JOB}; give the service of --scrape another one`,
     );
+  // A running agent waits for the directory, because a script may create it later.
+  if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const disk = createNodeDisk();
@@ -125,6 +128,14 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(disk, directory, warn),
     });
   });
+}
+
+function checkTextfiles(directory: string): void {
+  try {
+    readdirSync(directory);
+  } catch (error) {
+    throw invalidArgument('textfile', `--textfile: ${describeError(error)}. Name a directory for *.prom files`);
+  }
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

@@ -302,7 +302,7 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
     [['bench', 'log', '--help'], 0, /64 writers/],
     [['inspect'], 2, /takes one recording/],
     [['inspect', 'package.json'], 2, /package.json is not a recording/],
-    [['cluster', 'rebalance'], 2, /rebalance is not available in this release/],
+    [['agent', '--brokers', '127.0.0.1:1', '--textfile', neverMade, '--check'], 2, /--textfile: .*never-made/],
     [['--data', 'x'], 2, /expected a command/],
     [[], 2, /Usage: vedette COMMAND/],
     [
