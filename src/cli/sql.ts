@@ -15,13 +15,19 @@ import { limits } from '../core/limits.ts';
 import type { Command, Values } from './common/flags.ts';
 import { jsonLine, printable, printableLines } from './common/printable.ts';
 import { hint } from './common/process.ts';
+import { installedBroker } from './install/installed.ts';
+
+const UP_DATA = './.vedette';
 
 export const sqlCommand: Command = {
   name: 'sql',
   summary: "run a SQL query over a broker's history on disk",
   words: '"SELECT …"',
   flags: {
-    data: { value: 'DIR', default: './.vedette', help: "a broker's data directory, or that of vedette up" },
+    data: {
+      value: 'DIR',
+      help: `a broker's data directory, or that of vedette up (default: ${UP_DATA} if it has a broker, or else the installed broker's)`,
+    },
     json: { help: 'one JSON object for each row' },
   },
   run: runSql,
@@ -35,7 +41,7 @@ async function runSql(values: Values): Promise<number> {
   const sql = values.words.join(' ').trim();
   if (sql === '') throw invalidArgument('words', `vedette sql needs a query: vedette sql "select …"; ${TABLES}`);
   const disk = createNodeDisk();
-  const history = findHistory(disk, values.text('data'));
+  const history = findHistory(disk, values.optional('data'));
   const temporary = join(tmpdir(), `vedette-sql-${process.pid}`);
   process.on('exit', () => rmSync(temporary, { recursive: true, force: true }));
   const { readThreads, sqlMemoryBytes } = limits.history;
@@ -84,15 +90,22 @@ async function createEmpty(connection: DuckDBConnection, table: 'samples' | 'min
 }
 
 /** If there are several brokers, uses the first one. Each has all shards, unless there are more brokers than replicas. */
-function findHistory(disk: Disk, data: string): string {
+function findHistory(disk: Disk, given: string | undefined): string {
   // A new broker has an identity, but no history yet.
   const isBroker = (path: string) => ['history', 'identity.json'].some((name) => disk.exists(`${path}/${name}`));
-  if (isBroker(data)) return `${data}/history`;
-  const [broker] = disk.list(data).filter((name) => isBroker(`${data}/${name}`));
+  const brokerIn = (data: string) =>
+    isBroker(data)
+      ? data
+      : disk
+          .list(data)
+          .map((name) => `${data}/${name}`)
+          .find(isBroker);
+  const data = given ?? (brokerIn(UP_DATA) === undefined ? installedBroker()?.data : undefined) ?? UP_DATA;
+  const broker = brokerIn(data);
   if (broker === undefined)
     throw invalidArgument('data', `--data ${data} is not the data directory of a broker, or of vedette up`);
-  hint(`reading ${data}/${broker}`);
-  return `${data}/${broker}/history`;
+  if (broker !== data) hint(`reading ${broker}`);
+  return `${broker}/history`;
 }
 
 function filesIn(disk: Disk, folder: string): string[] {

@@ -1,6 +1,12 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Identity } from '../../src/actors/stores/identity.ts';
+import type { Values } from '../../src/cli/common/flags.ts';
 import { planInstall } from '../../src/cli/install/plan.ts';
+import { planServer, type ServerFacts } from '../../src/cli/install/server-plan.ts';
+import { tempDirectory } from '../support/temp.ts';
 
 const archive = { root: '/root/vedette', node: '/root/vedette/node/node' };
 const textOf = (plan: ReturnType<typeof planInstall>, path: string) =>
@@ -82,6 +88,86 @@ test('a program that does not have its own Node.js stays where it is', () => {
     textOf(plan, '/etc/systemd/system/vedette-agent.service'),
     'ExecStart=/usr/lib/node_modules/vedette/bin/vedette agent',
   );
+});
+
+test('paths with quotes, $ and % reach systemd as they are', () => {
+  const home = tempDirectory('units');
+  const names = ["o'brien", 'a$HOME', 'a${HOME} b', '100%h', 'say "hi"', 'back\\slash\\', 'büro;#'];
+  const units = names.map((name, at) => {
+    const root = `${home}/${name}`;
+    mkdirSync(`${root}/bin`, { recursive: true });
+    writeFileSync(`${root}/bin/vedette`, '', { mode: 0o755 });
+    const plan = planInstall('broker', new Map([['data', `/srv/${name}`]]), { root, node: null });
+    writeFileSync(`${home}/unit-${at}.service`, textOf(plan, '/etc/systemd/system/vedette-broker.service'));
+    return `${home}/unit-${at}.service`;
+  });
+  assert.match(readFileSync(units[0] ?? '', 'utf8'), `\nReadWritePaths="/srv/o'brien"\n`);
+  assert.match(readFileSync(units[1] ?? '', 'utf8'), '\nReadWritePaths=/srv/a$HOME\n');
+  assert.throws(() => planInstall('broker', new Map([['data', '/srv/a\nUser=root']]), archive), /control characters/);
+
+  // At this level, systemd prints the settings as it has understood them.
+  const env = { ...process.env, SYSTEMD_LOG_LEVEL: 'debug' };
+  const { status, stdout, error } = spawnSync('systemd-analyze', ['verify', '--man=no', ...units], {
+    encoding: 'utf8',
+    env,
+  });
+  if (error !== undefined) return;
+  assert.is(status, 0);
+  for (const name of names) assert.ok(stdout.includes(`ReadWritePaths: /srv/${name}\n`), name);
+});
+
+const flagsOf = (flags: Readonly<Record<string, string>>) =>
+  ({ optional: (name: string) => flags[name], text: (name: string) => flags[name] }) as Values;
+
+const server = (given: Readonly<Record<string, string>>, facts: Partial<ServerFacts> = {}) =>
+  planServer(flagsOf(given), {
+    hostname: 'mon',
+    address: '10.0.0.1',
+    certificateDirectory: '/etc/vedette/certs',
+    installed: {},
+    data: '/var/lib/vedette/broker',
+    identity: null,
+    ...facts,
+  });
+
+const identityWith = (members: Readonly<Record<string, string>>) =>
+  ({
+    broker: 'mon',
+    founding: { members: { mon: members['mon'] }, shards: 4, replicas: 3 },
+    memberList: { members },
+  }) as unknown as Identity;
+
+test('a server needs no flags: it listens everywhere, and names its address', () => {
+  const { flags, url, names } = server({});
+  assert.equal([url, names], ['https://10.0.0.1:8080/', ['10.0.0.1', 'mon']]);
+  assert.equal([flags.broker['grpc'], flags.broker['peers']], ['0.0.0.0:7411', 'mon=10.0.0.1:7411']);
+  assert.is(flags.agent['brokers'], '127.0.0.1:7411');
+  assert.is(server({ address: 'fd00::1' }).url, 'https://[fd00::1]:8080/');
+  assert.is(server({ 'public-host': 'mon.example', listen: '0.0.0.0:8443' }).url, 'https://mon.example:8443/');
+  assert.throws(() => server({ address: '10.0.0.1:7411' }), /without a port/);
+});
+
+test('a server that is installed again on its data keeps its id and its address', () => {
+  const { flags } = server({}, { hostname: 'renamed', identity: identityWith({ mon: 'old.example:17411' }) });
+  const { id, grpc, advertise, peers } = flags.broker;
+  assert.equal([id, grpc, advertise, peers], ['mon', '0.0.0.0:17411', 'old.example:17411', undefined]);
+});
+
+test('a server can change its address while it is alone', () => {
+  const { peers, shards } = server({ address: '10.0.0.9' }, { identity: identityWith({ mon: '10.0.0.1:7411' }) }).flags
+    .broker;
+  assert.equal([peers, shards], ['mon=10.0.0.9:7411', '4']);
+  const identity = identityWith({ mon: '10.0.0.1:7411', b2: '10.0.0.2:7411' });
+  assert.throws(() => server({ address: '10.0.0.9' }, { identity }), /the cluster knows mon at 10.0.0.1:7411/);
+});
+
+test('a server is refused if it would cut off what is on the host', () => {
+  const agent = flagsOf({ brokers: '10.0.0.7:7411' });
+  assert.throws(() => server({}, { installed: { agent } }), /use --join 10.0.0.7:7411/);
+  assert.throws(() => server({}, { installed: { broker: flagsOf({ id: 'b1' }) } }), /has no certificates/);
+  const identity = identityWith({ mon: '10.0.0.1:7411' });
+  assert.throws(() => server({ join: '10.0.0.7:7411' }, { identity }), /a cluster with only this server/);
+  assert.throws(() => server({ shards: '8' }, { identity }), /the cluster has 4/);
 });
 
 test.run();

@@ -33,12 +33,36 @@ async function runCerts(values: Values): Promise<number> {
     throw invalidArgument('words', 'use: vedette certs init --dir DIR --hosts NAME,…');
   const directory = values.text('dir');
   const hosts = parseNames(values.optional('hosts') ?? '');
+  const { names, hasAuthority, keepsDashboard } = await createCertificates(
+    directory,
+    hosts,
+    values.switch('new-authority'),
+  );
+  process.stdout.write(
+    `${hasAuthority ? 'Renewed' : 'Created'} the certificates for ${names.join(', ')} in ${directory}. Copy to each
+
+  broker      ca.crt  broker.crt  broker.key
+  dashboard   ca.crt  dashboard.crt  dashboard.key
+  agent       ca.crt
+
+and start it with --certs and the name of that directory. Keep ca.key in a safe place: it can make more certificates.
+`,
+  );
+  if (keepsDashboard)
+    process.stdout.write(
+      'dashboard.crt is from another authority, so it and its key were not changed. To replace them, delete both first.\n',
+    );
+  return 0;
+}
+
+/** Creates the certificates in a directory, or renews them with further hosts. */
+export async function createCertificates(directory: string, hosts: readonly string[], isNewAuthority: boolean) {
   // Loaded on demand, because it takes a while and most commands do not need it.
   const { createAuthority, hostsOf, openAuthority } = await import('../../actors/transports/sign-certificates.ts');
   const file = (name: string) => join(directory, name);
   const write = (name: string, text: string) => writeFileSync(file(name), text, { mode: 0o644 });
-  const hasAuthority = existsSync(file('ca.key')) && !values.switch('new-authority');
-  if (!hasAuthority && existsSync(file('ca.crt')) && !values.switch('new-authority'))
+  const hasAuthority = existsSync(file('ca.key')) && !isNewAuthority;
+  if (!hasAuthority && existsSync(file('ca.crt')) && !isNewAuthority)
     throw new VedetteError(
       'FAILED_PRECONDITION',
       `${file('ca.key')} is missing: copy it back, or start a new authority with --new-authority. Then all hosts need the new files`,
@@ -65,21 +89,7 @@ async function runCerts(values: Values): Promise<number> {
     writeKey(file(`${role}.key`), key);
     write(`${role}.crt`, certificate);
   }
-  process.stdout.write(
-    `${hasAuthority ? 'Renewed' : 'Created'} the certificates for ${names.join(', ')} in ${directory}. Copy to each
-
-  broker      ca.crt  broker.crt  broker.key
-  dashboard   ca.crt  dashboard.crt  dashboard.key
-  agent       ca.crt
-
-and start it with --certs and the name of that directory. Keep ca.key in a safe place: it can make more certificates.
-`,
-  );
-  if (keepsDashboard)
-    process.stdout.write(
-      'dashboard.crt is from another authority, so it and its key were not changed. To replace them, delete both first.\n',
-    );
-  return 0;
+  return { names, hasAuthority, keepsDashboard };
 }
 
 /** A file that exists keeps its owner and group, so that an installed service can still read it. */
@@ -120,13 +130,15 @@ function readNames(path: string, hostsOf: (certificate: string) => string[]): st
   }
 }
 
+export const isCertificateName = (name: string): boolean =>
+  isIP(name) !== 0 || (/^(\*\.)?[a-z\d]([\w.-]*[a-z\d])?$/i.test(name) && !/^[\d.]+$/.test(name));
+
 function parseNames(text: string): string[] {
   const names = text
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
-  const isName = (name: string) => /^(\*\.)?[a-z\d]([\w.-]*[a-z\d])?$/i.test(name) && !/^[\d.]+$/.test(name);
-  const wrong = names.find((name) => isIP(name) === 0 && !isName(name));
+  const wrong = names.find((name) => !isCertificateName(name));
   if (wrong !== undefined)
     throw invalidArgument(
       'hosts',

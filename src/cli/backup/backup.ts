@@ -11,7 +11,7 @@ import { sizeText } from '../../core/units.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
-import { dataDirectoryOf } from '../install/unit.ts';
+import { brokerDataOf } from '../install/installed.ts';
 import { copyDataFile, isLog, type OpenFile, openDataFiles } from './data-files.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { type Manifest, writeManifest } from './manifest.ts';
@@ -22,7 +22,7 @@ export const backupCommand: Command = {
   summary: 'copy the data of a running broker of this host',
   words: 'DIR',
   flags: {
-    data: { value: 'DIR', default: dataDirectoryOf('broker'), help: 'data directory of the broker' },
+    data: { value: 'DIR', help: 'data directory of the broker (default: that of the installed one)' },
     json: { help: 'print JSON' },
   },
   run: runBackup,
@@ -34,7 +34,7 @@ const STALE_MS = 5 * 60_000;
 async function runBackup(values: Values): Promise<number> {
   const [target, extra] = values.words;
   if (target === undefined || extra !== undefined) throw invalidArgument('words', 'use: vedette backup DIR');
-  const source = values.text('data');
+  const source = brokerDataOf(values);
   const { broker } = identityIn(source);
   if (`${resolve(target)}/`.startsWith(`${resolve(source)}/`))
     throw invalidArgument('words', `${target} is inside the data directory ${source}. Choose a directory outside it`);

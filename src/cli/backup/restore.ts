@@ -1,5 +1,5 @@
 // `vedette restore`: creates a new cluster of one broker from backups. Other brokers join it with empty directories.
-import { chmodSync, copyFileSync, lchownSync, mkdirSync, readdirSync, rmSync, type Stats, statSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readIdentity } from '../../actors/stores/identity.ts';
 import type { BrokerLog, LogWrite } from '../../actors/stores/log-store.ts';
@@ -9,6 +9,8 @@ import type { BrokerId, ClusterId, GroupId, LogIndex } from '../../core/ids.ts';
 import { parseAddress } from '../../core/units.ts';
 import { checkFree } from '../common/check-free.ts';
 import type { Command, Values } from '../common/flags.ts';
+import { keepOwner } from '../common/protect-data.ts';
+import { brokerDataOf } from '../install/installed.ts';
 import { dataDirectoryOf } from '../install/unit.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { checkedManifest, type Manifest } from './manifest.ts';
@@ -19,7 +21,10 @@ export const restoreCommand: Command = {
   summary: 'start a new cluster with the data of a backup',
   words: 'DIR…',
   flags: {
-    data: { value: 'DIR', default: dataDirectoryOf('broker'), help: 'data directory of the new broker; must be empty' },
+    data: {
+      value: 'DIR',
+      help: `data directory of the new broker; must be empty (default: that of the installed one, or ${dataDirectoryOf('broker')})`,
+    },
     grpc: { value: 'ADDR', help: 'the gRPC address at which others reach it; by default the old one' },
   },
   run: runRestore,
@@ -31,7 +36,7 @@ interface Backup extends Manifest {
 
 async function runRestore(values: Values): Promise<number> {
   if (values.words.length === 0) throw invalidArgument('words', 'use: vedette restore DIR…');
-  const target = values.text('data');
+  const target = brokerDataOf(values);
   const grpc = values.optional('grpc');
   const address = grpc === undefined ? undefined : parseAddress(grpc, 'grpc');
   checkEmpty(target);
@@ -75,7 +80,7 @@ async function restore(
     recovery.carryOut(plan, (error, becomes) => (error === null ? resolve(becomes) : reject(error)));
   });
   await close();
-  changeOwner(target, statSync(target));
+  keepOwner(target);
   const { broker, savedAt } = first;
   const address = newAddress ?? plan.addresses[broker];
   const missing = incompleteGroups(plan).filter((group) => !adopted.has(group));
@@ -140,11 +145,4 @@ async function adoptShard(group: GroupId, from: BrokerLog, to: BrokerLog): Promi
     await write({ group, entries });
     next += entries.length;
   }
-}
-
-/** If root restores a backup, the files get the owner of the data directory, so that an installed broker can write them. */
-function changeOwner(directory: string, { uid, gid }: Pick<Stats, 'uid' | 'gid'>): void {
-  if (process.getuid?.() !== 0) return;
-  for (const path of readdirSync(directory, { recursive: true, encoding: 'utf8' }))
-    lchownSync(join(directory, path), uid, gid);
 }

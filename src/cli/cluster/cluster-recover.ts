@@ -10,7 +10,9 @@ import { membersOf } from '../../machines/raft/membership.ts';
 import { adminCredentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
+import { keepOwner } from '../common/protect-data.ts';
 import { cell, table } from '../common/table.ts';
+import { installedBroker } from '../install/installed.ts';
 import { openDataDirectory } from './open-recovery.ts';
 
 const RISKS: Readonly<Record<Risk, string>> = {
@@ -31,8 +33,9 @@ export async function recover(words: readonly string[], values: Values): Promise
       'words',
       `unexpected argument ${JSON.stringify(words[0])}; vedette cluster recover takes only flags`,
     );
-  const self = parseBrokerId(requiredFlag(values, 'id', 'ID'), 'id');
-  const directory = requiredFlag(values, 'data', 'DIR');
+  const installed = values.optional('data') === undefined ? installedBroker() : null;
+  const self = parseBrokerId(required(values.optional('id') ?? installed?.id, 'id', 'ID'), 'id');
+  const directory = required(values.optional('data') ?? installed?.data, 'data', 'DIR');
   const recovery = openDataDirectory(directory, self);
   try {
     const plan = recovery.makePlan();
@@ -45,12 +48,12 @@ export async function recover(words: readonly string[], values: Values): Promise
     );
   } finally {
     await new Promise<void>((done) => recovery.close(done));
+    keepOwner(directory);
   }
   return 0;
 }
 
-function requiredFlag(values: Values, name: string, what: string): string {
-  const value = values.optional(name);
+function required(value: string | undefined, name: string, what: string): string {
   if (value === undefined) throw invalidArgument(name, `vedette cluster recover needs --${name} ${what}`);
   return value;
 }

@@ -15,15 +15,20 @@ export function isFromOtherAuthority({ current: { ca, own } }: Certificates): bo
   return !isOwnCertificate(certificate) && !certificate.checkIssued(new X509Certificate(ca));
 }
 
-function problemWithNames(certificates: Certificates, addresses: readonly string[]): string | null {
+/** The hosts that the certificate of this process should name, but does not. */
+export function missingNames(certificates: Certificates, hosts: readonly string[]): string[] {
   const { own } = certificates.current;
   // A public certificate has the public name of a dashboard, not the address that it listens on.
-  if (own === null || isFromOtherAuthority(certificates)) return null;
+  if (own === null || isFromOtherAuthority(certificates)) return [];
   const certificate = new X509Certificate(own.cert);
   const isNamed = (host: string) =>
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
-  const hosts = new Set(addresses.map((address) => splitAddress(address).host));
-  const names = [...hosts].filter((host) => !ANY_ADDRESS.has(host) && !isNamed(host)).join();
+  return [...new Set(hosts)].filter((host) => !ANY_ADDRESS.has(host) && !isNamed(host));
+}
+
+function problemWithNames(certificates: Certificates, addresses: readonly string[]): string | null {
+  const hosts = addresses.map((address) => splitAddress(address).host);
+  const names = missingNames(certificates, hosts).join();
   if (names === '') return null;
   return `the certificate does not name ${names}, so others refuse to connect there: run "vedette certs init --dir DIR --hosts ${names}", and copy the new files here`;
 }

@@ -18,16 +18,21 @@ import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { namesIn } from '../common/names-in.ts';
-import { installedRoles, isArchiveInstalled } from './installed.ts';
+import { isArchiveInstalled } from './installed.ts';
 import { COMMAND_LINK, CONFIG_DIRECTORY, type Plan, PROGRAM_DIRECTORY, unitName } from './plan.ts';
 import type { Role } from './roles.ts';
 import { restartService, run } from './systemd.ts';
 import { serviceUser, STATE_DIRECTORY } from './unit.ts';
 
-const report = (line: string) => process.stdout.write(`${line.trimEnd()}\n`);
+export const report = (line: string): void => void process.stdout.write(`${line.trimEnd()}\n`);
 
-/** Carries out the plan, and prints each step. */
-export async function carryOut(role: Role, plan: Plan): Promise<void> {
+const shellWord = (word: string): string => (/^[\w=/.-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+
+/**
+ * Carries out the plan, and prints each step.
+ * @param others the services to restart if the plan replaces the program, which all services of this host share.
+ */
+export async function carryOut(role: Role, plan: Plan, others: readonly Role[]): Promise<void> {
   // Services must be able to enter the directories that are created here.
   process.umask(0o022);
   const data = plan.dataDirectory;
@@ -65,15 +70,17 @@ export async function carryOut(role: Role, plan: Plan): Promise<void> {
     run('chown', ['-R', `${user}:`, data]);
     chmodSync(data, 0o750);
   }
-  if (isSystemdRunning()) await start(role, plan);
-  else report(`systemd is not running, so nothing was started. To start it by hand:\n  ${plan.command.join(' ')}`);
+  if (isSystemdRunning()) await start(role, plan.copyFrom === null ? [] : others);
+  else
+    report(
+      `systemd is not running, so nothing was started. To start it by hand:\n  ${plan.command.map(shellWord).join(' ')}`,
+    );
 }
 
-async function start(role: Role, { copyFrom }: Plan): Promise<void> {
+async function start(role: Role, others: readonly Role[]): Promise<void> {
   run('systemctl', ['daemon-reload']);
   run('systemctl', ['enable', '--quiet', unitName(role)]);
-  // All services of this host share the program. Those that the user has stopped stay stopped.
-  const others = copyFrom === null ? [] : installedRoles().filter((other) => other !== role);
+  // Services that the user has stopped stay stopped.
   if (others.length > 0) {
     report(`restarting ${others.map(unitName).join(' and ')} with the new program`);
     run('systemctl', ['try-restart', ...others.map(unitName)]);

@@ -1,11 +1,13 @@
 // The services that `vedette install` has created on this host.
 import { existsSync } from 'node:fs';
+import { describeError, invalidArgument } from '../../core/errors.ts';
 import { localAddress } from '../../core/units.ts';
-import type { Command } from '../common/flags.ts';
+import type { Command, Values } from '../common/flags.ts';
 import { readTextFile } from '../common/read-file.ts';
 import { readYaml } from '../common/yaml.ts';
 import { configFile, PROGRAM_DIRECTORY, unitFile } from './plan.ts';
 import { type Role, ROLES } from './roles.ts';
+import { dataDirectoryOf } from './unit.ts';
 
 export type Settings = Readonly<Record<string, string>>;
 
@@ -19,6 +21,29 @@ export function installedSettings(roles: readonly Role[] = ROLES): Settings[] {
   const paths = roles.map(configFile).filter((path) => existsSync(path));
   return paths.map((path) => readYaml(readTextFile(path, 'config', { keepsWrongBytes: true })) as Settings);
 }
+
+/**
+ * The id and the data directory of the installed broker, for commands that were given no --data. Null if none is installed.
+ * @throws VedetteError INVALID_ARGUMENT if this user may not read its settings.
+ */
+export function installedBroker(): { readonly id: string; readonly data: string } | null {
+  try {
+    const [broker] = installedSettings(['broker']);
+    return broker === undefined
+      ? null
+      : { id: String(broker['id']), data: broker['data'] ?? dataDirectoryOf('broker') };
+  } catch (error) {
+    const problem = describeError(error).replace(/^--config: /, '');
+    throw invalidArgument(
+      'data',
+      `the installed broker cannot be used: ${problem}. Use sudo, or name a directory with --data`,
+    );
+  }
+}
+
+/** The value of --data, for commands that default to the installed broker. */
+export const brokerDataOf = (values: Values): string =>
+  values.optional('data') ?? installedBroker()?.data ?? dataDirectoryOf('broker');
 
 /** On the host of a broker, commands ask that broker by default, with its certificates. */
 export function withInstalledBroker(command: Command): Command {

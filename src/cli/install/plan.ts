@@ -5,7 +5,7 @@ import { type Role, ROLES } from './roles.ts';
 import { dataDirectoryOf, serviceUser, STATE_DIRECTORY, unitText } from './unit.ts';
 
 export const CONFIG_DIRECTORY = '/etc/vedette';
-const CERTIFICATE_DIRECTORY = `${CONFIG_DIRECTORY}/certs`;
+export const CERTIFICATE_DIRECTORY = `${CONFIG_DIRECTORY}/certs`;
 export const PROGRAM_DIRECTORY = '/opt/vedette';
 export const COMMAND_LINK = '/usr/local/bin/vedette';
 
@@ -90,6 +90,17 @@ function checkDataDirectory(role: Role, directory: string): void {
   if (owner !== role) throw refuse(`this directory belongs to the ${owner}`);
   if (/^\/(home|root|tmp|var\/tmp)\//.test(`${directory}/`))
     throw refuse('services cannot keep data in home directories or temporary ones');
+}
+
+const withoutSecrets = (text: string): string =>
+  text.replace(/^token: .*/m, 'token: (hidden)').replace(/:\/\/[^/\s]*@/g, '://(hidden)@');
+
+export function describePlan({ copyFrom, secrets, files }: Plan): string {
+  const copies = Object.entries({ ...(copyFrom === null ? {} : { [PROGRAM_DIRECTORY]: copyFrom }), ...secrets });
+  return [
+    ...copies.filter(([to, from]) => to !== from).map(([to, from]) => `# ${to}: a copy of ${from}\n`),
+    ...files.map(({ path, text }) => `# ${path}\n${withoutSecrets(text)}`),
+  ].join('\n');
 }
 
 /** JSON strings are valid in YAML. Without quotes, a host id such as 007 would become a number, and `null` would be no value. */

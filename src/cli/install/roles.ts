@@ -5,10 +5,14 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 export const ROLES = ['agent', 'broker', 'dashboard'] as const;
 export type Role = (typeof ROLES)[number];
 
+/** A server has all three roles. */
+export const SERVER = 'server';
+export const CHOICES = [SERVER, ...ROLES] as const;
+
 export const isRole = (word: string | undefined): word is Role => ROLES.some((role) => role === word);
 
 export function noRole(word: string | undefined): VedetteError {
-  return invalidArgument('words', `say which service: ${ROLES.join(', ')}${didYouMean(word ?? '', ROLES, '')}`);
+  return invalidArgument('words', `say which service: ${CHOICES.join(', ')}${didYouMean(word ?? '', CHOICES, '')}`);
 }
 
 export function checkRoot(): void {

@@ -1,4 +1,5 @@
 // The systemd unit of an installed process.
+import { invalidArgument } from '../../core/errors.ts';
 import { splitAddress } from '../../core/units.ts';
 import type { Role } from './roles.ts';
 
@@ -37,7 +38,7 @@ After=network-online.target
 StartLimitIntervalSec=0
 
 [Service]
-ExecStart=${command.map(quoted).join(' ')}
+ExecStart=${commandLine(command)}
 User=${serviceUser(role)}
 # Retries after every error: at boot, an address or a disk may come late.
 Restart=on-failure
@@ -72,8 +73,19 @@ WantedBy=multi-user.target
 `;
 }
 
-/** Quotes a word for a unit file. % and $ are doubled, because systemd would expand them. */
+/** systemd expands $ only in the arguments of a command. It refuses a program with quotes or backslashes in its path, so a shell runs that one. */
+function commandLine(command: readonly string[]): string {
+  const [program = '', ...args] = /["'\\]/.test(command[0] ?? '') ? ['/bin/sh', ...command] : command;
+  return [program, ...args.map((arg) => arg.replaceAll('$', '$$$$'))].map(quoted).join(' ');
+}
+
+/** Quotes a word for a unit file. % is doubled, because systemd would expand it. */
 function quoted(word: string): string {
-  const escaped = word.replace(/[%$]/g, '$&$&').replace(/["\\]/g, '\\$&');
-  return /\s|["\\]/.test(word) ? `"${escaped}"` : escaped;
+  if (/\p{Cc}/u.test(word))
+    throw invalidArgument(
+      'data',
+      `systemd cannot use ${JSON.stringify(word)}: choose a path without control characters`,
+    );
+  const escaped = word.replaceAll('%', '%%').replace(/["\\]/g, '\\$&');
+  return /[\s"'\\]/.test(word) ? `"${escaped}"` : escaped;
 }

@@ -1,0 +1,182 @@
+// `vedette install server`: installs a broker, a dashboard and an agent on this host, with certificates and tokens. Each of them is an
+// ordinary service, which `vedette install ROLE` can change later.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { hostname, networkInterfaces } from 'node:os';
+import { readIdentity } from '../../actors/stores/identity.ts';
+import { createNodeDisk } from '../../actors/stores/node-disk.ts';
+import { isSystemdRunning } from '../../actors/transports/systemd.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { type Command, type Flag, type Flags, parseFlags, type Values } from '../common/flags.ts';
+import { carryOut, report } from './carry-out.ts';
+import type { Settings } from './installed.ts';
+import { CERTIFICATE_DIRECTORY, configFile, describePlan, type Plan } from './plan.ts';
+import { checkRoot, type Role } from './roles.ts';
+import { DEFAULT_PORTS, PASSED_ON, planServer, type ServerFacts, type ServerPlan } from './server-plan.ts';
+import { openService, printFlag, type Service } from './service.ts';
+import { needsCertificates, setUpServer } from './set-up-server.ts';
+import { dataDirectoryOf } from './unit.ts';
+
+/** The broker comes first, because it makes the agent's token. */
+const ORDER = ['broker', 'dashboard', 'agent'] as const;
+
+type Services = Readonly<Record<Role, Service>>;
+
+const OWN_FLAGS: Flags = {
+  address: {
+    value: 'HOST',
+    help: 'name or IP address at which other hosts, and this one, reach this server (default: that of its default route)',
+  },
+  listen: { value: 'ADDR', help: `address for browsers (default 0.0.0.0:${DEFAULT_PORTS.listen})` },
+  grpc: { value: 'ADDR', help: `the broker's address for agents (default 0.0.0.0:${DEFAULT_PORTS.grpc})` },
+  http: { value: 'ADDR', help: `the broker's HTTP address (default 0.0.0.0:${DEFAULT_PORTS.http})` },
+  id: { value: 'ID', help: "broker id (default: this host's name)" },
+  join: { value: 'ADDR,…', help: 'add this server to the cluster of these brokers; needs --certs' },
+  certs: { value: 'DIR', help: 'use the certificates in DIR, made by "vedette certs init" (default: make new ones)' },
+};
+
+export async function serverCommand(): Promise<Command> {
+  const services: Services = {
+    broker: await openService('broker'),
+    dashboard: await openService('dashboard'),
+    agent: await openService('agent'),
+  };
+  const passedOn = ORDER.flatMap((role) =>
+    Object.entries(services[role].command.flags)
+      .filter(([name]) => PASSED_ON[role].some((passed) => passed === name))
+      .map(([name, flag]) => [name, withoutDefault(flag)] as const),
+  );
+  return {
+    name: 'install server',
+    summary: 'run a broker, a dashboard and an agent as services of this host, with certificates and a login',
+    details:
+      'Run it again to upgrade, or to change a flag; the others are kept. For more flags, use vedette install broker, dashboard or agent.',
+    words: '',
+    flags: {
+      ...OWN_FLAGS,
+      ...Object.fromEntries(passedOn),
+      'host-id': { value: 'ID', help: "this host's name in the dashboard (default: its hostname)" },
+      'public-host': { value: 'NAME,…', help: 'further names of the dashboard, for its certificate' },
+      print: printFlag,
+    },
+    run: (values) => installServer(services, values),
+  };
+}
+
+/** A default would replace the value that the installed service has. */
+const withoutDefault = ({ default: preset, ...flag }: Flag): Flag =>
+  preset === undefined ? flag : { ...flag, help: `${flag.help} (default ${preset})` };
+
+/** Parses the flags as the command does, together with its configuration file. */
+export function valuesFrom(command: Command, flags: Settings): Values {
+  const isSwitch = (name: string) => command.flags[name]?.value === undefined;
+  const args = Object.entries(flags).flatMap(([name, value]) => (isSwitch(name) ? [] : [`--${name}=${value}`]));
+  // Only a variable can turn a switch off.
+  const switches = Object.entries(flags)
+    .filter(([name]) => isSwitch(name))
+    .map(([name, value]) => [`VEDETTE_${name.toUpperCase().replaceAll('-', '_')}`, value] as const);
+  return parseFlags(command, args, Object.fromEntries(switches));
+}
+
+async function installServer(services: Services, given: Values): Promise<number> {
+  if (given.words.length > 1)
+    throw invalidArgument('words', `vedette install server takes no ${JSON.stringify(given.words[1])}`);
+  const onlyPrint = given.switch('print');
+  if (!onlyPrint) checkRoot();
+  const valuesOf = (role: Role, flags: Settings) => valuesFrom(services[role].command, flags);
+  const facts = factsOf(services, given);
+  const plan = planServer(given, facts);
+  // Everything is checked first, so that a wrong flag leaves no half of a server.
+  const makesCertificates = needsCertificates(plan);
+  const plans: Plan[] = [];
+  for (const role of ORDER) {
+    const needsToken = role === 'agent' && facts.installed.agent === undefined;
+    const values = valuesOf(role, { ...plan.flags[role], ...(needsToken ? { token: 'not made yet' } : {}) });
+    await services[role].check(makesCertificates || role === 'agent' ? withoutCertificates(values) : values);
+    plans.push(services[role].plan(values));
+    if (!onlyPrint) await services[role].checkAddresses(values);
+  }
+  checkPorts(plan);
+  if (onlyPrint) {
+    const certificates = makesCertificates ? `# ${plan.certs}: new certificates for ${plan.names.join(', ')}\n\n` : '';
+    const texts = plans.map((each, at) => describePlan(at === 0 ? each : { ...each, copyFrom: null }));
+    process.stdout.write(`${certificates}${texts.join('\n')}\n# the dashboard: ${plan.url}\n`);
+    return 0;
+  }
+  // Services must be able to read the certificates.
+  process.umask(0o022);
+  let stopBroker = (): Promise<unknown> => Promise.resolve();
+  async function install(role: Role, flags: Settings): Promise<void> {
+    const planned = services[role].plan(valuesOf(role, flags));
+    await carryOut(role, role === 'broker' ? planned : { ...planned, copyFrom: null }, []);
+    if (role === 'broker' && !isSystemdRunning()) stopBroker = startForTokens(planned);
+  }
+  try {
+    process.stdout.write(await setUpServer(plan, facts, { valuesOf, install, report }));
+  } finally {
+    await stopBroker();
+  }
+  if (!isSystemdRunning()) report('\nNothing runs yet: start the three services with the commands above.');
+  return 0;
+}
+
+/** Without systemd, the broker runs only while it makes the tokens. @returns a function that stops it. */
+function startForTokens({ command: [program = '', ...args] }: Plan): () => Promise<unknown> {
+  const broker = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'], env: { PATH: process.env['PATH'] } });
+  const ended = once(broker, 'close');
+  return () => {
+    broker.kill();
+    return ended;
+  };
+}
+
+/** For the check of flags, when the certificates or the token do not exist yet. */
+const withoutCertificates = (values: Values): Values => ({
+  ...values,
+  optional: (name) => (name === 'certs' ? undefined : values.optional(name)),
+  switch: (name) => name === 'insecure' || values.switch(name),
+});
+
+function checkPorts({ flags: { broker, dashboard } }: ServerPlan): void {
+  const shared = ['grpc', 'http'].find((flag) => broker[flag] === dashboard['listen']);
+  if (shared !== undefined)
+    throw invalidArgument('listen', `--listen and --${shared} both use ${broker[shared]}; change one of them`);
+}
+
+function factsOf(services: Services, given: Values): ServerFacts {
+  const roles = ORDER.filter((role) => existsSync(configFile(role)));
+  const installed: ServerFacts['installed'] = Object.fromEntries(
+    roles.map((role) => [role, valuesFrom(services[role].command, {})]),
+  );
+  const before = installed.broker?.optional('data');
+  const data = given.optional('data') ?? before ?? dataDirectoryOf('broker');
+  const disk = createNodeDisk();
+  const identity = readIdentity(disk, data);
+  if (identity === null && before !== undefined && readIdentity(disk, before) !== null)
+    throw new VedetteError(
+      'FAILED_PRECONDITION',
+      `the broker's data is in ${before}, not in ${data}. Stop the broker and move that directory, or leave out --data`,
+      { field: 'data' },
+    );
+  const certificateDirectory = CERTIFICATE_DIRECTORY;
+  return {
+    hostname: hostname() || 'localhost',
+    address: ownAddress(),
+    certificateDirectory,
+    installed,
+    data,
+    identity,
+  };
+}
+
+/** The IPv4 address of the interface with the default route. Otherwise any address that other hosts may reach, or else loopback. */
+function ownAddress(): string {
+  const routes = existsSync('/proc/net/route') ? readFileSync('/proc/net/route', 'utf8') : '';
+  const routed = /^(\S+)\t0{8}\t/m.exec(routes)?.[1] ?? '';
+  const interfaces = networkInterfaces();
+  const addresses = [...(interfaces[routed] ?? []), ...Object.values(interfaces).flatMap((each) => each ?? [])].filter(
+    ({ internal, scopeid, address }) => !internal && !scopeid && !address.startsWith('169.254.'),
+  );
+  return (addresses.find(({ family }) => family === 'IPv4') ?? addresses[0])?.address ?? '127.0.0.1';
+}

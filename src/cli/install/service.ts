@@ -1,0 +1,85 @@
+// The flags of one service, and the steps from them to the plan of its installation.
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../../actors/stores/package-root.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { splitAddress } from '../../core/units.ts';
+import { checkFree } from '../common/check-free.ts';
+import type { Command, Flag, Flags, Values } from '../common/flags.ts';
+import { installedSettings } from './installed.ts';
+import { configFile, LISTEN_FLAGS, type Plan, planInstall, type Program } from './plan.ts';
+import type { Role } from './roles.ts';
+import { dataDirectoryOf } from './unit.ts';
+
+export const printFlag: Flag = { help: 'print the plan, but change nothing' };
+
+export interface Service {
+  /** The command that runs the service, with the default data directory and the configuration file of an installed one. */
+  readonly command: Command;
+  /** Checks the flags and the files that they name, so that wrong ones do not replace a working configuration. */
+  check(values: Values): Promise<void>;
+  /** @throws VedetteError if the service could not listen on one of its addresses. */
+  checkAddresses(values: Values): Promise<void>;
+  plan(values: Values): Plan;
+}
+
+const COMMANDS: Readonly<Record<Role, () => Promise<Command>>> = {
+  agent: async () => (await import('../agent.ts')).agentCommand,
+  broker: async () => (await import('../broker.ts')).brokerCommand,
+  dashboard: async () => (await import('../dashboard.ts')).dashboardCommand,
+};
+
+/** Flags with paths. They are made absolute, because services run in another directory. */
+const PATHS = new Set(['data', 'certs', 'token-file', 'textfile']);
+
+export async function openService(role: Role): Promise<Service> {
+  const command = await COMMANDS[role]();
+  const { check: _, ...flags } = command.flags;
+  const data: Flags = {
+    data: { value: 'DIR', default: dataDirectoryOf(role), help: 'data directory; created if it does not exist' },
+  };
+  return {
+    command: {
+      ...command,
+      flags: { ...flags, ...('data' in flags ? data : {}) },
+      ...(existsSync(configFile(role)) ? { config: configFile(role) } : {}),
+    },
+    async check(values) {
+      await command.run({ ...values, switch: (name) => name === 'check' || values.switch(name) });
+    },
+    async checkAddresses(values) {
+      const [installed] = installedSettings([role]);
+      for (const flag of LISTEN_FLAGS) {
+        const address = values.optional(flag);
+        const before = installed === undefined ? undefined : (installed[flag] ?? flags[flag]?.default);
+        if (address === undefined || address === before) continue;
+        const { port } = splitAddress(address);
+        // The running service holds its own port, so only the host can be checked.
+        const isOwnPort = before !== undefined && splitAddress(before).port === port;
+        await checkFree(isOwnPort ? address.replace(/\d+$/, '0') : address, flag);
+      }
+    },
+    plan(values) {
+      const settings = new Map<string, string>();
+      for (const [name, { default: preset }] of Object.entries(flags)) {
+        const value = values.optional(name);
+        if (value !== undefined && value !== preset) settings.set(name, PATHS.has(name) ? resolve(value) : value);
+      }
+      return planInstall(role, settings, runningProgram());
+    },
+  };
+}
+
+function runningProgram(): Program {
+  const root = fileURLToPath(packageRoot).replace(/\/$/, '');
+  const node = `${root}/node/node`;
+  if (existsSync(node)) return { root, node };
+  // Services cannot read home directories.
+  if (/^\/(home|root)\//.test(`${root}/`))
+    throw new VedetteError(
+      'FAILED_PRECONDITION',
+      `services cannot run a program in ${root}. Install from an archive, which "npm run package" makes`,
+    );
+  return { root, node: null };
+}

@@ -1,0 +1,107 @@
+// Carries out the plan of a server: certificates, the broker, the dashboard, the agent with its token, and a token for the first login.
+// Each step looks at what is there, so a run that has failed can be repeated.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { idIn } from '../../actors/access/tokens.ts';
+import { TOKEN_NAME_LENGTH_MAX } from '../../actors/api/caller.ts';
+import { openCertificates } from '../../actors/transports/certificates.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { splitAddress } from '../../core/units.ts';
+import { createCertificates } from '../access/certs.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import { checkNames, missingNames } from '../common/check-names.ts';
+import { credentialsOf } from '../common/connect.ts';
+import type { Values } from '../common/flags.ts';
+import type { Settings } from './installed.ts';
+import type { Role } from './roles.ts';
+import type { ServerFacts, ServerPlan } from './server-plan.ts';
+
+export interface ServerPorts {
+  /** Returns the flags of a service: these, and the installed ones. */
+  valuesOf(role: Role, flags: Settings): Values;
+  /** Installs a service. At least the broker runs afterwards. */
+  install(role: Role, flags: Settings): Promise<void>;
+  report(line: string): void;
+}
+
+const READY_TIMEOUT_MS = 90_000;
+const READY_POLL_MS = 500;
+
+/** @returns the text that tells the user how to log in. */
+export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: ServerPorts): Promise<string> {
+  const { flags, certs } = plan;
+  if (needsCertificates(plan)) {
+    // An agent that was uninstalled leaves only ca.crt, a copy.
+    const isNewAuthority = !existsSync(join(certs, 'ca.key'));
+    const { names } = await createCertificates(certs, plan.names, isNewAuthority);
+    ports.report(`${isNewAuthority ? 'created' : 'renewed'} the certificates for ${names.join(', ')} in ${certs}`);
+  }
+  await ports.install('broker', flags.broker);
+  ports.report('waiting for the broker …');
+  const asBroker = ports.valuesOf('broker', flags.broker);
+  const { ask, tokens } = await reachBroker(plan, {
+    ...asBroker,
+    text: (name) => (name === 'brokers' ? plan.local : asBroker.text(name)),
+  });
+  const create = async (role: 'agent' | 'admin', name: string) =>
+    (await ask('POST /api/v1/tokens', { body: { role, name: name.slice(0, TOKEN_NAME_LENGTH_MAX) } })).token;
+
+  await ports.install('dashboard', flags.dashboard);
+  const { agent } = facts.installed;
+  const agentToken = agent === undefined ? null : credentialsOf(agent).token;
+  const isAccepted = tokens.some(({ id }) => id === idIn(agentToken ?? ''));
+  const token = isAccepted ? {} : { token: await create('agent', `agent of ${facts.hostname}`) };
+  await ports.install('agent', { ...flags.agent, ...token });
+
+  // This comes last, because the token is shown only once.
+  const login = tokens.some(({ role }) => role === 'admin')
+    ? 'Log in with your token. For a new one, run: sudo vedette tokens create --role admin'
+    : `Log in with this token. It is shown only once:\n\n  ${await create('admin', 'first login')}`;
+  return `
+The dashboard is at ${plan.url}
+
+${login}
+
+Your browser warns you until you import the authority, ${facts.certificateDirectory}/ca.crt.
+Agents of other hosts report to ${plan.advertised}; "Add a host" in the dashboard shows their command.
+`;
+}
+
+/** True if certificates must be created or renewed. @throws VedetteError if they do not fit, and this host cannot make others. */
+export function needsCertificates({ certs, names, isFirst, advertised }: ServerPlan): boolean {
+  const hasKey = existsSync(join(certs, 'ca.key'));
+  if (!existsSync(join(certs, 'broker.crt'))) {
+    if (isFirst || hasKey) return true;
+    throw new VedetteError(
+      'FAILED_PRECONDITION',
+      `this server needs the certificates of its cluster, and ${certs} has no broker.crt. Where ca.key is, run "vedette certs init --dir DIR --hosts ${splitAddress(advertised).host}". Copy the other files here, and add --certs DIR`,
+      { field: 'certs' },
+    );
+  }
+  const certificates = openCertificates({ directory: certs, role: 'broker', say() {}, warn() {} });
+  if (!hasKey) checkNames(certificates, [advertised]);
+  const expiresSoon = (certificates.expiresMs() ?? 0) - Date.now() < limits.certificates.warnBeforeMs;
+  return hasKey && (expiresSoon || missingNames(certificates, names).length > 0);
+}
+
+/** Waits until the broker's cluster can make changes. */
+async function reachBroker({ advertised }: ServerPlan, values: Values) {
+  const deadline = performance.now() + READY_TIMEOUT_MS;
+  for (;;) {
+    try {
+      const ask = await findBrokers(values);
+      // Only a cluster with a leader answers this, and only when this broker is up to date.
+      await ask('GET /api/v1/cluster/config');
+      return { ask, ...(await ask('GET /api/v1/tokens')) };
+    } catch (error) {
+      if (performance.now() > deadline)
+        throw new VedetteError(
+          'UNAVAILABLE',
+          `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker"`,
+        );
+      await sleep(READY_POLL_MS);
+    }
+  }
+}
