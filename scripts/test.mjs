@@ -20,6 +20,8 @@ const NEEDS = {
     variable: 'VEDETTE_CHROMIUM',
   },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
+  zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
+  fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },
   prometheus: { programs: ['prometheus'], debian: 'prometheus', variable: 'VEDETTE_PROMETHEUS' },
   promtool: { programs: ['promtool'], debian: 'prometheus', variable: 'VEDETTE_PROMTOOL' },
   alertmanager: {

@@ -48,7 +48,7 @@ export async function loadScenario(file: string): Promise<Scenario> {
 }
 
 const parse = (text: string, file: string): Scenario =>
-  readYaml(text, file, (value, path) => scenario.read(value, path));
+  readYaml(text, file, (value, path) => scenario.read(value, path), scenario.schema);
 
 /** Node.js before 22.18 cannot run TypeScript. In that case this function uses tsx, which is installed with the sources. */
 async function importModule(url: string): Promise<unknown> {

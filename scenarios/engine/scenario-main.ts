@@ -5,6 +5,7 @@
 import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { errorText } from '../../src/actors/stores/error-text.ts';
 import { didYouMean } from '../../src/core/did-you-mean.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../src/core/errors.ts';
 import { scenarioSchema } from './format/scenario.ts';
@@ -53,6 +54,18 @@ function checkWritable(flag: 'report' | 'junit' | 'record'): void {
   }
 }
 
+function reportFailure(error: unknown): void {
+  process.stderr.write(`vedette: ${errorText(error)}\n`);
+  process.exitCode = error instanceof VedetteError && error.code === 'INVALID_ARGUMENT' ? 2 : 1;
+}
+
+process.on('uncaughtException', (error) => {
+  reportFailure(error);
+  process.exit();
+});
+// A closed pipe must not end a run: it may have processes to stop, and reports to write.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+
 const [word = '', ...files] = positionals;
 try {
   checkWritable('report');
@@ -74,7 +87,5 @@ try {
             json,
           });
 } catch (error) {
-  if (!(error instanceof VedetteError)) throw error;
-  process.stderr.write(`vedette: ${error.message}\n`);
-  process.exitCode = error.code === 'INVALID_ARGUMENT' ? 2 : 1;
+  reportFailure(error);
 }

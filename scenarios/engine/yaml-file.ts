@@ -1,21 +1,54 @@
 // Parses a YAML (or JSON) file, and checks its fields with a codec (fields.ts).
-import { Document, LineCounter, parseDocument, visit } from 'yaml';
+import { Document, isScalar, LineCounter, parseDocument, visit } from 'yaml';
+import { findUnquoted, isTypedInRules, keepTexts, mistakeOf } from '../../src/actors/stores/yaml-rules.ts';
 import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
-import { type Codec, FieldError, pathText } from './fields.ts';
+import { isObject } from '../../src/core/is-object.ts';
+import { type Codec, FieldError, pathText, type Schema } from './fields.ts';
 
-/** @throws VedetteError INVALID_ARGUMENT that names the file and, where possible, the line and the field. */
-export function readYaml<T>(text: string, file: string, read: Codec<T>['read']): T {
+/** The alternatives of a schema, and those of its items. */
+function choicesOf(schema: unknown): Schema[] {
+  if (!isObject(schema)) return [];
+  const inner = [schema['anyOf'], schema['oneOf'], schema['items']].flat().flatMap(choicesOf);
+  return inner.length > 0 ? inner : [schema];
+}
+
+/** True if the schema has a free text at this place, and nothing of the value's own type. */
+function expectsText(schema: Schema | undefined, names: readonly string[], value: unknown): boolean {
+  const choices = names.reduce(
+    (parents, name) =>
+      parents.flatMap(({ properties, additionalProperties }) =>
+        choicesOf(isObject(properties) && Object.hasOwn(properties, name) ? properties[name] : additionalProperties),
+      ),
+    choicesOf(schema),
+  );
+  const types = choices.flatMap((choice) =>
+    'pattern' in choice ? [] : ['const' in choice ? typeof choice['const'] : choice['type']],
+  );
+  return types.includes('string') && !types.some((type) => (type === 'integer' ? 'number' : type) === typeof value);
+}
+
+/**
+ * @param schema says where `0042` or `true` is a text.
+ * @throws VedetteError INVALID_ARGUMENT that names the file and, where possible, the line and the field.
+ */
+export function readYaml<T>(text: string, file: string, read: Codec<T>['read'], schema?: Schema): T {
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, logLevel: 'error' });
-  const [broken] = document.errors;
-  if (broken !== undefined)
-    throw invalidArgument('file', `${file}: ${broken.message.split('\n')[0]?.replace(/:$/, '')}`);
+  const document = parseDocument(text, { lineCounter: lines, logLevel: 'error', prettyErrors: false });
+  const mistake = document.errors.map(mistakeOf)[0] ?? findUnquoted(document, visit);
+  if (mistake !== null)
+    throw invalidArgument('file', `${file}: line ${lines.linePos(mistake.offset).line}: ${mistake.message}`);
   if (document.contents === null) throw invalidArgument('file', `${file}: this file is empty`);
+  // The usual error would quote the whole file, which may be a key.
+  if (isScalar(document.contents))
+    throw invalidArgument('file', `${file}: must be an object with the fields of a scenario, not a text`);
+  keepTexts(document, visit, (names, value) =>
+    ['rules', 'receivers'].includes(names[0] ?? '') ? isTypedInRules(names, value) : !expectsText(schema, names, value),
+  );
   let value: unknown;
   try {
     value = document.toJS();
   } catch (error) {
-    // An alias that does not exist, or too many of them.
+    // There are too many aliases.
     throw invalidArgument('file', describeFileError(file, error));
   }
   try {

@@ -38,7 +38,12 @@ export const agentCommand: Command = {
   summary: 'collect metrics of this host and send them to the cluster',
   flags: {
     ...reporterFlags,
-    'host-id': { value: 'ID', default: hostname() || 'localhost', help: "this host's name" },
+    'host-id': {
+      value: 'ID',
+      default: hostname() || 'localhost',
+      defaultText: 'the output of `hostname`',
+      help: "this host's name",
+    },
     label: {
       value: 'NAME=VALUE',
       repeats: true,
@@ -180,9 +185,13 @@ export function scrapeTargets(values: Values) {
 function scrapeTarget(text: string): { readonly job: string; readonly url: string } {
   const [, job = '', url = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
   if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol)) return { job, url };
-  const hint = job === '' ? 'Write a comma in a URL as %2C' : 'The URL must begin with http:// or https://';
+  // The text may be a piece of a password, so the message does not quote it.
+  const hint =
+    job === '' || /^https?:/.test(url)
+      ? 'Write a comma in a URL as %2C, and / ? # in a password as %2F %3F %23'
+      : 'The URL must begin with http:// or https://';
   throw invalidArgument(
     'scrape',
-    `--scrape ${JSON.stringify(text)} should be NAME=URL, such as db=http://127.0.0.1:9187/metrics. ${hint}`,
+    `--scrape${job === '' ? '' : ` ${job}`} should be NAME=URL, such as db=http://127.0.0.1:9187/metrics. ${hint}`,
   );
 }

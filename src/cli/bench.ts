@@ -79,6 +79,7 @@ export const benchCommand: Command = {
     .map(([name, what]) => `  ${name.padEnd(14)} ${what}`)
     .join('\n')}`,
   words: '[NAME…]',
+  choices: Object.keys(BENCHES),
   flags: {
     seconds: { value: 'S', help: 'duration of each part' },
     data: { value: 'DIR', help: 'directory for temporary files' },

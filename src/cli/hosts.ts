@@ -1,5 +1,6 @@
 import type { HostsAnswer } from '../actors/queries/fetch-hosts.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
+import { didYouMean } from '../core/did-you-mean.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { parseHostName } from '../core/ids.ts';
 import { instanceName } from '../core/instances.ts';
@@ -14,7 +15,7 @@ import { cell, table } from './common/table.ts';
 export const hostsCommand: Command = {
   name: 'hosts',
   summary: 'list all hosts, or delete an offline one',
-  words: '[delete ID]',
+  words: '[list | delete ID]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
@@ -27,8 +28,12 @@ const paint = paintFor(process.stdout);
 
 async function runHosts(values: Values): Promise<number> {
   const [verb, id, ...rest] = values.words;
-  if (verb === undefined) return listHosts(values);
-  if (verb !== 'delete' || id === undefined || rest.length > 0)
+  if (verb === undefined || (['list', 'ls'].includes(verb) && id === undefined)) return listHosts(values);
+  if (verb !== 'delete') {
+    const hint = didYouMean(verb, ['list', 'delete'], 'for the metrics of a host, use vedette query HOST');
+    throw invalidArgument('words', `use vedette hosts list, or vedette hosts delete ID${verb === 'list' ? '' : hint}`);
+  }
+  if (id === undefined || rest.length > 0)
     throw invalidArgument('words', 'to delete a host, use: vedette hosts delete ID');
   return deleteHost(values, parseHostName(id, 'words'));
 }

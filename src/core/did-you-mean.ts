@@ -8,7 +8,8 @@ export function nearest(word: string, known: readonly string[]): string | undefi
   const longer = known.find((candidate) => candidate.split('-').includes(word));
   if (longer !== undefined) return longer;
   let best: string | undefined;
-  let least = Math.max(2, Math.floor(word.length / 3)) + 1;
+  // Two mistakes would turn any very short word into any other.
+  let least = Math.min(Math.floor(word.length / 2), Math.max(2, Math.floor(word.length / 3))) + 1;
   let cells = 0;
   for (const candidate of known) {
     if (Math.abs(word.length - candidate.length) >= least) continue;

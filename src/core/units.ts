@@ -1,6 +1,7 @@
 // Parses and formats durations, sizes, addresses and lists.
 import { invalidArgument } from './errors.ts';
 import type { Millis } from './ids.ts';
+import { quotedAddress } from './secrets.ts';
 
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
@@ -86,7 +87,7 @@ export function parseAddress(text: string, field: string): string {
   if (match === null || port > 65_535)
     throw invalidArgument(
       field,
-      `--${field} ${JSON.stringify(text)} is not an address: write host:port, for example 127.0.0.1:7411`,
+      `--${field} ${quotedAddress(text)} is not an address: write host:port, for example 127.0.0.1:7411`,
     );
   return `${match[1]}:${port}`;
 }

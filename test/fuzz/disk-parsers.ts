@@ -11,6 +11,8 @@ import { openQueue } from '../../src/actors/stores/queue.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { parseManifest } from '../../src/cli/backup/manifest.ts';
+import { readYaml as readConfig } from '../../src/cli/common/yaml.ts';
+import { decodeText } from '../../src/core/decode-text.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import { parseHistoryFile } from '../../src/core/history/files.ts';
@@ -219,7 +221,13 @@ export const diskParsers: readonly Parser[] = [
       SCENARIO,
       '{"name":"x","for":"1s","cluster":{"brokers":3},"steps":[{"at":"1s","fault":"partition","groups":[["a"],["b"]]}]}',
     ],
-    (yaml) => readYaml(yaml, 'file', scenario.read),
+    (yaml) => readYaml(yaml, 'file', scenario.read, scenario.schema),
+  ),
+  ofText('configuration files', ['id: 0042\npeers: &a { b1: "a:1" }\nlabel: *a\n', 'id: b1\n'], (yaml) =>
+    readConfig(yaml),
+  ),
+  ofBytes('text files', [Buffer.from('\ufeffa: ü\r\n'), Buffer.from('\ufeffa\r\n', 'utf16le')], (bytes) =>
+    decodeText(bytes, 'file'),
   ),
   ofText(
     'files with alert rules',

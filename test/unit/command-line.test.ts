@@ -12,7 +12,7 @@ import { agentCommand, hostLabels } from '../../src/cli/agent.ts';
 import { parseHostName } from '../../src/core/ids.ts';
 import { credentialFlags } from '../../src/cli/common/connect.ts';
 import { type Command, helpOf, parseFlags } from '../../src/cli/common/flags.ts';
-import { mapStackToSources } from '../../src/cli/common/source-maps.ts';
+import { mapStackToSources } from '../../src/actors/stores/source-maps.ts';
 import { readYaml } from '../../src/cli/common/yaml.ts';
 import { upCommand } from '../../src/cli/up/up.ts';
 import { nearest } from '../../src/core/did-you-mean.ts';
@@ -149,7 +149,12 @@ test('a configuration file means the same with and without the YAML package', ()
     'peers: { b1: "10.0.0.1:7411" }\n',
     '',
   ];
-  for (const text of files) assert.equal(readYaml(text), parse(text), text);
+  for (const text of files)
+    assert.equal(
+      readYaml(text, () => true),
+      parse(text),
+      text,
+    );
 });
 
 test('the config file may have lists and maps; unknown keys are refused', () => {
@@ -248,20 +253,24 @@ test('durations, sizes, addresses and counts are parsed, and errors name the fla
   assert.is(nearest('xyz', ['brokers', 'data']), undefined);
 });
 
-test('an internal error shows its place in the source code', async () => {
+test('an internal error is one line with its place in the source code', async () => {
   const built = pathToFileURL('dist/src/').href;
   const program = `
-    const [{ assert }, { fail }] = await Promise.all(['core/assert.js', 'cli/common/process.js'].map((path) => import('${built}' + path)));
-    try { assert(false, 'on purpose'); } catch (error) { fail(error); }`;
-  const child = spawn(process.execPath, ['--input-type=module', '--eval', program]);
-  let text = '';
-  child.stderr.on('data', (chunk) => (text += String(chunk)));
-  const [status] = await once(child, 'close');
-  assert.is(status, 1);
-  const place = /^vedette: AssertionError: on purpose\n {4}at assert \((.*assert\.ts):(\d+):(\d+)\)\n/.exec(text);
-  assert.is(place?.[1], resolve('src/core/assert.ts'), text);
-  const line = readFileSync('src/core/assert.ts', 'utf8').split('\n')[Number(place?.[2]) - 1];
-  assert.match(line ?? '', /throw new AssertionError/);
+    const [{ hostLabels }, { fail }] = await Promise.all(['cli/agent.js', 'cli/common/process.js'].map((path) => import('${built}' + path)));
+    try { hostLabels(null); } catch (error) { fail(error); }`;
+  const failure = async (stack: string) => {
+    const env = { ...process.env, VEDETTE_STACK: stack };
+    const child = spawn(process.execPath, ['--input-type=module', '--eval', program], { env });
+    let text = '';
+    child.stderr.on('data', (chunk) => (text += String(chunk)));
+    assert.is((await once(child, 'close'))[0], 1);
+    return text;
+  };
+  const [line, trace] = await Promise.all([failure(''), failure('1')]);
+  const place = /^vedette: internal error at src\/cli\/agent\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
+  assert.ok(place, line);
+  assert.match(readFileSync('src/cli/agent.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '', /text\.slice/);
+  assert.match(trace, `\n    at hostLabels (${resolve('src/cli/agent.ts')}:`);
 });
 
 test('a full disk, or any error after the process was ready, exits with code 1, so that it may be restarted', async () => {
@@ -294,10 +303,10 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
   const table: [args: string[], status: number, words: RegExp][] = [
     [['--help'], 0, /Usage: vedette COMMAND/],
     [['broker', '--help'], 0, /--peers id=ADDR/],
-    [['--version'], 0, /vedette \d/],
-    [['constructor'], 2, /unknown command "constructor"/],
+    [['-V'], 0, /vedette \d/],
+    [['help', 'top'], 0, /Usage: vedette top/],
     [['hosts', '--constructor'], 2, /unknown flag --constructor/],
-    [['brokr'], 2, /did you mean broker\?/],
+    [['status'], 2, /did you mean vedette cluster status\?/],
     [['bench', 'lgo'], 2, /there is no benchmark "lgo".*did you mean log\?/],
     [['bench', 'log', '--help'], 0, /64 writers/],
     [['inspect'], 2, /takes one recording/],
@@ -345,7 +354,7 @@ test('after wrong usage the program prints one line and exits with code 2', asyn
     [['up', '--http-base', '7410'], 2, /--grpc-base and --http-base both use 127\.0\.0\.1:7411/],
     [['up', '--hosts', '10001'], 2, /--hosts "10001" must be a whole number from 0 to 10000/],
     [['machines', 'a', 'b'], 2, /unexpected argument "b"/],
-    [['hosts', '--brokers', '127.0.0.1:1'], 1, /127\.0\.0\.1:1/],
+    [['--brokers', '127.0.0.1:1', 'hosts', 'list'], 1, /127\.0\.0\.1:1/],
     [['agent', '--brokers', 'nonsense'], 2, /--brokers "nonsense" is not an address/],
   ];
   const results = await Promise.all(table.map(([args]) => run(args)));

@@ -116,11 +116,16 @@ function namedBy(step: Step): Named {
 
 /** @param path for messages. @throws VedetteError INVALID_ARGUMENT that names the line and the field, and suggests a valid word. */
 export function parseScenario(source: string, path: string): SimScenario {
-  const read = readYaml(source, path, (value, fieldPath) => {
-    const found = file.read(value, fieldPath);
-    checkNames(found);
-    return found;
-  });
+  const read = readYaml(
+    source,
+    path,
+    (value, fieldPath) => {
+      const found = file.read(value, fieldPath);
+      checkNames(found);
+      return found;
+    },
+    file.schema,
+  );
   const { name, seed, cluster, network, disk, workload, forMs: safetyMs, acknowledgedMax, steps } = read;
   return {
     name,

@@ -2,6 +2,7 @@
 import { cached } from '../../core/cached.ts';
 import { nearest } from '../../core/did-you-mean.ts';
 import { matchSeries, parseSelector } from '../../core/names.ts';
+import { nearestMetric } from '../../core/nearest-metric.ts';
 import { namesOfHost } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
@@ -143,7 +144,8 @@ function listed(names: readonly string[]): string {
 
 function hint(name: string, candidates: readonly string[], what: string): string {
   const all = [...new Set(candidates)];
-  const near = nearest(name, all) ?? all.find((other) => other.includes(name));
+  const near =
+    what === 'metrics' ? nearestMetric(name, all) : (nearest(name, all) ?? all.find((other) => other.includes(name)));
   if (near !== undefined) return `; did you mean ${near}?`;
   return all.length === 0 ? '' : `; the ${what} are ${listed(all)}`;
 }

@@ -1,5 +1,5 @@
 // Reads a text file that a user wrote. Commands call `readTextFile` in src/cli/common, which also names the flag in errors.
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { type DecodeOptions, decodeText } from '../../core/decode-text.ts';
 import { describeFileError, invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -35,6 +35,20 @@ function readBytes(descriptor: number): Buffer {
   throw new Error(`it is larger than ${sizeText(bytesMax)}`);
 }
 
+/** Standard input and pipes, such as `<(pass vedette)`, can be read only once, but commands may ask for them again. */
+const piped = new Map<string, Buffer>();
+
+function readPath(path: string): Buffer {
+  const descriptor = isStandardInput(path) ? 0 : openSync(path, 'r');
+  try {
+    const bytes = readBytes(descriptor);
+    if (descriptor === 0 || !fstatSync(descriptor).isFile()) piped.set(path, bytes);
+    return bytes;
+  } finally {
+    if (descriptor !== 0) closeSync(descriptor);
+  }
+}
+
 /**
  * Returns the text as `decodeText` does.
  * @param path `-` is standard input.
@@ -42,15 +56,11 @@ function readBytes(descriptor: number): Buffer {
  */
 export function readUserFile(path: string, options: DecodeOptions = {}): string {
   const name = isStandardInput(path) ? 'standard input' : path;
-  let descriptor = 0;
   let bytes: Buffer;
   try {
-    if (!isStandardInput(path)) descriptor = openSync(path, 'r');
-    bytes = readBytes(descriptor);
+    bytes = piped.get(path) ?? readPath(path);
   } catch (error) {
     throw invalidArgument('file', describeFileError(name, error));
-  } finally {
-    if (descriptor !== 0) closeSync(descriptor);
   }
   return decodeText(bytes, name, options);
 }

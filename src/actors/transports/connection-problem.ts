@@ -13,7 +13,10 @@ const PROBLEMS: readonly (readonly [words: RegExp, problem: string])[] = [
   [/ENOTFOUND|^Name resolution failed/, UNKNOWN_HOST],
   [/EHOSTUNREACH|ENETUNREACH/, NO_ROUTE],
   [/wrong version number|packet length too long/, 'it uses no certificates, but this process has --certs'],
-  [/no application protocol/, 'it does not speak gRPC; is this the HTTP port?'],
+  [
+    /no application protocol|^Protocol error/,
+    "it does not speak gRPC; is this the HTTP port, or the dashboard's? The gRPC port of a broker is usually 7411",
+  ],
   [/^Failed to connect|socket hang up/, 'it closed the connection; if it has certificates, use --certs'],
   [
     /self-signed certificate|unable to (?:verify|get)|signature failure/,

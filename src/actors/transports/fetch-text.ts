@@ -1,4 +1,5 @@
 // Functions that the clients of HTTP share.
+import { unescape } from 'node:querystring';
 import { describeError } from '../../core/errors.ts';
 
 /** `fetch` rejects with "fetch failed", and says why in the cause. */
@@ -21,6 +22,7 @@ export function splitCredentials(text: string): {
   url.username = '';
   url.password = '';
   if (username === '' && password === '') return { url, headers: {} };
-  const credentials = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`);
+  // Unlike `decodeURIComponent`, this keeps a % that begins no escape.
+  const credentials = Buffer.from(`${unescape(username)}:${unescape(password)}`);
   return { url, headers: { Authorization: `Basic ${credentials.toString('base64')}` } };
 }

@@ -2,6 +2,7 @@
 import SnappyJS from 'snappyjs';
 import { invalidArgument, unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { quotedAddress } from '../../core/secrets.ts';
 import type { RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import { describeFetchError, isRedirect, splitCredentials } from './fetch-text.ts';
 
@@ -14,7 +15,7 @@ export function openRemoteWriteTarget(text: string): RemoteWriteTarget {
   if (!URL.canParse(text) || !/^https?:$/.test(new URL(text).protocol))
     throw invalidArgument(
       'remote-write',
-      `--remote-write ${JSON.stringify(text)} is not a URL such as http://victoria:8428/api/v1/write`,
+      `--remote-write ${quotedAddress(text)} is not a URL such as http://victoria:8428/api/v1/write`,
     );
   const { url, headers: login } = splitCredentials(text);
   const headers = {

@@ -24,6 +24,7 @@ export const tokensCommand: Command = {
     ...credentialFlags,
     role: {
       value: 'ROLE',
+      choices: ['viewer', 'agent', 'admin', 'dashboard'],
       help: 'create: viewer reads, agent reports metrics, admin does everything; dashboard is for one with a public certificate',
     },
     name: { value: 'TEXT', help: 'create: who gets the token; shown in the list and in the audit log' },

@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
+import { hideSecrets } from '../../core/secrets.ts';
 import type { Body, Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -47,7 +48,7 @@ export async function printRules(values: Values): Promise<number> {
 function filesOf(words: readonly string[], action: string): RuleFile {
   if (words.length === 0) throw invalidArgument('words', `vedette alerts ${action} takes files or folders with rules`);
   const file = readRuleFiles(words);
-  for (const problem of file.problems) hint(problem);
+  for (const problem of file.problems) hint(hideSecrets(problem));
   for (const warning of file.ignored) hint(`${warning} (warning)`);
   return file;
 }

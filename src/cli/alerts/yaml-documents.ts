@@ -12,6 +12,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
+import { findUnquoted, isTypedInRules, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
 import { describeError } from '../../core/errors.ts';
 
 export type Path = readonly (string | number)[];
@@ -31,20 +32,6 @@ export interface YamlProblem {
 const REPAIRS_MAX = 300;
 /** Aliases, weighted by the aliases inside them. A small file with more could fill the memory. */
 const ALIASES_MAX = 100_000;
-/** In vedette's own files, these have numbers and switches. */
-const TYPED = new Set([
-  'threshold',
-  'recover',
-  'for',
-  'window',
-  'ahead',
-  'off',
-  'together',
-  'place',
-  'limit',
-  'after',
-  'repeat',
-]);
 
 const QUOTED = /"(?:[^"\\]|\\[^])*"|'(?:[^']|'')*'/y;
 
@@ -76,27 +63,6 @@ function indented(text: string, document: Document, { message, pos: [at] }: YAML
     },
   });
   return repaired;
-}
-
-/** `0042` and `22.10` stay as they are written, as they do in Prometheus. */
-function keepTexts(document: Document): void {
-  visit(document, {
-    Scalar(key, node, ancestors) {
-      if (!['number', 'boolean'].includes(typeof node.value) && !(node.value instanceof Date)) return;
-      const names = ancestors.filter(isPair).map((pair) => String(isScalar(pair.key) ? pair.key.source : ''));
-      const isOwnField =
-        ['rules', 'receivers', 'recording'].includes(names[0] ?? '') &&
-        !['labels', 'annotations'].includes(names.at(-2) ?? '');
-      const isText =
-        key === 'key' ||
-        !isOwnField ||
-        !(
-          TYPED.has(names.at(-1) ?? '') ||
-          (names[0] === 'receivers' && names.length === 3 && typeof node.value === 'boolean')
-        );
-      if (isText) node.value = node.source;
-    },
-  });
 }
 
 function offsetOf(document: Document, path: Path): number {
@@ -133,19 +99,21 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
     const [failed] = documents.flatMap((document) =>
       document.errors.filter((error) => !isHarmless(error)).map((error) => ({ document, error })),
     );
+    const [unquoted] = failed === undefined ? documents.flatMap((document) => findUnquoted(document, visit) ?? []) : [];
+    if (unquoted !== undefined) return { line: lineAt(unquoted.offset), message: unquoted.message };
     if (failed === undefined)
       try {
         return documents.map((document) => {
-          keepTexts(document);
+          keepTexts(document, visit, isTypedInRules);
           const content: unknown = document.toJS({ maxAliasCount: ALIASES_MAX });
           // An alias inside its own anchor makes this throw.
           JSON.stringify(content);
           return { content, lineOf: (path) => lineAt(offsetOf(document, path)) };
         });
       } catch (error) {
-        return { line: 1, message: describeError(error) };
+        return { line: 1, message: describeError(error).split('\n')[0] ?? '' };
       }
-    const problem = { line: lineAt(failed.error.pos[0]), message: failed.error.message };
+    const problem = { line: lineAt(failed.error.pos[0]), message: mistakeOf(failed.error).message };
     // A quote that was forgotten takes the next one as its end. Then the error that the repair was for is the real one.
     const isFurther = first === null || problem.line > first.line;
     const repaired = repairs < REPAIRS_MAX ? indented(text, failed.document, failed.error) : null;

@@ -1,11 +1,12 @@
 // backup.json: the files of a backup, with their checksums.
 import { createHash } from 'node:crypto';
-import { createReadStream, lstatSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { createReadStream, lstatSync, readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { parseBrokerId } from '../../core/ids.ts';
+import { readTextFile } from '../common/read-file.ts';
 
 const NAME = 'backup.json';
 const FORMAT = 1;
@@ -65,7 +66,7 @@ function readManifest(directory: string): Manifest {
     );
   let found: unknown;
   try {
-    found = JSON.parse(readFileSync(path, 'utf8'));
+    found = JSON.parse(readTextFile(path));
   } catch (error) {
     throw new VedetteError('FAILED_PRECONDITION', `${directory} is not a complete backup: ${describeError(error)}`);
   }

@@ -39,10 +39,17 @@ export function credentialsOf(values: Values, role: CertificateRole | null = nul
 
 function tokenOf(values: Values): string | null {
   const file = values.optional('token-file');
-  if (file === undefined) return values.optional('token') ?? null;
-  const token = readTextFile(file, 'token-file').trim();
-  if (token === '') throw invalidArgument('token-file', `--token-file: ${file} is empty`);
-  return token;
+  const token = (file === undefined ? values.optional('token') : readTextFile(file, 'token-file'))?.trim();
+  if (token === undefined) return null;
+  const [field, source] = file === undefined ? ['token', '--token'] : ['token-file', `--token-file: ${file}`];
+  if (token === '' && file !== undefined) throw invalidArgument(field, `${source} is empty`);
+  if (token.includes('\n')) throw invalidArgument(field, `${source} has several lines; give only the token`);
+  // A header cannot hold other characters, and the error of Node.js or gRPC would show the token.
+  const at = token.search(/[^ -~]|["']/);
+  if (at < 0) return token;
+  const code = (token.codePointAt(at) ?? 0).toString(16).toUpperCase().padStart(4, '0');
+  const what = /["']/.test(token.charAt(at)) ? 'a quote' : `the character U+${code}`;
+  throw invalidArgument(field, `${source} has ${what} at position ${at + 1}, which no token has; copy the token again`);
 }
 
 /** The credentials for admin commands. Without a token, they use broker.key if --certs has it. That is how the first token is created. */

@@ -2,6 +2,7 @@
 // variable, file, default.
 import { parseArgs } from 'node:util';
 import { didYouMean, nearest } from '../../core/did-you-mean.ts';
+import { WRONG_BYTE } from '../../core/decode-text.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { parseCount } from '../../core/units.ts';
@@ -12,7 +13,11 @@ export interface Flag {
   readonly help: string;
   /** The name of the value in --help, such as ADDR or N. Flags without it are switches. */
   readonly value?: string;
+  /** The words that shells offer as its value. A `value` such as `on|off` names them itself. */
+  readonly choices?: readonly string[];
   readonly default?: string;
+  /** Stands for the default in the reference, if that depends on the host. */
+  readonly defaultText?: string;
   readonly required?: boolean;
   /** The environment variable that sets it, if the usual name means something else to other commands. */
   readonly variable?: string;
@@ -29,10 +34,12 @@ export interface Command {
   readonly summary: string;
   /** Shown in --help after the usage. */
   readonly details?: string;
-  /** The arguments that are not flags, as shown in --help. Without this field, the command takes none. */
+  /** The arguments that are not flags, as shown in --help: `list | delete ID`. Words in lower case are subcommands. */
   readonly words?: string;
   /** Words and flags that belong to a command with a similar name. The error for one of them has the hint. */
   readonly confusion?: { readonly words: readonly string[]; readonly hint: string };
+  /** Further subcommands, which `words` does not list. */
+  readonly choices?: readonly string[];
   readonly flags: Flags;
   /** The configuration file, if none is given. */
   readonly config?: string;
@@ -54,6 +61,8 @@ const COMMON: Flags = {
   config: { value: 'FILE', help: 'YAML file with the same names as the flags' },
   help: { help: 'show this help' },
 };
+
+export const flagsOf = ({ flags }: Command): Flags => ({ ...flags, ...COMMON });
 
 export const seedBrokersFlag: Flag = {
   value: 'ADDR,…',
@@ -91,12 +100,12 @@ export const storageFlag: Flag = {
   help: 'additional storage in Redis: redis://HOST:PORT, redis+sentinel://HOST,…/NAME or redis+cluster://HOST,…',
 };
 
-const environmentName = (name: string, flag?: Flag): string =>
+export const environmentName = (name: string, flag?: Flag): string =>
   flag?.variable ?? `VEDETTE_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /** @throws VedetteError INVALID_ARGUMENT for unknown flags, missing values and invalid files. */
 export function parseFlags(command: Command, args: readonly string[], environment: NodeJS.ProcessEnv): Values {
-  const flags: Flags = { ...command.flags, ...COMMON };
+  const flags = flagsOf(command);
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { value }]) => [
       name,
@@ -106,6 +115,9 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       },
     ]),
   );
+  // `-http` would be read as `-h` and further letters.
+  const oneDash = args.find((arg) => /^-[a-z]{2}/.test(arg) && Object.hasOwn(flags, arg.slice(1).split('=')[0] ?? ''));
+  if (oneDash !== undefined) throw unknownFlag(oneDash, Object.keys(flags), command.name);
   const { tokens } = parseArgs({ args: [...args], options, strict: false, allowPositionals: true, tokens: true });
   const given = new Map<string, string>();
   const words: string[] = [];
@@ -115,7 +127,7 @@ export function parseFlags(command: Command, args: readonly string[], environmen
     if (token.kind === 'positional') words.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
-    if (flag === undefined) throw unknownFlag(token.rawName, Object.keys(flags), command.name);
+    if (flag === undefined) throw unknownFlag(args[token.index] ?? token.rawName, Object.keys(flags), command.name);
     // In `--id --grpc ADDR` the value of --id is missing. A value that starts with dashes is written --id=--x.
     const isNextFlag = token.inlineValue !== true && token.value?.startsWith('--') === true;
     if (flag.value !== undefined && (token.value === undefined || token.value === '' || isNextFlag)) {
@@ -161,9 +173,9 @@ export function parseFlags(command: Command, args: readonly string[], environmen
     optional: find,
     switch(name) {
       const value = find(name) ?? 'false';
-      const at = ['false', '0', 'no', 'true', '1', 'yes'].indexOf(value.toLowerCase());
+      const at = ['false', '0', 'no', 'off', 'true', '1', 'yes', 'on'].indexOf(value.toLowerCase());
       if (at < 0) throw invalidArgument(name, `--${name} must be true or false, not ${JSON.stringify(value)}`);
-      return at >= 3;
+      return at >= 4;
     },
     explain(error) {
       if (!(error instanceof VedetteError) || error.code !== 'INVALID_ARGUMENT') return error;
@@ -183,8 +195,11 @@ function checkConfusion({ name, confusion }: Command, word: string): void {
     throw invalidArgument('words', `vedette ${name} takes no ${JSON.stringify(word)}; ${confusion.hint}`);
 }
 
-function unknownFlag(raw: string, known: readonly string[], command: string) {
-  const near = nearest(raw.replace(/^-+/, ''), known);
+function unknownFlag(arg: string, known: readonly string[], command: string): VedetteError {
+  const [raw = ''] = arg.split('=');
+  const name = raw.replace(/^-+/, '').toLowerCase();
+  const [only, second] = known.filter((flag) => flag.startsWith(name));
+  const near = known.includes(name) ? name : only !== undefined && second === undefined ? only : nearest(name, known);
   const hint = near === undefined ? `vedette ${command} --help lists them` : `did you mean --${near}?`;
   return invalidArgument(raw, `unknown flag ${raw}; ${hint}`);
 }
@@ -203,25 +218,36 @@ function fromEnvironment(field: string, flag: Flag | undefined, environment: Nod
   }
 }
 
+/** For flags with these values, `1e3` in a file is a number. */
+const NUMERIC: ReadonlySet<string> = new Set(['N', 'PORT', 'SIZE']);
+
 function readConfig(path: string | undefined, flags: Flags): Map<string, string> {
   const values = new Map<string, string>();
   if (path === undefined) return values;
   const text = readTextFile(path, 'config', { keepsWrongBytes: true });
   let parsed: unknown;
   try {
-    parsed = readYaml(text);
+    parsed = readYaml(text, ([name = '', below]) => below === undefined && NUMERIC.has(flags[name]?.value ?? ''));
   } catch (error) {
     throw invalidArgument('config', `--config ${path}: ${describeError(error)}`);
   }
   if (parsed === null) return values;
   if (typeof parsed !== 'object' || Array.isArray(parsed))
-    throw invalidArgument('config', `--config ${path}: the file must contain names and values`);
+    throw invalidArgument('config', `--config ${path}: the file must contain names and values, as in "name: value"`);
   for (const [name, value] of Object.entries(parsed)) {
     if (!Object.hasOwn(flags, name)) {
       const hint = didYouMean(name, Object.keys(flags), '');
-      throw invalidArgument('config', `--config ${path}: unknown name ${JSON.stringify(name)}${hint}`);
+      const [start = ''] = name.split(/[:= ]/);
+      const problem =
+        start === name ? `unknown name ${JSON.stringify(name)}${hint}` : `write a colon and a space after ${start}`;
+      throw invalidArgument('config', `--config ${path}: ${problem}`);
     }
-    if (value !== null) values.set(name, textOf(value, `--config ${path}: ${name}`));
+    if (value === null) continue;
+    const written = textOf(value, `--config ${path}: ${name}`);
+    // In a comment, such bytes do no harm.
+    if (written.includes(WRONG_BYTE))
+      throw invalidArgument('config', `--config ${path}: ${name} is not UTF-8; save the file as UTF-8`);
+    values.set(name, written);
   }
   return values;
 }
@@ -243,13 +269,11 @@ function textOf(value: unknown, where: string): string {
 }
 
 export function helpOf(command: Command): string {
-  const rows = Object.entries({ ...command.flags, ...COMMON }).map(
-    ([name, { value, help, default: preset, required }]) => {
-      const left = `  --${name}${value === undefined ? '' : ` ${value}`}`;
-      const right = `${help}${preset === undefined ? '' : ` (default ${preset})`}${required === true ? ' (required)' : ''}`;
-      return `${left.padEnd(30)} ${right}`;
-    },
-  );
+  const rows = Object.entries(flagsOf(command)).map(([name, { value, help, default: preset, required }]) => {
+    const left = `  --${name}${value === undefined ? '' : ` ${value}`}`;
+    const right = `${help}${preset === undefined ? '' : ` (default ${preset})`}${required === true ? ' (required)' : ''}`;
+    return `${left.padEnd(30)} ${right}`;
+  });
   const usage = ['vedette', command.name, command.words ?? '', '[flags]'].filter((word) => word !== '').join(' ');
   const details = command.details === undefined ? '' : `${command.details}\n\n`;
   return `${command.summary}\n\nUsage: ${usage}\n\n${details}${rows.join('\n')}\n\nEvery flag can also be set as an environment variable, such as ${environmentName('name')}, or in the --config file.\n`;

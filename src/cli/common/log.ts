@@ -5,6 +5,7 @@
 //
 // A message that was logged within the last minute is not repeated, but counted.
 import { invalidArgument } from '../../core/errors.ts';
+import { hideSecrets } from '../../core/secrets.ts';
 import type { Flag } from './flags.ts';
 import { jsonLine, printableLines } from './printable.ts';
 
@@ -17,6 +18,7 @@ const REMEMBERED = 200;
 /** A flag of `vedette up` and of all commands that it starts. */
 export const logFormatFlag: Flag = {
   value: 'FORMAT',
+  choices: FORMATS,
   default: 'text',
   help: 'format of log messages: text, or json',
 };
@@ -59,7 +61,7 @@ function log(level: Level, message: string): void {
 /** Logs at the info level. */
 export const say = (message: string): void => log('info', message);
 /** Logs a problem that an operator may have to fix. */
-export const warn = (message: string): void => log('warn', message);
+export const warn = (message: string): void => log('warn', hideSecrets(message));
 
 /** True if error messages need a time and a level, because they go to a log. */
 export const isLogging = (): boolean => format === 'json' || recent.size > 0;

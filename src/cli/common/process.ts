@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProcessFigures } from '../../actors/api/metrics-text.ts';
+import { errorText } from '../../actors/stores/error-text.ts';
 import { packageRoot } from '../../actors/stores/package-root.ts';
-import { describeError, fileProblem, VedetteError } from '../../core/errors.ts';
+import { describeFileError, fileProblem, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { isLogging, logLine, warn } from './log.ts';
 import { printableLines } from './printable.ts';
-import { mapStackToSources } from './source-maps.ts';
 
 export function randomName(bytes = 8): string {
   return randomBytes(bytes).toString('hex');
@@ -65,15 +65,31 @@ export function announce(line: string): void {
   if (process.connected) process.send?.({ ready: true });
 }
 
+let outputError: Error | null = null;
+
 /** Call this once, before everything else. */
 export function prepareProcess(): void {
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
   // A closed pipe must not end the process.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+  process.stderr.on('error', () => {});
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') outputError = error;
+  });
   if (!isSupervised()) return;
   // A terminal sends these to the whole process group. The supervisor decides when each process stops.
   for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
+}
+
+/** Exits when the output has left the process. A pipe takes only 64 KiB at once, and `process.exit` would drop the rest. */
+export async function finish(code: number): Promise<never> {
+  for (const stream of [process.stdout, process.stderr])
+    if (stream.writableLength > 0) await new Promise((written) => stream.write('', written));
+  // Errors of a stream are emitted after the write.
+  await new Promise(setImmediate);
+  if (outputError !== null && !wasReady)
+    fail(new VedetteError('DATA_LOSS', describeFileError('standard output', outputError)));
+  process.exit(code);
 }
 
 /** Sends requests to the supervisor; null if there is none. */
@@ -144,10 +160,7 @@ export function fail(error: unknown): never {
   const isFile = fileProblem(error) !== null;
   const isFull = error instanceof Error && 'code' in error && error.code === 'ENOSPC';
   const usage = !wasReady && !isFull && (isFile || (error instanceof VedetteError && USAGE.has(error.code)));
-  const detail =
-    error instanceof Error && !(error instanceof VedetteError) && !isFile
-      ? mapStackToSources(error.stack ?? error.message)
-      : describeError(error);
+  const detail = errorText(error);
   process.stderr.write(isLogging() ? logLine('error', `vedette: ${detail}`) : `vedette: ${printableLines(detail)}\n`);
   process.exit(usage ? 2 : 1);
 }

@@ -1,6 +1,8 @@
 // Reads configuration files.
 import { createRequire } from 'node:module';
-import type { parse } from 'yaml';
+import type * as Yaml from 'yaml';
+import { findUnquoted, type IsTyped, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
 
 /** A line as `vedette install` writes it: a name, and a word or a string in quotes. */
 const SIMPLE_LINE = /^([\w-]+): (?:([\w./-]+)|"([^"\\]*)")$/;
@@ -9,8 +11,12 @@ const SIMPLE_LINE = /^([\w-]+): (?:([\w./-]+)|"([^"\\]*)")$/;
 export const isPlainWord = (value: string): boolean =>
   /^[a-z/][\w./-]*$/i.test(value) && !/^(?:true|false|null)$/i.test(value);
 
-/** Parses YAML. A file with only simple lines is read without the yaml package, which would take 4 MB of an agent's memory. */
-export function readYaml(text: string): unknown {
+/**
+ * Parses YAML. Values stay texts, as they were typed, unless `isTyped` says otherwise. A file with only simple lines is read without the
+ * yaml package, which would take 4 MB of an agent's memory.
+ * @throws VedetteError INVALID_ARGUMENT that names the line, but does not quote it.
+ */
+export function readYaml(text: string, isTyped: IsTyped = () => false): unknown {
   const values = new Map<string, string>();
   const lines = text.trimEnd().split('\n');
   for (const line of lines) {
@@ -18,6 +24,16 @@ export function readYaml(text: string): unknown {
     if (name !== undefined && (word === undefined || isPlainWord(word))) values.set(name, word ?? quoted ?? '');
   }
   if (values.size === lines.length) return Object.fromEntries(values);
-  const { parse: parseYaml } = createRequire(import.meta.url)('yaml') as { parse: typeof parse };
-  return parseYaml(text);
+  const { parseDocument, visit } = createRequire(import.meta.url)('yaml') as typeof Yaml;
+  const document = parseDocument(text, { prettyErrors: false, logLevel: 'error' });
+  const mistake = document.errors.map(mistakeOf)[0] ?? findUnquoted(document, visit);
+  if (mistake !== null)
+    throw invalidArgument('config', `line ${text.slice(0, mistake.offset).split('\n').length}: ${mistake.message}`);
+  keepTexts(document, visit, isTyped);
+  try {
+    return document.toJS();
+  } catch (error) {
+    // There are too many aliases.
+    throw invalidArgument('config', describeError(error));
+  }
 }

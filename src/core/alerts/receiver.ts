@@ -10,6 +10,7 @@
 //   https://example.com/hook                        anything else gets JSON
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
+import { isObject } from '../is-object.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './fields.ts';
 
@@ -63,13 +64,26 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
   return HOSTS.find(([host]) => host.test(hostname))?.[1] ?? 'webhook';
 }
 
+const SECRET_FIELDS = ['url', 'secret', 'proxy', 'ca'];
+const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', ...ROUTING_FIELDS];
+
+/** The usual errors would quote the value. In YAML's braces, the rest of a password after a comma becomes a field without a value. */
+function checkSecretFields(written: unknown): void {
+  for (const [field, value] of isObject(written) ? Object.entries(written) : []) {
+    if (value === null && !FIELDS.includes(field))
+      throw invalidArgument(
+        'body',
+        'a receiver has an unknown field without a value: write a space after each colon, and a text with a comma in quotes',
+      );
+    if (SECRET_FIELDS.includes(field) && value !== null && value !== undefined && typeof value !== 'string')
+      throw invalidArgument(field, `${field} must be a string: put it in quotes`);
+  }
+}
+
 /** @throws VedetteError INVALID_ARGUMENT naming the field. The message never contains the URL, which has a secret. */
 export function parseReceiver(written: unknown): Receiver {
-  const json = checkFields(
-    written,
-    ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', ...ROUTING_FIELDS],
-    'receiver',
-  );
+  checkSecretFields(written);
+  const json = checkFields(written, FIELDS, 'receiver');
   const text = textOf(json, 'url');
   const dashboard = textOf(json, 'dashboard').replace(/\/+$/, '');
   if (dashboard !== '' && !isHttp(dashboard))

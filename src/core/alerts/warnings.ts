@@ -1,8 +1,8 @@
 // Warnings about valid rules that probably do not do what was meant. Such a rule may work later, once a host reports its metric.
 import { parseFunction } from '../compute/functions.ts';
-import { nearest } from '../did-you-mean.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
+import { nearestMetric } from '../nearest-metric.ts';
 import { matchHosts, namesOfHost } from '../own-hosts.ts';
 import { templateProblems } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
@@ -12,7 +12,7 @@ import { unitOf } from './text.ts';
 const AGENT_COUNTERS = Object.entries(hostMetrics).flatMap(([name, { kind }]) => (kind === 'counter' ? [name] : []));
 
 function missing(what: string, name: string, names: readonly string[]): string {
-  const near = nearest(name, names) ?? names.find((other) => other.includes(name));
+  const near = nearestMetric(name, names);
   return `${what} ${JSON.stringify(name)}${near === undefined ? '' : `; did you mean ${near}?`}`;
 }
 

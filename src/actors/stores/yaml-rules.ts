@@ -1,0 +1,78 @@
+// What holds for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
+// The callers pass `visit` from the yaml package, because an agent loads that package only if it must.
+import type { Document, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
+
+type Visit = typeof visitNodes;
+
+export interface YamlMistake {
+  readonly offset: number;
+  readonly message: string;
+}
+
+/** @param names the keys that lead to a value. @returns true if the value is meant as a number or a switch. */
+export type IsTyped = (names: readonly string[], value: unknown) => boolean;
+
+/** Makes `0042`, `22.10` and `true` texts again, in all keys, and in all values that are not typed. */
+export function keepTexts(document: Document, visit: Visit, isTyped: IsTyped): void {
+  visit(document, {
+    Scalar(key, node, ancestors) {
+      if (!['number', 'boolean'].includes(typeof node.value) && !(node.value instanceof Date)) return;
+      const pairs = ancestors.filter((ancestor): ancestor is Pair<Partial<Scalar> | null> => 'key' in ancestor);
+      const names = pairs.map((pair) => pair.key?.source ?? '');
+      if (key === 'key' || !isTyped(names, node.value)) node.value = node.source;
+    },
+  });
+}
+
+const TYPED_IN_RULES = new Set([
+  ...['threshold', 'recover', 'for', 'window', 'ahead', 'off', 'together'],
+  ...['place', 'limit', 'after', 'repeat'],
+]);
+
+/** For the sections of vedette's own rule files. Scenarios have them, too. */
+export const isTypedInRules: IsTyped = (names, value) =>
+  ['rules', 'receivers', 'recording'].includes(names[0] ?? '') &&
+  !['labels', 'annotations'].includes(names.at(-2) ?? '') &&
+  (TYPED_IN_RULES.has(names.at(-1) ?? '') ||
+    (names[0] === 'receivers' && names.length === 3 && typeof value === 'boolean'));
+
+const needsQuotes = (characters: string): string => `a text that begins with ${characters} must be in quotes`;
+
+/** The package's own messages for these errors quote the text. */
+const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
+  BAD_ALIAS: needsQuotes('* or &'),
+  BAD_DIRECTIVE: needsQuotes('%'),
+  BAD_DQ_ESCAPE: 'in double quotes, \\ begins an escape; write \\\\, or use single quotes',
+  BAD_SCALAR_START: needsQuotes('@ ` % , | or >'),
+  TAG_RESOLVE_FAILED: needsQuotes('!'),
+  MULTIPLE_DOCS: 'a second document begins here; this file may have only one',
+};
+
+export function mistakeOf({ code, message, pos: [offset] }: YAMLError): YamlMistake {
+  const isHeader = /^Block scalar header/.test(message);
+  return { offset, message: isHeader ? needsQuotes('| or >') : (MESSAGES[code] ?? message.replace(/\b: .*/s, '')) };
+}
+
+/** Finds a value such as `*.example.com`, `&secret` or `!secret`. YAML takes them for an alias, or for no value at all. */
+export function findUnquoted(document: Document, visit: Visit): YamlMistake | null {
+  const anchors = new Set<string>();
+  const aliases = new Set<string>();
+  const empty: (YamlMistake & { readonly anchor: string })[] = [];
+  const found: YamlMistake[] = [];
+  visit(document, {
+    Collection: (_, { anchor }) => void anchors.add(anchor ?? ''),
+    Scalar(_, { anchor, tag, source, range, type }) {
+      anchors.add(anchor ?? '');
+      if (source !== '' || type !== 'PLAIN') return;
+      const offset = range?.[0] ?? 0;
+      if (tag?.startsWith('!') === true) found.push({ offset, message: needsQuotes('!') });
+      if (anchor !== undefined) empty.push({ offset, message: needsQuotes('&'), anchor });
+    },
+    Alias(_, { source, range }) {
+      aliases.add(source);
+      if (!anchors.has(source))
+        found.push({ offset: range?.[0] ?? 0, message: `${needsQuotes('*')}, unless it names an earlier anchor` });
+    },
+  });
+  return found[0] ?? empty.find(({ anchor }) => !aliases.has(anchor)) ?? null;
+}
