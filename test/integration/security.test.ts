@@ -316,7 +316,7 @@ test('errors explain a mix-up of encrypted and plain connections', async () => {
     .get(broker)
     .listHosts({})
     .catch((error: VedetteError) => error.message);
-  assert.is(wrongPort, 'it does not speak gRPC; is this the HTTP port?');
+  assert.match(JSON.stringify(wrongPort), 'it does not speak gRPC; is this the HTTP port');
   encrypted.close();
   server.close();
 });

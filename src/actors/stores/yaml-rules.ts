@@ -49,7 +49,7 @@ const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
 };
 
 export function mistakeOf({ code, message, pos: [offset] }: YAMLError): YamlMistake {
-  const isHeader = /^Block scalar header/.test(message);
+  const isHeader = message.startsWith('Block scalar header');
   return { offset, message: isHeader ? needsQuotes('| or >') : (MESSAGES[code] ?? message.replace(/\b: .*/s, '')) };
 }
 
