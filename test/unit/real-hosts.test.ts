@@ -383,9 +383,25 @@ test('with 500 datasets, each still has the series that its alerts need', async 
   await turn();
   const values = read(collector);
   assert.is(Object.keys(valuesOf(values, 'system.filesystem.utilization')).length, 500);
+  assert.is(Object.keys(valuesOf(values, 'system.filesystem.usage')).filter((key) => /free/.test(key)).length, 500);
   assert.is(valuesOf(values, 'system.filesystem.readonly')['t/499 /t/499 zfs'], 1);
   assert.equal([values.get(RECEIVED), values.has('vedette.agent.series.omitted{}')], [1_000, true]);
   assert.match(warnings.join(), `sampling: ${values.get('vedette.agent.series.omitted{}')} series left out`);
+});
+
+test('of 1,000 datasets with long names, a full one has its free space, and the last read-only one its flag', async () => {
+  const host = fakeHost();
+  const pathOf = (at: number) => `/var/lib/machines/${'d'.repeat(60)}/${at}`;
+  const lineOf = (at: number) => `t/${at} ${pathOf(at)} zfs ${at >= 900 ? 'ro' : 'rw'} 0 0\n`;
+  host.write('proc/self/mounts', Array.from({ length: 1000 }, (_, at) => lineOf(at)).join(''));
+  const reads = readsWith({ [pathOf(800)]: '4096,100,2,2,10,1' });
+  const collector = collectorOf(host.root, () => 0, { reads, warn: () => {} });
+  read(collector);
+  await turn();
+  const values = read(collector);
+  assert.is(valuesOf(values, 'system.filesystem.utilization')[`t/800 ${pathOf(800)} zfs`], 0.98);
+  assert.is(valuesOf(values, 'system.filesystem.usage')[`t/800 ${pathOf(800)} free zfs`], 2 * 4096);
+  assert.is(valuesOf(values, 'system.filesystem.readonly')[`t/999 ${pathOf(999)} zfs`], 1);
 });
 
 test('eight sensors that hang delay neither another sensor nor the file systems, nor the end of this process', async () => {

@@ -133,32 +133,41 @@ function addFilesystem(builder: SampleBuilder, { mount, usedBytes, freeBytes, re
   const { device, mountpoint, type } = mount;
   const state = (name: string) => filesystemState(device, mountpoint, name, type);
   builder.add('system.filesystem.usage', state('used'), usedBytes);
-  builder.add('system.filesystem.usage', state('free'), freeBytes);
+  builder.add('system.filesystem.usage', state('free'), freeBytes, true);
   builder.add('system.filesystem.usage', state('reserved'), reservedBytes);
   const usable = usedBytes + freeBytes;
-  builder.add('system.filesystem.utilization', filesystem(device, mountpoint, type), usedBytes / usable);
+  builder.add('system.filesystem.utilization', filesystem(device, mountpoint, type), usedBytes / usable, true);
   builder.add('system.filesystem.limit', filesystem(device, mountpoint, type), usable + reservedBytes);
 }
 
-/** A full row keeps the first series of each metric. Read-only mounts come first, so that alerts still know to spare them. */
-export function addFilesystemStates(builder: SampleBuilder, filesystems: readonly Filesystem[]): void {
-  for (const isFirst of [true, false])
-    for (const each of filesystems) if (each.isReadOnly === isFirst) addFilesystemState(builder, each);
+/** A row holds all series of this many file systems, even if their names are long. */
+const FEW_FILESYSTEMS = 100;
+const NEARLY_FULL = 0.8;
+
+/** A full row keeps the first series of each metric, so those that are nearly full come first. A finer order would change too often. */
+export function nearlyFullFirst(filesystems: readonly Filesystem[]): readonly Filesystem[] {
+  if (filesystems.length <= FEW_FILESYSTEMS) return filesystems;
+  const isNearlyFull = (space: Filesystem['inodes']) =>
+    space !== null && space.used > NEARLY_FULL * (space.used + space.free);
+  const rankOf = ({ isReadOnly, usedBytes, freeBytes, inodes }: Filesystem) =>
+    isReadOnly ? 0 : Number(isNearlyFull(inodes)) + 2 * Number(isNearlyFull({ used: usedBytes, free: freeBytes }));
+  return filesystems.toSorted((a, b) => rankOf(b) - rankOf(a));
 }
 
-function addFilesystemState(
+export function addFilesystemState(
   builder: SampleBuilder,
   { mount, inodes, isReadOnly, isForcedReadOnly, isUnreadable }: Filesystem,
 ): void {
   const { device, mountpoint, type } = mount;
   const labels = filesystem(device, mountpoint, type);
-  builder.add('system.filesystem.readonly', labels, Number(isReadOnly));
-  if (isForcedReadOnly !== null) builder.add('system.filesystem.forced_readonly', labels, Number(isForcedReadOnly));
-  builder.add('system.filesystem.unreadable', labels, Number(isUnreadable));
+  builder.add('system.filesystem.readonly', labels, Number(isReadOnly), isReadOnly);
+  if (isForcedReadOnly !== null)
+    builder.add('system.filesystem.forced_readonly', labels, Number(isForcedReadOnly), isForcedReadOnly);
+  builder.add('system.filesystem.unreadable', labels, Number(isUnreadable), isUnreadable);
   if (inodes === null) return;
   for (const state of ['used', 'free'] as const)
     builder.add('system.filesystem.inodes.usage', filesystemState(device, mountpoint, state, type), inodes[state]);
-  builder.add('system.filesystem.inodes.utilization', labels, inodes.used / (inodes.used + inodes.free));
+  builder.add('system.filesystem.inodes.utilization', labels, inodes.used / (inodes.used + inodes.free), true);
 }
 
 export function addDiskTimes(

@@ -8,7 +8,14 @@ import { SteadyCounters, WRAP } from '../../core/linux/steady-counters.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { isolatedReads, type IsolatedReads } from '../stores/isolated-reads.ts';
 import type { Collector } from './collector.ts';
-import { addDiskTimes, addFilesystemStates, addPrograms, addReadings, type CpuReadings } from './host-readings.ts';
+import {
+  addDiskTimes,
+  addFilesystemState,
+  addPrograms,
+  addReadings,
+  type CpuReadings,
+  nearlyFullFirst,
+} from './host-readings.ts';
 import { findContainerNames, type ListContainers } from './host/container-names.ts';
 import { watchContainers } from './host/containers.ts';
 import type { CounterFile } from './host/counter-file.ts';
@@ -85,7 +92,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
         load: parseLoadavg(readText(path('loadavg'))),
         processes: pids?.length ?? Number.NaN,
         memory,
-        filesystems: readFilesystems(now),
+        filesystems: nearlyFullFirst(readFilesystems(now)),
         disks,
         uptimeSeconds: parseUptime(readText(path('uptime'))),
         interfaces: readInterfaces(now),
@@ -95,7 +102,7 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       addReadings(builder, readings, cpuBefore);
       cpuBefore = stat ?? cpuBefore;
       if (arc !== null) builder.add('system.memory.zfs.arc', NO_LABELS, arc.size);
-      addFilesystemStates(builder, readings.filesystems);
+      for (const each of readings.filesystems) addFilesystemState(builder, each);
       for (const disk of readings.disks.each) addDiskTimes(builder, disk);
       addKernelActivity(now);
       addHealth(now, readings.interfaces.each);

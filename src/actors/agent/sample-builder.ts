@@ -14,8 +14,11 @@ import { sizeText } from '../../core/units.ts';
 import type { Sample } from './collector.ts';
 
 export interface SampleBuilder {
-  /** @param labels with sorted keys. They must not change later. */
-  add(metric: HostMetric, labels: Readonly<Record<string, string>>, value: number): void;
+  /**
+   * @param labels with sorted keys. They must not change later.
+   * @param isUrgent true if an alert needs the series. If a row cannot hold all series, it has more of these.
+   */
+  add(metric: HostMetric, labels: Readonly<Record<string, string>>, value: number, isUrgent?: boolean): void;
   /** Adds the series that counts those which this sample leaves out. */
   addOmitted(): void;
   /** A sample with the series added since the last call. If they are too many for a row, it has the first ones of each metric. */
@@ -30,12 +33,16 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
   let current: SeriesDefinition[] = [];
   let values: number[] = [];
   let changed = false;
+  /** By position. */
+  const urgent: boolean[] = [];
   /** The series of `previous` that brokers accept, and their positions there; null if they accept all. */
   let fitting: { readonly series: readonly SeriesDefinition[]; readonly positions: readonly number[] } | null = null;
   let omittedAt: number | null = null;
 
-  const add: SampleBuilder['add'] = (metric, labels, value) => {
+  const add: SampleBuilder['add'] = (metric, labels, value, isUrgent = false) => {
     const definition = hostMetrics[metric];
+    changed ||= fitting !== null && urgent[current.length] !== isUrgent;
+    urgent[current.length] = isUrgent;
     const before = previous[current.length];
     if (before !== undefined && before.metric === metric && sameLabels(before.labels, labels)) {
       current.push(before);
@@ -55,7 +62,7 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
     finish(timestamp) {
       if (changed || current.length !== previous.length) {
         previous = current;
-        const { kept, problems } = selectAccepted(previous, seriesMax);
+        const { kept, problems } = selectAccepted(previous, urgent, seriesMax);
         const positions = kept.map(({ position }) => position);
         fitting = problems.length === 0 ? null : { series: kept.map(({ series }) => series), positions };
         report(problems.join('; '));
@@ -72,16 +79,11 @@ export function createSampleBuilder(seriesMax: number, report: (problem: string)
   };
 }
 
-/** Alerts need these for every file system, so they get more turns than other metrics. */
-const URGENT: ReadonlySet<string> = new Set<HostMetric>([
-  'system.filesystem.utilization',
-  'system.filesystem.inodes.utilization',
-  'system.filesystem.unreadable',
-]);
+/** Urgent series get this many turns for each turn of the others. */
 const URGENT_TURNS = 8;
 
 /** If there are too many series, the metrics take turns, so that hundreds of file systems do not push out the network. */
-function selectAccepted(all: readonly SeriesDefinition[], seriesMax: number) {
+function selectAccepted(all: readonly SeriesDefinition[], urgent: readonly boolean[], seriesMax: number) {
   const { seriesBytesMax } = limits.frames;
   const shown = (series: SeriesDefinition) => JSON.stringify(seriesKey(series).slice(0, 200));
   const keys = new Set<string>();
@@ -95,8 +97,9 @@ function selectAccepted(all: readonly SeriesDefinition[], seriesMax: number) {
       odd.push(`${shown(series)}: ${problem}`);
       return [];
     }
-    const turn = turns.get(series.metric) ?? 0;
-    turns.set(series.metric, turn + (URGENT.has(series.metric) ? 1 : URGENT_TURNS));
+    const queue = `${series.metric} ${urgent[position]}`;
+    const turn = turns.get(queue) ?? 0;
+    turns.set(queue, turn + (urgent[position] === true ? 1 : URGENT_TURNS));
     return [{ series, position, turn }];
   });
   const kept: typeof valid = [];
