@@ -276,6 +276,35 @@ test('built-in alerts name the disk or the unit, whoever reports it, and spare r
   ]);
 });
 
+test('the fullest disk of a host is one that can be written to, whatever the function', async () => {
+  const cluster = await started(8, 1, 1);
+  const of = (name: string, path: string): SeriesDefinition => ({
+    metric: `system.filesystem.${name}`,
+    labels: { 'system.filesystem.mountpoint': path },
+    ...{ unit: '1', kind: 'gauge' },
+  });
+  const [root, data, image] = [of('utilization', '/'), of('utilization', '/data'), of('utilization', '/image')];
+  const times = [20, 10].map((ago) => cluster.clock.now() - 1_000 * ago);
+  await commit(
+    cluster,
+    hostRows('db', [root, data, image, of('readonly', '/image')], times, [0.1, 0.1, 0.4, 0.6, 1, 1, 1, 1]),
+    hostRows('web', [root, data], times, [0.7, 0.7, 0.1, 0.1]),
+    hostRows('kiosk', [image, of('readonly', '/image')], times, [1, 1, 1, 1]),
+  );
+  const fullest = 'system.filesystem.host.utilization';
+  for (const [fn, db] of Object.entries({ max: 0.6, last: 0.6, avg: 0.5, min: 0.4 }))
+    assert.equal(await top(cluster, fullest, fn), { web: 0.7, db }, fn);
+  assert.ok(((await top(cluster, fullest, 'p99'))['db'] ?? 1) <= 0.6);
+  const { series } = await get<{ series: { values: number[] }[] }>(
+    cluster,
+    `/api/v1/aggregate?metric=${fullest}&fn=max&by=host&step=5s`,
+  );
+  assert.equal(
+    series.map(({ values }) => values.join()),
+    ['0.4,0.6', '0.7,0.7'],
+  );
+});
+
 test('rules, silences and Top take the name of a host as well as its id', async () => {
   const cluster = await started(7, 1, 1);
   const scrape = async () => {

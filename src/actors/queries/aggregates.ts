@@ -3,7 +3,9 @@ import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../core
 import { merge, type PartialResult, type ReduceResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import { VedetteError } from '../../core/errors.ts';
+import { fullestDisks, isFullestDisk } from '../../core/host-figures/fullest-disk.ts';
 import { withOldAgents, withoutDoubles } from '../../core/host-figures/requests.ts';
+import type { ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { durationText } from '../../core/units.ts';
@@ -71,17 +73,23 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     eventual: boolean,
     signal: AbortSignal,
   ): Promise<[ReduceResult, Gaps]> {
-    const exact = ports.hasSamples() ? withoutDoubles(request) : request;
-    const wider = withOldAgents(exact);
-    const { partials, missing, unconfirmed } = await gathering.gather(wider?.request ?? exact, eventual, signal);
-    function* merged(): Work<ReduceResult> {
+    const [missing, unconfirmed] = [new Set<ShardId>(), new Set<ShardId>()];
+    const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock, signal);
+    async function read(asked: ReduceRequest): Promise<readonly PartialResult[]> {
+      const exact = ports.hasSamples() ? withoutDoubles(asked) : asked;
+      const wider = withOldAgents(exact);
+      const gathered = await gathering.gather(wider?.request ?? exact, eventual, signal);
+      for (const shard of gathered.missing) missing.add(shard);
+      for (const shard of gathered.unconfirmed) unconfirmed.add(shard);
+      if (wider === null) return gathered.partials;
       const selected: PartialResult[] = [];
-      for (const partial of partials) selected.push(wider === null ? partial : yield* wider.select(partial));
-      return yield* merge(request, selected);
+      for (const partial of gathered.partials) selected.push(await run(wider.select(partial)));
+      return selected;
     }
-    const result = await runWork(merged(), clock, signal);
-    if (missing.length === 0) ports.reader.publish(request, result);
-    return [result, { missing, unconfirmed }];
+    const partials = isFullestDisk(request) ? [await fullestDisks(request, { read, run })] : await read(request);
+    const result = await run(merge(request, partials));
+    if (missing.size === 0) ports.reader.publish(request, result);
+    return [result, { missing: [...missing], unconfirmed: [...unconfirmed] }];
   }
 
   return {

@@ -1,6 +1,7 @@
 // Warns about names in a query that nobody reports. Such a query is valid, but its empty answer looks like missing data.
 import { cached } from '../../core/cached.ts';
 import { nearest } from '../../core/did-you-mean.ts';
+import { DISK_USE, FULLEST_DISK } from '../../core/host-figures/fullest-disk.ts';
 import { matchSeries, parseSelector } from '../../core/names.ts';
 import { nearestMetric } from '../../core/nearest-metric.ts';
 import { namesOfHost } from '../../core/own-hosts.ts';
@@ -55,7 +56,7 @@ export async function nameWarnings(
       recentSeries(pool, clock, { hosts, metric, group }, signal);
     const { series, labelNames } = await recent('*', by.length === 0 ? 'metric' : 'series');
     if (series.size === 0) return [];
-    const selectors = metrics.slice(0, WARNINGS_MAX);
+    const selectors = metrics.slice(0, WARNINGS_MAX).map((name) => (name === FULLEST_DISK ? DISK_USE : name));
     // A host may have 200,000 series, so only those of the metrics in question are listed.
     const wanted = selectors
       .map((selector) => parseSelector(selector).name)
