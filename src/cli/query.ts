@@ -1,85 +1,107 @@
-import { invalidArgument } from '../core/errors.ts';
+// `vedette query`: the metrics of one host, or the result of a PromQL query.
+import { invalidArgument, VedetteError } from '../core/errors.ts';
 import { parseHostName } from '../core/ids.ts';
-import type { Millis } from '../core/ids.ts';
 import { parseDuration } from '../core/units.ts';
-import { type Ask, askCluster, brokersFlag, type Unencoded } from './cluster/ask-cluster.ts';
+import { type Ask, askCluster, brokersFlag } from './cluster/ask-cluster.ts';
 import { credentialFlags } from './common/connect.ts';
-import { isShare, shorten, sparkline, valueText } from './common/figures-text.ts';
 import type { Command, Values } from './common/flags.ts';
-import { type Paint, paintFor, widthOf } from './common/paint.ts';
-import { jsonLine, printable } from './common/printable.ts';
+import { paintFor, widthOf } from './common/paint.ts';
+import { jsonLine } from './common/printable.ts';
 import { withNearestHost } from './common/nearest-host.ts';
-import { parseUntil, sinceFlag, stepFlag, timeRange, untilFlag } from './common/time-range.ts';
+import { type Period, periodOf, SINCE_HELP, stepFlag, stepOf, untilFlag } from './common/time-range.ts';
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
-import type { Json } from '../actors/api/table/json.ts';
+import { askPromql, hasSeries, printPromql } from './query-promql.ts';
+import { type HostSeries, nameOf, querySeries, withEmptySteps } from './query-screen.ts';
 
-const STEP = '10s';
+const [SINCE, STEP] = ['1h', '10s'];
 
 export const queryCommand: Command = {
   name: 'query',
-  summary: 'show metrics of one host over time',
-  words: 'HOST [METRIC…]',
+  summary: 'show metrics of one host over time, or the result of a PromQL query',
+  words: 'HOST [METRIC…] | PROMQL',
+  details: [
+    'A single argument that is not the name of a host is a PromQL query. It is evaluated now or at --until; with --since or --step, over a range.',
+    '',
+    '  vedette query web-1 system.cpu.utilization --until -10m',
+    "  vedette query 'topk(3, system_cpu_utilization_ratio)'",
+    "  vedette query 'rate(system_network_host_io_bytes_total[1m])' --since 1h",
+  ].join('\n'),
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
-    since: sinceFlag('1h'),
+    // With a `default`, every PromQL query would be one over a range.
+    since: { value: 'DURATION', help: `${SINCE_HELP} (default ${SINCE})` },
     until: untilFlag,
     step: stepFlag(STEP),
     fn: functionFlag,
+    promql: { variable: 'VEDETTE_QUERY_PROMQL', help: 'take the argument as PromQL, even if a host has that name' },
     json: { help: 'print JSON, as the HTTP API does' },
   },
   run: runQuery,
 };
 
-export type HostSeries = Unencoded<Omit<Json<'HostMetrics'>, 'hostId'>>;
+/** Such a word is more likely a host, even if it is valid PromQL: `web-1` is a subtraction. */
+const LIKE_HOST = /^[\p{L}\p{N}_.:@/-]+$/u;
 
 async function runQuery(values: Values): Promise<number> {
-  const [host, ...metrics] = values.words;
-  if (host === undefined)
-    throw invalidArgument('words', 'vedette query needs a host: vedette query HOST METRIC…; vedette hosts lists them');
-  const { since, step } = timeRange(values, STEP);
-  const until = values.optional('until');
-  const endMs = until === undefined ? Date.now() : parseUntil(until);
-  const steps = { startMs: endMs - parseDuration(since, 'since'), endMs, stepMs: parseDuration(step, 'step') };
-  const chosen = values.optional('fn');
-  return askCluster(values, async (ask) => {
-    // Without --until, the range ends at the current time by the broker's clock.
-    const range = until === undefined ? { start: `-${since}` } : { start: `${steps.startMs}`, end: `${endMs - 1}` };
-    const query = { metrics: metrics.join(), ...range, step };
-    const id = parseHostName(host, 'words');
-    const asking = chosen === undefined ? askWithDefaults(ask, id, query) : askFor(ask, id, query, chosen);
-    const { fn, series } = await asking.catch(async (error: unknown) =>
-      Promise.reject(await withNearestHost(error, host, ask)),
+  const [first, ...metrics] = values.words;
+  if (first === undefined)
+    throw invalidArgument(
+      'words',
+      "vedette query needs a host or a PromQL query: vedette query HOST METRIC…, or vedette query 'PROMQL'; vedette hosts lists the hosts",
     );
-    const { warnings = [], columns } = series;
-    const isUnknown = columns.length === 0 && warnings.length > 0;
-    if (values.switch('json')) {
-      process.stdout.write(jsonLine(series));
-      return isUnknown ? 1 : 0;
+  const period = periodOf(values, SINCE);
+  const step = stepOf(values, period, STEP);
+  return askCluster(values, async (ask) => {
+    const evaluate = () => askPromql(ask, values, values.words.join(' '), period, step);
+    if (values.switch('promql')) return printPromql(values, await evaluate());
+    try {
+      return await queryHost(ask, values, period, step);
+    } catch (error) {
+      if (!(error instanceof VedetteError)) throw error;
+      const isUnknown = error.code === 'NOT_FOUND';
+      // PromQL can answer while the shard of such a host has no leader. And a query may be too long for the name of a host.
+      const mayBeQuery = isUnknown || error.code === 'UNAVAILABLE' || error.field === 'words';
+      if (metrics.length === 0 && !LIKE_HOST.test(first) && mayBeQuery) return printPromql(values, await evaluate());
+      if (!isUnknown) throw error;
+      const answer = metrics.length === 0 ? await evaluate().catch(() => null) : null;
+      if (answer !== null && hasSeries(answer)) return printPromql(values, answer);
+      const { message } = (await withNearestHost(error, first, ask)) as VedetteError;
+      throw invalidArgument('words', message + promqlHint(values.words, answer !== null));
     }
-    if (isUnknown) throw invalidArgument('words', warnings.join('; '));
-    const { stdout } = process;
-    const title = `${host}, ${fn} of each ${step} in the ${until === undefined ? `last ${since}` : `${since} before ${until}`}`;
-    const lines = querySeries(title, withEmptySteps(series, steps), widthOf(stdout), paintFor(stdout), fn);
-    stdout.write(`${lines.join('\n')}\n`);
-    return 0;
   });
 }
 
-/** Adds the steps without samples, which answers leave out. Then the trend is a time axis, and an outage is blank. */
-export function withEmptySteps(
-  answer: HostSeries,
-  { startMs, endMs, stepMs }: Readonly<Record<'startMs' | 'endMs' | 'stepMs', Millis>>,
-): HostSeries {
-  const rows = new Map(answer.timestamps.map((time, row) => [Math.floor(time / stepMs), row]));
-  const first = Math.min(Math.floor(startMs / stepMs), ...rows.keys());
-  const last = Math.max(Math.floor((endMs - 1) / stepMs), ...rows.keys());
-  const steps = Array.from({ length: last - first + 1 }, (_, at) => first + at);
-  const columns = answer.columns.map((column) => ({
-    ...column,
-    values: steps.map((step) => column.values[rows.get(step) ?? -1] ?? Number.NaN),
-  }));
-  return { ...answer, timestamps: steps.map((step) => step * stepMs), columns };
+function promqlHint(words: readonly string[], isEmptyResult: boolean): string {
+  const [first = ''] = words;
+  if (words.length > 1)
+    return words.some((word) => /[()]|^[=<>!+/]+$/.test(word)) ? '\nA PromQL query must be in quotes.' : '';
+  if (isEmptyResult && !first.includes('-')) return '\nAs a PromQL query, it has no series at that time.';
+  return /^system\./.test(first) ? `\nTo see this metric on all hosts, run: vedette top ${first}` : '';
+}
+
+async function queryHost(ask: Ask, values: Values, period: Period, step: string): Promise<number> {
+  const [host = '', ...metrics] = values.words;
+  const endMs = period.untilMs ?? Date.now();
+  const steps = { startMs: endMs - period.sinceMs, endMs, stepMs: parseDuration(step, 'step') };
+  const chosen = values.optional('fn');
+  const query = { metrics: metrics.join(), ...period.range, step };
+  const id = parseHostName(host, 'words');
+  const { fn, series } = await (chosen === undefined
+    ? askWithDefaults(ask, id, query, period)
+    : askFor(ask, id, query, chosen));
+  const { warnings = [], columns } = series;
+  const isUnknown = columns.length === 0 && warnings.length > 0;
+  const { stdout } = process;
+  if (values.switch('json')) {
+    stdout.write(jsonLine(series));
+    return isUnknown ? 1 : 0;
+  }
+  if (isUnknown) throw invalidArgument('words', warnings.join('; '));
+  const title = `${host}, ${fn} of each ${step} in ${period.text}`;
+  const lines = querySeries(title, withEmptySteps(series, steps), widthOf(stdout), paintFor(stdout), fn);
+  stdout.write(`${lines.join('\n')}\n`);
+  return 0;
 }
 
 interface Result {
@@ -94,8 +116,8 @@ async function askFor(ask: Ask, host: string, query: Query, fn: string): Promise
 }
 
 /** Takes the rate of counters, and the average of everything else. */
-async function askWithDefaults(ask: Ask, host: string, query: Query): Promise<Result> {
-  const newest = await newestColumns(ask, host, query.metrics);
+async function askWithDefaults(ask: Ask, host: string, query: Query, period: Period): Promise<Result> {
+  const newest = await newestColumns(ask, host, query.metrics, period);
   const counters = new Set(newest.filter(isCounter).map(({ metric }) => metric));
   if (counters.size === 0) return askFor(ask, host, query, 'avg');
   const { series: rates } = await askFor(ask, host, query, 'rate');
@@ -110,51 +132,4 @@ async function askWithDefaults(ask: Ask, host: string, query: Query): Promise<Re
     return { ...column, unit: rate?.unit ?? `${column.unit}/s`, values };
   });
   return { fn: 'rate or average', series: { ...averages, columns } };
-}
-
-const FIGURE_WIDTH = 10;
-const [TREND_MIN, TREND_MAX] = [10, 60];
-
-/** The lines of the table, one for each series. */
-export function querySeries(
-  title: string,
-  answer: Omit<HostSeries, 'timestamps'>,
-  width: number,
-  paint: Paint,
-  fn = 'avg',
-): string[] {
-  const { columns, complete, incompleteReason = '' } = answer;
-  const notes = [...(complete ? [] : [`Incomplete: ${incompleteReason}`]), ...(answer.warnings ?? [])];
-  if (answer.estimateReason !== undefined) notes.push(`Estimate: ${answer.estimateReason}`);
-  const note = notes.map((text) => paint('yellow', text));
-  if (columns.length === 0) return [`${title}: no samples`, ...note];
-  const named = columns.map((column) => ({ ...column, name: nameOf(column) }));
-  const figures = 3 * (FIGURE_WIDTH + 1);
-  const longest = Math.max(6, ...named.map(({ name }) => name.length));
-  const nameWidth = Math.min(longest, width - figures - TREND_MIN - 2);
-  const trendWidth = Math.min(TREND_MAX, width - figures - nameWidth - 2);
-  const head = ['lowest', 'highest', 'last'].map((text) => ` ${text.padStart(FIGURE_WIDTH)}`).join('');
-  return [
-    paint('bold', title),
-    '',
-    paint('dim', `${'series'.padEnd(nameWidth)}  ${'trend'.padEnd(trendWidth)}${head}`),
-    ...named.map(({ name, metric, unit, values }) => {
-      const present = values.filter((value) => !Number.isNaN(value));
-      const cells = [Math.min(...present), Math.max(...present), present.at(-1) ?? Number.NaN].map(
-        (value) => ` ${valueText(value, unit, metric).padStart(FIGURE_WIDTH)}`,
-      );
-      const trend = paint(
-        'cyan',
-        sparkline(values, trendWidth, isShare(unit, metric) ? [0, 1] : undefined, fn).padEnd(trendWidth),
-      );
-      return `${shorten(name, nameWidth).padEnd(nameWidth)}  ${trend}${cells.join('')}`;
-    }),
-    ...note,
-  ];
-}
-
-/** The metric with its label values. The names of the labels would be the same in every line. */
-function nameOf({ metric, labels }: { metric: string; labels: Readonly<Record<string, string>> }): string {
-  const names = Object.keys(labels).sort();
-  return printable([metric, ...names.map((name) => labels[name])].join(' '));
 }

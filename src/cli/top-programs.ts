@@ -10,7 +10,13 @@ export type ProgramsAnswer = Unencoded<Json<'Programs'>>;
 
 const VALUE_WIDTH = 11;
 
-export function programLines(by: string, since: string, answer: ProgramsAnswer, width: number, paint: Paint): string[] {
+export function programLines(
+  by: string,
+  period: string,
+  answer: ProgramsAnswer,
+  width: number,
+  paint: Paint,
+): string[] {
   const { programs, hostsConsidered, complete, incompleteReason = '', estimateReason } = answer;
   const texts = programs.map(({ name, unit, container, hostId, hosts }) =>
     [name, container || unit, hosts > 1 ? countText(hosts, 'host') : hostId].map((text) => printable(text)),
@@ -29,7 +35,7 @@ export function programLines(by: string, since: string, answer: ProgramsAnswer, 
     const length = bar(value / (programs[0]?.value ?? value), barWidth);
     return [name, paint('dim', place), host, figure.padStart(VALUE_WIDTH), paint('green', length)].join('  ');
   });
-  const title = `${by === 'cpu' ? 'CPU' : 'memory'} of programs, avg of the last ${since}`;
+  const title = `${by === 'cpu' ? 'CPU' : 'memory'} of programs, avg of ${period}`;
   return [
     `${paint('bold', title)}  ${paint('dim', countText(hostsConsidered, 'host'))}`,
     '',

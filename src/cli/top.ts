@@ -1,4 +1,5 @@
 import { invalidArgument, VedetteError } from '../core/errors.ts';
+import { DISK_USE, FULLEST_DISK } from '../core/host-figures/fullest-disk.ts';
 import { limits } from '../core/limits.ts';
 import { parseCount } from '../core/units.ts';
 import { type Ask, askCluster, brokersFlag } from './cluster/ask-cluster.ts';
@@ -8,7 +9,7 @@ import { drawInPlace } from './common/in-place.ts';
 import { paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
 import { stopSignal } from './common/process.ts';
-import { sinceFlag, stepFlag, timeRange } from './common/time-range.ts';
+import { type Period, periodOf, sinceFlag, stepFlag, stepOf, untilFlag } from './common/time-range.ts';
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
 import { programLines } from './top-programs.ts';
 import { stableOrder, type TopAnswer, type TopView, type Trend, topLines } from './top-screen.ts';
@@ -17,49 +18,71 @@ const STEP = '15s';
 
 export const topCommand: Command = {
   name: 'top',
-  summary: 'show the hosts with the highest values of a metric, or the busiest programs, live',
+  summary: 'show the hosts with the highest values of a metric, or the busiest programs, live or in the past',
   words: 'METRIC',
+  details:
+    'METRIC is the name of a metric, or cpu, memory, disk or load. With disk, a host counts with its fullest writable file system.',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
     since: sinceFlag('5m'),
+    until: untilFlag,
     step: stepFlag(STEP),
     fn: functionFlag,
     k: { value: 'N', default: '10', help: 'number of hosts or programs' },
     programs: { variable: 'VEDETTE_TOP_PROGRAMS', help: 'rank programs; METRIC is then cpu (the default) or memory' },
     total: { help: 'with --programs: add up each program over all hosts' },
-    once: { help: 'print once and exit; the default if the output is not a terminal' },
+    once: { help: 'print once and exit; the default with --until, or if the output is not a terminal' },
     json: { help: 'print JSON once, as the HTTP API does' },
   },
   run: runTop,
 };
 
 const REFRESH_MS = 1_000;
+/** They count only if no host reports a metric of that name. */
+const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
+  ['cpu', 'system.cpu.utilization'],
+  ['memory', 'system.memory.utilization'],
+  ['disk', DISK_USE],
+  ['load', 'system.cpu.load_average.1m'],
+]);
+
+/** A mean of all file systems would hide a full one. Sums and counts are not about one of them. */
+const rankedMetric = (metric: string, fn: string): string =>
+  metric === DISK_USE && fn !== 'sum' && fn !== 'count' ? FULLEST_DISK : metric;
 
 async function runTop(values: Values): Promise<number> {
   const hasPrograms = values.switch('programs');
-  const [metric = hasPrograms ? 'cpu' : undefined, extra] = values.words;
-  if (metric === undefined)
+  const [word = hasPrograms ? 'cpu' : undefined, extra] = values.words;
+  if (word === undefined)
     throw invalidArgument('words', 'missing METRIC; try vedette top system.cpu.utilization, or vedette top --programs');
   if (extra !== undefined)
     throw invalidArgument('words', `unexpected argument ${JSON.stringify(extra)}: vedette top takes one metric`);
-  const { since, step } = timeRange(values, STEP);
+  const period = periodOf(values);
+  const step = stepOf(values, period, STEP);
   const chosen = values.optional('fn');
   const k = parseCount(values.text('k'), 'k', 1, limits.compute.topMax);
-  if (hasPrograms) return topPrograms(values, metric, since, k);
+  if (hasPrograms) return topPrograms(values, word, period, k);
   if (values.switch('total')) throw invalidArgument('total', '--total needs --programs');
   return askCluster(values, async (ask) => {
-    const topBy = (fn: string) => ask('GET /api/v1/topk', { query: { metric, fn, start: `-${since}`, k: String(k) } });
-    let fn = chosen ?? 'avg';
-    let answer = await topBy(fn);
+    let metric = word === FULLEST_DISK ? DISK_USE : word;
+    const queryOf = (fn: string) => ({ metric: rankedMetric(metric, fn), fn, ...period.range });
+    const topBy = (fn: string) => ask('GET /api/v1/topk', { query: { ...queryOf(fn), k: String(k) } });
+    const usualFunction = () => chosen ?? (metric === DISK_USE ? 'max' : 'avg');
+    let answer = await topBy(usualFunction());
+    if (answer.rows.length === 0 && SHORT_NAMES.has(word)) {
+      metric = SHORT_NAMES.get(word) ?? word;
+      answer = await topBy(usualFunction());
+    }
+    let fn = usualFunction();
     // The answer does not include the unit and kind of the metric, so read them from the rows of the first host.
     const [busiest] = answer.rows;
-    const [series] = busiest === undefined ? [] : await newestColumns(ask, busiest.hostId, metric);
+    const [series] = busiest === undefined ? [] : await newestColumns(ask, busiest.hostId, metric, period);
     if (chosen === undefined && series !== undefined && isCounter(series)) {
       fn = 'rate';
       answer = await topBy(fn);
     }
-    const query = { metric, fn, start: `-${since}` };
+    const query = queryOf(fn);
     const { warnings = [] } = answer;
     const { stdout } = process;
     if (values.switch('json')) {
@@ -67,7 +90,7 @@ async function runTop(values: Values): Promise<number> {
       return warnings.length === 0 ? 0 : 1;
     }
     if (warnings.length > 0) throw invalidArgument('words', warnings.join('; '));
-    const title = `${metric}, ${fn} of the last ${since}`;
+    const title = `${metric}${query.metric === FULLEST_DISK ? ' of the fullest disk' : ''}, ${fn} of ${period.text}`;
     const view: TopView = { title, metric, unit: unitOf(fn, series?.unit ?? '') };
     const trendOf = (answer: TopAnswer) => askTrend(ask, { ...query, step }, answer);
     const paint = paintFor(stdout);
@@ -81,16 +104,16 @@ async function runTop(values: Values): Promise<number> {
   });
 }
 
-function topPrograms(values: Values, by: string, since: string, k: number): Promise<number> {
+function topPrograms(values: Values, by: string, period: Period, k: number): Promise<number> {
   if (by !== 'cpu' && by !== 'memory')
     throw invalidArgument('words', `programs are ranked by cpu or memory, not by ${JSON.stringify(by)}`);
   if ((values.optional('fn') ?? 'avg') !== 'avg')
     throw invalidArgument('fn', 'programs are ranked by their mean; leave out --fn');
-  const query = { by, total: values.switch('total') ? 'true' : 'false', start: `-${since}`, k: String(k) } as const;
+  const query = { by, total: values.switch('total') ? 'true' : 'false', ...period.range, k: String(k) } as const;
   const { stdout } = process;
   return askCluster(values, async (ask) => {
     const askPrograms = () => ask('GET /api/v1/programs', { query });
-    const nextLines = async () => programLines(by, since, await askPrograms(), widthOf(stdout), paintFor(stdout));
+    const nextLines = async () => programLines(by, period.text, await askPrograms(), widthOf(stdout), paintFor(stdout));
     if (!values.switch('json')) return show(values, await nextLines(), nextLines);
     stdout.write(jsonLine(await askPrograms()));
     return 0;
@@ -99,7 +122,7 @@ function topPrograms(values: Values, by: string, since: string, k: number): Prom
 
 /** Prints the lines. In a terminal, it replaces them with new ones until the user stops it. */
 async function show(values: Values, first: string[], nextLines: () => Promise<string[]>): Promise<number> {
-  if (!process.stdout.isTTY || values.switch('once')) {
+  if (!process.stdout.isTTY || values.switch('once') || values.optional('until') !== undefined) {
     process.stdout.write(`${first.join('\n')}\n`);
     return 0;
   }

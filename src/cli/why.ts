@@ -3,14 +3,14 @@ import { invalidArgument } from '../core/errors.ts';
 import { changeSentence, inOrderOfInterest, seriesName, shownValue } from '../core/explain/sentences.ts';
 import { type Millis, parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
-import { parseCount, parseDuration } from '../core/units.ts';
+import { parseCount } from '../core/units.ts';
 import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
 import { credentialFlags } from './common/connect.ts';
 import { shorten, sparkline } from './common/figures-text.ts';
 import type { Command, Values } from './common/flags.ts';
 import { type Paint, paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
-import { parseUntil, sinceFlag, untilFlag } from './common/time-range.ts';
+import { periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
 import { withNearestHost } from './common/nearest-host.ts';
 
 export const whyCommand: Command = {
@@ -34,12 +34,9 @@ async function runWhy(values: Values): Promise<number> {
     throw invalidArgument('words', 'vedette why needs a host: vedette why HOST; vedette hosts lists them');
   if (extra !== undefined)
     throw invalidArgument('words', `unexpected argument ${JSON.stringify(extra)}: vedette why takes one host`);
-  const since = values.text('since');
-  const sinceMs = Math.round(parseDuration(since, 'since'));
+  const { since, sinceMs, untilMs, text } = periodOf(values);
   if (sinceMs < 1_000 || sinceMs > limits.explain.rangeMaxMs)
     throw invalidArgument('since', `--since ${since} must be from 1s to 31d`);
-  const until = values.optional('until');
-  const untilMs = until === undefined ? null : parseUntil(until);
   const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
   const id = parseHostName(host, 'words');
   return askCluster(values, async (ask) => {
@@ -56,11 +53,7 @@ async function runWhy(values: Values): Promise<number> {
         : { start: `${Math.round(lastMs - sinceMs)}`, end: `${Math.round(endMs ?? lastMs)}` };
     const answer = await ask('GET /api/v1/explain', { query: { hosts: hostId, ...range, k, onset: 'find' } });
     const { stdout } = process;
-    const period = isGone
-      ? `the ${since} before it went offline`
-      : until
-        ? `the ${since} before ${until}`
-        : `the last ${since}`;
+    const period = isGone ? `the ${since} before it went offline` : text;
     const view = { host, period, isOver: endMs !== null };
     stdout.write(
       values.switch('json')

@@ -258,6 +258,18 @@ test('vedette top and vedette query show the same values, and suggest a name aft
   assert.match((await run('query', 'web-3', '--until', '2026-02-31')).said, '"2026-02-31" is not a valid date');
   assert.not.match((await run('query', 'web-3', '--until', '2024-02-29')).said, 'is not a valid date');
   assert.match((await run('query', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
+  const [before, past, instant, range, wrong] = await Promise.all([
+    run('top', 'web.load', '--until', '-10m', '--json'),
+    run('top', 'web.load', '--since=-10m', '--until', new Date(FROM + 10_000).toISOString(), '--json'),
+    run('query', 'sum by (code) (web_requests_total)', '--until', new Date(FROM + 9_000).toISOString()),
+    run('query', 'web_load_ratio', '--since', '-5m', '--until=-10s', '--json'),
+    run('query', 'sum(web_load_ratio'),
+  ]);
+  assert.equal(JSON.parse(before.said).rows, [], 'there were no rows ten minutes ago');
+  assert.is(JSON.parse(past.said).rows[0].samples, 10);
+  assert.match(instant.said, /code +value\n200 +300\n/);
+  assert.equal([JSON.parse(range.said).data.resultType, JSON.parse(range.said).data.result.length], ['matrix', 30]);
+  assert.equal([wrong.code, /1:\d+/.test(wrong.said)], [2, true], wrong.said);
   assert.match((await run('why', 'web-3', '--since', since)).said, /web-3 .*in the /);
   assert.match((await run('why', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
 });

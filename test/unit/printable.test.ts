@@ -5,7 +5,7 @@ import { logLine } from '../../src/cli/common/log.ts';
 import { paintFor } from '../../src/cli/common/paint.ts';
 import { jsonLine } from '../../src/cli/common/printable.ts';
 import { cell, table } from '../../src/cli/common/table.ts';
-import { querySeries } from '../../src/cli/query.ts';
+import { querySeries } from '../../src/cli/query-screen.ts';
 
 const test = suite('printable');
 

@@ -3,7 +3,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { bar, shorten, sparkline, valueText } from '../../src/cli/common/figures-text.ts';
 import { paintFor, widthOf } from '../../src/cli/common/paint.ts';
-import { querySeries, withEmptySteps } from '../../src/cli/query.ts';
+import { querySeries, withEmptySteps } from '../../src/cli/query-screen.ts';
 import { programLines } from '../../src/cli/top-programs.ts';
 import { stableOrder, topLines } from '../../src/cli/top-screen.ts';
 
@@ -26,7 +26,7 @@ test('hosts keep their places until one is clearly ahead of another', () => {
 test('programs are shown with their place and host, and their names cannot control the terminal', () => {
   const dump = { name: 'pg_dump', unit: 'backup.service', container: '', hostId: 'db-3', hosts: 1, value: 6.1 };
   const programs = [dump, { ...dump, name: 'a\u001bb', unit: '', hosts: 12, value: 0.5 }];
-  const lines = programLines('cpu', '5m', { programs, hostsConsidered: 20, complete: true }, 60, plain);
+  const lines = programLines('cpu', 'the last 5m', { programs, hostsConsidered: 20, complete: true }, 60, plain);
   assert.match(lines[2] ?? '', /^pg_dump +backup\S+ +db-3 +6\.10 cores +█+$/);
   assert.match(lines[3] ?? '', /^a\\u001bb +12 hosts +0\.50 cores/);
   assert.ok(lines.every(({ length }) => length <= 60));

@@ -35,7 +35,11 @@ export const alertsCommand: Command = {
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
-    since: { value: 'DURATION', default: '1d', help: 'test: length of the time range before now' },
+    since: {
+      value: 'DURATION',
+      default: '1d',
+      help: 'test: length of the time range before now, or its start, such as -6h',
+    },
     prune: { help: 'apply: delete the rules that these files of Prometheus no longer have' },
     ...silenceFlags,
     json: { help: 'print JSON, as the HTTP API does' },

@@ -12,6 +12,7 @@ import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
+import { periodOf } from '../common/time-range.ts';
 import { print, timeText } from './output.ts';
 import type { RuleFile, Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
@@ -136,7 +137,7 @@ export async function test(values: Values, words: readonly string[]): Promise<nu
   const ask = await findBrokers(values);
   const stored = async () => (await ask('GET /api/v1/alerts/rules/{name}', { params: { name } })).rule;
   const rules = file === null ? new Map([[name, await stored()]]) : planFor(file, 'rules', new Map()).named;
-  const since = values.text('since');
+  const { since } = periodOf(values);
   const results: Record<string, Json<'RuleTest'>> = {};
   for (const [rule, written] of rules) {
     const body = { ...(written as object), since };

@@ -4,12 +4,13 @@ import { NO_END } from '../../core/alerts/silence.ts';
 import { parseWeekly, type Weekly } from '../../core/alerts/weekly.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { labelsFrom } from '../../core/names.ts';
-import { durationOf, parseDate } from '../../core/units.ts';
+import { durationOf } from '../../core/units.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import type { Flags, Values } from '../common/flags.ts';
 import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
+import { timeOf } from '../common/time-range.ts';
 import { print, timeText } from './output.ts';
 
 export const silenceFlags: Flags = {
@@ -55,14 +56,14 @@ function checkWords(values: Values, words: readonly string[]): void {
 function timeFlag(values: Values, name: 'from' | 'until'): number | undefined {
   const text = values.optional(name);
   if (text === undefined) return undefined;
-  const inMs = durationOf(text.replace(/^\+/, ''));
+  const inMs = durationOf(text);
   // JavaScript reads a date without a time as UTC.
   const full = /^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text;
-  const time = inMs !== null ? Date.now() + inMs : /^\d{4}-/.test(text) ? parseDate(full) : Number.NaN;
+  const time = inMs !== null ? Date.now() + inMs : timeOf(full);
   if (!Number.isNaN(time)) return time;
   throw invalidArgument(
     name,
-    `--${name} ${JSON.stringify(text)} is not a time: write 2026-01-31T22:00, 2026-01-31T21:00Z, or 2h for two hours from now`,
+    `--${name} ${JSON.stringify(text)} is not a time: write 2026-01-31T22:00, 2026-01-31T21:00Z, 2h for two hours from now, or -10m for ten minutes ago`,
   );
 }
 

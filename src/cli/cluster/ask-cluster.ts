@@ -1,17 +1,18 @@
 // Runs the routes of the HTTP API in this process, for commands that print their results. The data comes from the brokers over gRPC.
-import type { Route } from '../../actors/api/http-route.ts';
+import { isReply, type Route } from '../../actors/api/http-route.ts';
 import { hostRoutes } from '../../actors/queries/host-routes.ts';
 import { queryRoutes } from '../../actors/promql/query-routes.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import { createBrokerPool } from '../../actors/dashboard/broker-pool.ts';
 import { assert } from '../../core/assert.ts';
+import { invalidArgument, unavailable } from '../../core/errors.ts';
 import { parseAddresses } from '../../core/units.ts';
 import { createRandom } from '../../streams/random.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { adminCredentialsOf } from '../common/connect.ts';
 import type { Flag, Values } from '../common/flags.ts';
 import { randomName } from '../common/process.ts';
-import type { Answer, CallArguments } from '../../actors/api/table/json.ts';
+import type { Answer, CallArguments, Json } from '../../actors/api/table/json.ts';
 
 export const brokersFlag: Flag = {
   value: 'ADDR,…',
@@ -31,10 +32,13 @@ export type Unencoded<T> = T extends object
   : T;
 
 type QueryKey =
-  `GET /api/v1/${'hosts' | 'hosts/{id}' | 'hosts/{id}/metrics' | 'aggregate' | 'topk' | 'programs' | 'explain'}`;
+  | `GET /api/v1/${'hosts' | 'hosts/{id}' | 'hosts/{id}/metrics' | 'aggregate' | 'topk' | 'programs' | 'explain'}`
+  | `GET /prometheus/api/v1/${'query' | 'query_range'}`;
+
+type Asked<Key extends QueryKey> = Key extends `GET /prometheus/${string}` ? Answer<Key> : Unencoded<Answer<Key>>;
 
 /** @throws VedetteError */
-export type Ask = <Key extends QueryKey>(key: Key, ...call: CallArguments<Key>) => Promise<Unencoded<Answer<Key>>>;
+export type Ask = <Key extends QueryKey>(key: Key, ...call: CallArguments<Key>) => Promise<Asked<Key>>;
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -50,10 +54,18 @@ export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T
       const route = routes.find(({ method, path }) => `${method} ${path}` === key);
       assert(route !== undefined, `there is a route ${key}`);
       const answer = await route.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
-      return answer as Unencoded<Answer<Key>>;
+      return (isReply(answer) ? prometheusAnswer(answer.body) : answer) as Asked<Key>;
     });
   } finally {
     pool.stop();
     clients.close();
   }
+}
+
+/** @throws VedetteError if it is a failure. */
+function prometheusAnswer(body: unknown): unknown {
+  const json: unknown = body instanceof Uint8Array ? JSON.parse(Buffer.from(body).toString()) : body;
+  const { status, errorType, error } = json as Json<'PrometheusFailure'>;
+  if (status !== 'error') return json;
+  throw ['bad_data', 'execution'].includes(errorType) ? invalidArgument('words', error) : unavailable(error);
 }

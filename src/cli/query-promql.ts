@@ -1,0 +1,123 @@
+// `vedette query` with a PromQL query: a table of the values at one time, or a trend for each series.
+import type { Json } from '../actors/api/table/json.ts';
+import { invalidArgument } from '../core/errors.ts';
+import type { Millis } from '../core/ids.ts';
+import { countText, parseDuration } from '../core/units.ts';
+import type { Ask } from './cluster/ask-cluster.ts';
+import type { Values } from './common/flags.ts';
+import { type Paint, paintFor, widthOf } from './common/paint.ts';
+import { jsonLine, printable } from './common/printable.ts';
+import { cell, table } from './common/table.ts';
+import { localTime, type Period } from './common/time-range.ts';
+import { querySeries } from './query-screen.ts';
+
+type Result = Json<'PrometheusResult'>;
+type Labels = Readonly<Record<string, string>>;
+
+/** `--json` prints all. */
+const SERIES_MAX = 1_000;
+
+export interface PromqlAnswer {
+  readonly result: Result;
+  readonly title: string;
+  /** Null for a query at one time. */
+  readonly steps: { readonly startMs: Millis; readonly endMs: Millis; readonly stepMs: Millis } | null;
+}
+
+/** Evaluates the query over a range if `--since` or `--step` is given, and otherwise at one time. @throws VedetteError */
+export async function askPromql(
+  ask: Ask,
+  values: Values,
+  query: string,
+  period: Period,
+  step: string,
+): Promise<PromqlAnswer> {
+  const endMs = period.untilMs ?? Date.now();
+  const seconds = (ms: Millis) => String(ms / 1000);
+  if ((values.optional('since') ?? values.optional('step')) === undefined) {
+    const time = period.untilMs === null ? {} : { time: seconds(endMs) };
+    const result = await ask('GET /prometheus/api/v1/query', { query: { query, ...time } });
+    return { result, title: `${query} at ${localTime(endMs)}`, steps: null };
+  }
+  const stepMs = Math.round(parseDuration(step, 'step'));
+  // The last step is at the end of the range.
+  const startMs = endMs - Math.floor(period.sinceMs / stepMs) * stepMs;
+  const range = { start: seconds(startMs), end: seconds(endMs), step: seconds(stepMs) };
+  const result = await ask('GET /prometheus/api/v1/query_range', { query: { query, ...range } });
+  return {
+    result,
+    title: `${query}, every ${step} in ${period.text}`,
+    steps: { startMs, endMs, stepMs },
+  };
+}
+
+export const hasSeries = ({ result: { data } }: PromqlAnswer): boolean =>
+  (data.resultType === 'vector' || data.resultType === 'matrix') && data.result.length > 0;
+
+export function printPromql(values: Values, answer: PromqlAnswer): number {
+  if (values.optional('fn') !== undefined)
+    throw invalidArgument(
+      'fn',
+      '--fn is not for PromQL: write the function in the query, such as max_over_time(…[5m])',
+    );
+  const { stdout } = process;
+  stdout.write(
+    values.switch('json')
+      ? jsonLine(answer.result)
+      : `${promqlLines(answer, widthOf(stdout), paintFor(stdout)).join('\n')}\n`,
+  );
+  return 0;
+}
+
+function promqlLines({ result, title, steps }: PromqlAnswer, width: number, paint: Paint): string[] {
+  const { data, warnings = [] } = result;
+  const notes = warnings.map((text) => paint('yellow', `Warning: ${printable(text)}`));
+  if (data.resultType !== 'vector' && data.resultType !== 'matrix') return [printable(data.result[1]), ...notes];
+  const head = printable(title.replace(/\s+/g, ' '));
+  if (data.result.length === 0) return [`${head}: no series`, ...notes];
+  const surplus = data.result.length - SERIES_MAX;
+  if (surplus > 0)
+    notes.push(paint('yellow', `${countText(surplus, 'more series', 'more series')}; --json prints all`));
+  if (data.resultType === 'vector') {
+    const shown = data.result.slice(0, SERIES_MAX);
+    const names = labelNames(shown);
+    const rows = shown.map(({ metric, value }) => [
+      ...names.map((name) => cell(labelIn(metric, name))),
+      cell(rounded(numberOf(value[1]))),
+    ]);
+    const titles = names.map((name) => (name === '__name__' ? 'metric' : printable(name)));
+    return [paint('bold', head), '', table([...titles, 'value'], rows).trimEnd(), ...notes];
+  }
+  const shown = data.result.slice(0, SERIES_MAX);
+  const all = labelNames(shown);
+  const differing = all.filter((name) => new Set(shown.map(({ metric }) => labelIn(metric, name))).size > 1);
+  const columns = shown.map(({ metric, values }) => ({
+    metric: (shown.length > 1 ? differing : all).flatMap((name) => labelIn(metric, name) || []).join(' ') || 'value',
+    ...({ labels: {}, unit: '', kind: 'gauge' } as const),
+    values: steps === null ? values.map(([, text]) => numberOf(text)) : inSteps(values, steps),
+  }));
+  return [...querySeries(head, { complete: true, columns }, width, paint), ...notes];
+}
+
+const labelIn = (labels: Labels, name: string): string => (Object.hasOwn(labels, name) ? (labels[name] ?? '') : '');
+
+function labelNames(series: readonly { readonly metric: Labels }[]): string[] {
+  const names = new Set(series.flatMap(({ metric }) => Object.keys(metric)));
+  const first = ['__name__', 'instance'].filter((name) => names.delete(name));
+  return [...first, ...[...names].sort()];
+}
+
+const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));
+
+/** Six digits, but never fewer than those before the point. */
+const rounded = (value: number): number => (Math.abs(value) >= 1e5 ? Math.round(value) : Number(value.toPrecision(6)));
+
+/** NaN for the steps without a value, so that an outage is blank. */
+function inSteps(
+  samples: readonly (readonly [seconds: number, text: string])[],
+  { startMs, endMs, stepMs }: NonNullable<PromqlAnswer['steps']>,
+): number[] {
+  const values = new Array<number>(Math.round((endMs - startMs) / stepMs) + 1).fill(Number.NaN);
+  for (const [seconds, text] of samples) values[Math.round((seconds * 1000 - startMs) / stepMs)] = numberOf(text);
+  return values;
+}
