@@ -70,7 +70,16 @@ export const dashboardCommand: Command = {
   run: runDashboard,
 };
 
-const PAGES = [/^\/$/, /^\/hosts$/, /^\/hosts\/[^/]+$/, /^\/top$/, /^\/alerts$/, /^\/cluster$/, /^\/inspector$/];
+const PAGES = [
+  /^\/$/,
+  /^\/hosts$/,
+  /^\/hosts\/[^/]+$/,
+  /^\/compare$/,
+  /^\/top$/,
+  /^\/alerts$/,
+  /^\/cluster$/,
+  /^\/inspector$/,
+];
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 

@@ -1,10 +1,12 @@
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />
-// The page "Top" in a real browser, with synthetic hosts.
+// The pages "Top" and "Compare", and the past of the fleet, in a real browser, with synthetic hosts.
 import type { Browser, Page } from 'playwright-core';
+import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { prometheus } from '../../src/core/proto.ts';
 import { launchBrowser, query, watchProblems } from '../support/browser.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
@@ -123,6 +125,76 @@ test('the busiest programs lead to their host, whose table follows the cursor in
   await time.filter({ hasText: 'Mean of' }).waitFor();
   await first.filter({ hasText: /php-fpm|convert/ }).waitFor();
   assert.is(await page.locator('.other-metrics [data-metric^="process."]').count(), 0);
+});
+
+const HOUR = 3_600_000;
+/** Two hours ago, at the beginning of a minute. */
+const THEN = Math.floor((Date.now() - 2 * HOUR) / 60_000) * 60_000;
+
+/** Sends ten minutes of a node_exporter that is scraped every 15 s. */
+async function scrape(url: string, instance: string, endMs: number, busy: number): Promise<void> {
+  const times = Array.from({ length: 41 }, (_, at) => endMs - (40 - at) * 15_000);
+  const series = (name: string, own: object, value: (seconds: number) => number) => ({
+    labels: Object.entries({ __name__: name, instance, role: 'nas', ...own }).map(([name, value]) => ({ name, value })),
+    samples: times.map((timestamp) => ({ timestamp, value: value((timestamp - THEN + HOUR) / 1000) })),
+  });
+  const disk = (mountpoint: string, free: number, isReadOnly: number) =>
+    Object.entries({ size_bytes: 100, avail_bytes: free, readonly: isReadOnly }).map(([name, value]) =>
+      series(`node_filesystem_${name}`, { mountpoint, device: `/dev${mountpoint}`, fstype: 'ext4' }, () => value),
+    );
+  const timeseries = [
+    series('up', {}, () => 1),
+    series('node_cpu_seconds_total', { cpu: '0', mode: 'user' }, (seconds) => busy * seconds),
+    series('node_cpu_seconds_total', { cpu: '0', mode: 'idle' }, (seconds) => (1 - busy) * seconds),
+    series('node_network_receive_bytes_total', { device: 'eth0' }, (seconds) => 2048 * seconds),
+    ...disk('/data', 60, 0),
+    ...disk('/image', 0, 1),
+  ];
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
+  const response = await fetch(`${url}/prometheus/api/v1/write`, { method: 'POST', headers, body: Buffer.from(body) });
+  assert.ok(response.ok, await response.text());
+}
+
+test('Hosts, the heat map and Top show a moment of the past, and nothing of the present', async ({ page, cluster }) => {
+  await scrape(cluster.url, 'nas-1:9100', THEN, 0.25);
+  await scrape(cluster.url, 'nas-2:9100', THEN - 120_000, 0.75);
+  const counted = `/api/v1/topk?metric=system.cpu.utilization&fn=count&start=${THEN - HOUR}&end=${THEN}`;
+  await until('both have figures', async () => {
+    const { rows } = (await cluster.json(counted)) as { rows: { samples: number }[] };
+    return rows.filter(({ samples }) => samples === 40).length === 2;
+  });
+  await page.goto(`${cluster.url}/?at=${THEN}`);
+  await page.locator('[data-host="nas-1:9100"][data-state="reporting"]', { hasText: /25.*40 %.*2\.0 KiB/ }).waitFor();
+  await page.locator('[data-host="nas-2:9100"]', { hasText: 'no values for 1 min' }).waitFor();
+  assert.is(await page.locator('[data-host]').count(), 2, 'the other hosts did not exist yet');
+  await page.getByRole('button', { name: 'Heat map' }).click();
+  await page.getByText('5 s per column').waitFor();
+
+  await page.getByRole('link', { name: 'Top at this moment' }).click();
+  await until('both are ranked', async () => String(await bars(page)) === 'nas-2:9100,nas-1:9100');
+  await page.goto(`${cluster.url}/top?at=${THEN}&metric=disk`);
+  await page.locator('[data-host="nas-1:9100"]', { hasText: '40 %' }).waitFor();
+  await page.getByRole('button', { name: 'Earlier' }).click();
+  assert.is(await query(page, 'at'), String(THEN - 300_000));
+  await page.getByRole('button', { name: 'Programs' }).click();
+  await page.getByText('No host has reported programs in this time').waitFor();
+  await page.getByRole('button', { name: 'Back to live' }).click();
+  await page.locator('.race li', { hasText: /convert/ }).waitFor();
+});
+
+test('selected hosts, and those of a search, are compared with a line each', async ({ page, cluster }) => {
+  const legend = page.locator('[data-metric="cpu"] .legend');
+  await page.goto(cluster.url);
+  await page.getByLabel('Search hosts').fill('web-1 web-3');
+  for (const host of ['web-1', HOT]) await page.getByLabel(`Select ${host}`, { exact: true }).check();
+  await page.getByRole('link', { name: 'Compare 2 hosts' }).click();
+  await legend.filter({ hasText: /^web-1[\d.]+ %web-3[\d.]+ %$/ }).waitFor();
+  assert.is(await query(page, 'hosts'), 'web-1,web-3');
+
+  await page.goto(`${cluster.url}/?at=${THEN}&q=role%3Dnas`);
+  await page.getByRole('link', { name: 'Compare 2 hosts' }).click();
+  await legend.filter({ hasText: /^nas-1:910025 %nas-2:9100–$/ }).waitFor();
 });
 
 test('an unknown address shows an error with a link to the first page', async ({ page, cluster }) => {

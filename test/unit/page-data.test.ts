@@ -4,7 +4,9 @@ import * as assert from 'uvu/assert';
 import { day } from '../../web/src/parts/format.ts';
 import { buckets } from '../../web/src/store/buckets.ts';
 import { timeMarks } from '../../web/src/charts/time-axis.ts';
-import { matchesSearch, sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
+import { onSteps } from '../../web/src/pages/compare/steps.ts';
+import { searchHosts } from '../../web/src/store/host-search.ts';
+import { sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
 import { leaderless } from '../../web/src/pages/host/leaderless.ts';
 import { figuresOf, sortValue } from '../../web/src/pages/hosts/figures.ts';
 import { nextPlaces } from '../../web/src/pages/top/places.ts';
@@ -145,8 +147,35 @@ const hostNamed = (hostId: string, labels: Record<string, string> = {}): Host =>
 test('a search matches parts of names and labels, or key=value; all words must match', () => {
   const host = hostNamed('web-12', { region: 'eu-west', role: 'frontend', team: 'Night owls' });
   for (const search of ['', 'WEB', 'west', 'region=eu-west', 'web front', 'team=night owls'])
-    assert.ok(matchesSearch(host, search), search);
-  for (const search of ['db', 'region=eu', 'web db']) assert.not(matchesSearch(host, search), search);
+    assert.is(searchHosts([host], search).hosts.length, 1, search);
+  for (const search of ['db', 'region=eu', 'web db']) assert.is(searchHosts([host], search).hosts.length, 0, search);
+});
+
+test('a search takes globs, lists of names, and the labels of exporters', () => {
+  const web = ['web-1', 'web-3', 'web-10'].map((name) => hostNamed(name, { role: 'web' }));
+  const hosts = [...web, hostNamed('db-1', { role: 'db' }), hostNamed('db-2:9100'), hostNamed('old-db-1')];
+  const ofExporters = new Map([['db-2:9100', [['role', 'db'] as const]]]);
+  for (const [search, names] of Object.entries({
+    'db-*': 'db-1 db-2:9100',
+    '*b-?': 'web-1 web-3 db-1 db-2:9100 old-db-1',
+    'web-1': 'web-1 web-10',
+    'web-1,web-3': 'web-1 web-3',
+    'web-1 web-3': 'web-1 web-3',
+    'Web-1, db-2': 'web-1 db-2:9100',
+    'role=db': 'db-1 db-2:9100',
+    'role=db,web *-1': 'web-1 db-1',
+    '(*[': '',
+  })) {
+    const found = searchHosts(hosts, search, ofExporters).hosts;
+    assert.is(found.map(({ hostId }) => hostId).join(' '), names, search);
+  }
+  assert.equal(searchHosts(hosts, 'web-1,web-7').unmatched, ['web-7']);
+});
+
+test('in Compare, the line of an exporter crosses the steps between its scrapes, but not an outage', () => {
+  const _ = null;
+  assert.equal(onSteps([0, 2, 4, 10], [0, 2, 4, 9], 12), [0, 1, 2, 3, 4, _, _, _, _, _, 9, 9]);
+  assert.equal(onSteps([0, 1, 2, 4], [1, 1, 1, 1], 8), [1, 1, 1, _, 1, _, _, _]);
 });
 
 test('host names are sorted with their numbers in natural order, and hosts without the figure come last', () => {

@@ -1,9 +1,18 @@
 import { alertsPage } from './alerts/alerts-page.tsx';
 import { clusterPage } from './cluster/cluster-page.tsx';
+import { comparePage } from './compare/compare-page.ts';
 import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import type { Page } from './page.ts';
 import { topPage } from './top/top-page.tsx';
 
-export const pages: readonly Page[] = [hostsPage, hostPage, topPage, alertsPage, clusterPage, inspectorPage];
+export const pages: readonly Page[] = [
+  hostsPage,
+  hostPage,
+  comparePage,
+  topPage,
+  alertsPage,
+  clusterPage,
+  inspectorPage,
+];

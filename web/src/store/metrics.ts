@@ -11,7 +11,7 @@ import {
 import type { Series } from '../stream/rows.ts';
 import { devicesOf, isForeign, totalOf, type Traffic } from './agent-series.ts';
 import type { Table } from './host-rows.ts';
-import { type Points, pointsOf, sum } from './points.ts';
+import { type Points, pointsOf, sum, writableDisks } from './points.ts';
 
 export interface Metric {
   /** The name in the address. */
@@ -48,11 +48,15 @@ const labelOf = (id: string) => id.replace(/\{(.*)\}$/, (_, labels: string) => l
 export const metricOf = (id: string): Metric =>
   mainMetrics.find((metric) => metric.id === id) ?? { id, label: labelOf(id), selector: id, fn: 'avg' };
 
+/** The metric for aggregates. The brokers find the fullest disk of each host that can be written to. */
+export const aggregatedAs = ({ id, selector }: Metric): string =>
+  id === 'disk' ? 'system.filesystem.host.utilization' : selector;
+
 const isShare = (metric: string) => metric.endsWith('.utilization');
 
 /** Reduces several series of a host to one value per row: the highest for ratios, otherwise the sum. */
-export function metricPoints(table: Table): Points {
-  const all = [...table.columns.values()];
+export function metricPoints({ id }: Metric, table: Table): Points {
+  const all = id === 'disk' ? writableDisks(table) : [...table.columns.values()];
   const totals = all.filter(({ series }) => series.metric.endsWith('.host.io'));
   const columns = [totals, all.filter(({ series }) => !isForeign(series))].find(({ length }) => length > 0) ?? all;
   const parts = columns.map((column) => pointsOf(table.times, column));
@@ -72,11 +76,12 @@ function highest(parts: readonly Points[]): Points {
 const SCALES: Readonly<Record<string, ValueScale>> = { By: byteScale, Cel: temperatureScale, s: timeScale };
 
 /** Returns the scale for a series, or for its rate. Until a host has reported the series, the scale is guessed from the name. */
-export function metricScale({ selector }: Metric, series: Series | undefined, isRate: boolean): ValueScale {
+export function metricScale({ selector, devices }: Metric, series: Series | undefined, isRate: boolean): ValueScale {
   if (isShare(series?.metric ?? selector)) return shareScale;
-  const unit = series?.unit ?? '';
+  const unit = devices === undefined ? (series?.unit ?? '') : 'By';
   if (isRate) return unit === 'By' ? byteRateScale : numberScale;
   return SCALES[unit] ?? numberScale;
 }
 
-export const rowSelectors = ({ selector, devices = [] }: Metric): string[] => [selector, ...devices];
+export const rowSelectors = ({ id, selector, devices = [] }: Metric): string[] =>
+  id === 'disk' ? [selector, 'system.filesystem.readonly'] : [selector, ...devices];

@@ -82,6 +82,14 @@ export function columnsOf(table: Table, metric: string, matches: (labels: Labels
 export const newest = (points: readonly (number | null)[]): number | null =>
   points.findLast((value) => value !== null && !Number.isNaN(value)) ?? null;
 
+/** The utilization of each file system that can be written to. */
+export function writableDisks(table: Table): Column[] {
+  const mountOf = (labels: Labels) => labels['system.filesystem.mountpoint'];
+  const flags = columnsOf(table, 'system.filesystem.readonly').filter(({ values }) => newest(values) === 1);
+  const readOnly = new Set(flags.map(({ series }) => mountOf(series.labels)));
+  return columnsOf(table, 'system.filesystem.utilization', (labels) => !readOnly.has(mountOf(labels)));
+}
+
 /**
  * The bytes a second of a whole host. Where it has no total, its devices are added up.
  * @param table must not have other devices than those of `devicesOf`.

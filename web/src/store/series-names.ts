@@ -1,9 +1,10 @@
 // The names and units of the series that hosts report.
-import { type Accessor, createEffect, createSignal, onCleanup } from 'solid-js';
+import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
 import { request } from '../parts/api.ts';
 import { subscribe } from '../stream/connection.ts';
 import type { Series } from '../stream/rows.ts';
-import { type Metric, rowSelectors } from './metrics.ts';
+import { mainMetrics, type Metric } from './metrics.ts';
+import { moment, rangeUntil, usePastAnswer } from './moment.ts';
 
 export interface SeriesName {
   /** `name`, or `name{label=value}` with a label that is a state, a mode or a direction. */
@@ -25,13 +26,34 @@ function spread<Item>(items: readonly Item[], count: number): Item[] {
   return Array.from({ length: Math.min(count, items.length) }, (_, at) => items[Math.floor(at * step)] as Item);
 }
 
-/** Finds a series of the metric, which has its unit and kind. Undefined until a host has reported one. */
-export function useSeries(metric: Accessor<Metric>): Accessor<Series | undefined> {
+async function askSeries(selector: string, range: ReturnType<typeof rangeUntil>): Promise<Series | undefined> {
+  const { rows } = await request('GET /api/v1/topk', { query: { metric: selector, fn: 'count', k: '1', ...range } });
+  const id = rows[0]?.hostId;
+  if (id === undefined) return undefined;
+  const query = { metrics: selector, fn: 'last', ...range };
+  const [column] = (await request('GET /api/v1/hosts/{id}/metrics', { params: { id }, query })).columns;
+  return column && { ...column, isCounter: column.kind === 'counter' };
+}
+
+/**
+ * Finds a series of the metric, which has its unit and kind. Undefined until a host has reported one, and for the main metrics, which are
+ * known.
+ * @param window at a moment of the past, the series is from this many seconds before it.
+ */
+export function useSeries(metric: Accessor<Metric>, window: Accessor<number>): Accessor<Series | undefined> {
   const [series, setSeries] = createSignal<Series>();
+  const selector = createMemo(() => (mainMetrics.includes(metric()) ? null : metric().selector));
+  const [at, seconds] = [createMemo(moment), createMemo(window)];
+  const past = usePastAnswer(() => {
+    const [name, time] = [selector(), at()];
+    return name === null || time === null ? null : askSeries(name, rangeUntil(time, seconds()));
+  });
   createEffect(() => {
     setSeries(undefined);
+    const name = selector();
+    if (name === null || at() !== null) return;
     const unsubscribe = subscribe(
-      { hosts: ['*'], metrics: rowSelectors(metric()), delivery: 'latest', backfillMs: BACKFILL_MS },
+      { hosts: ['*'], metrics: [name], delivery: 'latest', backfillMs: BACKFILL_MS },
       {
         data({ rows }) {
           const found = rows.flatMap((part) => part.series)[0];
@@ -43,7 +65,7 @@ export function useSeries(metric: Accessor<Metric>): Accessor<Series | undefined
     );
     onCleanup(unsubscribe);
   });
-  return series;
+  return () => past.answer() ?? series();
 }
 
 /**

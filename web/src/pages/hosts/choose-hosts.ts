@@ -1,24 +1,8 @@
-// Filters and sorts the hosts.
+// Sorts the hosts, and suggests labels to search for.
 import type { Host } from '../../store/host.ts';
-import { hostName } from '../../store/host.ts';
 import type { Figures } from './figures.ts';
 
 export type SortKey = 'name' | keyof Figures;
-
-/**
- * Each word must be a label as `key=value`, or a part of the name or of a label's value. As `key=value`, a label with spaces must be the
- * whole search.
- */
-export function matchesSearch(host: Pick<Host, 'hostId' | 'labels'>, search: string): boolean {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const labels = Object.entries(host.labels).map(([key, value]) => [key.toLowerCase(), value.toLowerCase()] as const);
-  const name = hostName(host.hostId).toLowerCase();
-  const isLabel = (text: string) => labels.some(([key, value]) => `${key}=${value}` === text);
-  if (isLabel(search.trim().toLowerCase())) return true;
-  return words.every(
-    (word) => name.includes(word) || labels.some(([, value]) => value.includes(word)) || isLabel(word),
-  );
-}
 
 const byName = new Intl.Collator(undefined, { numeric: true }).compare;
 

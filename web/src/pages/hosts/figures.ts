@@ -1,6 +1,6 @@
 // The main figures of a host, for cards, the table and sorting.
 import type { HostRows, Table } from '../../store/host-rows.ts';
-import { columnsOf, gauge, newest, type Points, trafficOf } from '../../store/points.ts';
+import { gauge, newest, type Points, trafficOf, writableDisks } from '../../store/points.ts';
 
 export interface Figures {
   readonly cpu: number | null;
@@ -14,15 +14,11 @@ export interface Figures {
 
 /** The table is sorted by the means of this many seconds, because the newest values would reorder it all the time. */
 const MEAN_SECONDS = 60;
-const MOUNT = 'system.filesystem.mountpoint';
 
 const pointsOf = (table: Table, metric: string): Points => gauge(table.columns.get(metric)?.values ?? []);
 
 function fullest(table: Table): number | null {
-  const flags = columnsOf(table, 'system.filesystem.readonly').filter(({ values }) => newest(values) === 1);
-  const readOnly = new Set(flags.map(({ series }) => series.labels[MOUNT]));
-  const writable = columnsOf(table, 'system.filesystem.utilization', (labels) => !readOnly.has(labels[MOUNT]));
-  const disks = writable.flatMap(({ values }) => newest(values) ?? []);
+  const disks = writableDisks(table).flatMap(({ values }) => newest(values) ?? []);
   return disks.length === 0 ? null : Math.max(...disks);
 }
 

@@ -1,11 +1,12 @@
 // The data of the heat map: a value for each host and time step. A subscription brings the newest steps. The whole window is requested at
-// first, and again from time to time.
+// first, and again from time to time. A window that ends in the past is requested once.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from 'solid-js';
 import type { Range } from '../../charts/time-view.ts';
 import { nextTop, shareScale, type ValueScale } from '../../charts/value-scale.ts';
 import { isTransient, messageOf, request } from '../../parts/api.ts';
 import type { Host } from '../../store/host.ts';
-import { type Metric, metricScale } from '../../store/metrics.ts';
+import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
+import { usePastAnswer } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
 import { type AggregateResult, serverNow, subscribe } from '../../stream/connection.ts';
 
@@ -18,7 +19,11 @@ export const HEAT_WINDOWS = [
   { seconds: 7 * 86_400, step: 3600, label: '7 d' },
   { seconds: 30 * 86_400, step: 4 * 3600, label: '30 d' },
 ] as const;
-export type HeatWindow = (typeof HEAT_WINDOWS)[number];
+export interface HeatWindow {
+  readonly seconds: number;
+  readonly step: number;
+  readonly label: string;
+}
 
 /** The last steps are requested again with each new one, because some rows arrive late. */
 const STEPS_AGAIN = 4;
@@ -46,22 +51,49 @@ export interface HeatTerms {
   readonly metric: Metric;
   readonly fn: string;
   readonly window: HeatWindow;
+  /** The end of the window in seconds since 1970; null for now. */
+  readonly at: number | null;
+}
+
+/** The end of the last whole step. */
+const endOf = ({ at, window: { step } }: HeatTerms): number =>
+  Math.floor((at ?? serverNow() / 1000 - UNDER_WAY_SECONDS) / step) * step;
+
+async function askPast(terms: HeatTerms) {
+  const { metric, fn, window } = terms;
+  const endMs = endOf(terms) * 1000;
+  const range = { start: `${endMs - window.seconds * 1000}`, end: `${endMs - 1}`, step: `${window.step}s` };
+  const answer = await request('GET /api/v1/aggregate', {
+    query: { metric: aggregatedAs(metric), fn, by: 'host', ...range },
+  });
+  const values = new Map<string, Map<number, number>>();
+  for (const { group, timestamps, values: found } of answer.series)
+    values.set(
+      group['host'] ?? '',
+      new Map(timestamps.flatMap((ms, at) => (typeof found[at] === 'number' ? [[ms / 1000, found[at]]] : []))),
+    );
+  return { values, notice: answer.incompleteReason ?? answer.estimateReason ?? null };
 }
 
 export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accessor<HeatTerms>): Accessor<HeatCells> {
   const [version, setVersion] = createSignal(0);
   const [problem, setProblem] = createSignal<string | null>(null);
-  const series = useSeries(() => terms().metric);
+  const series = useSeries(
+    () => terms().metric,
+    () => terms().window.seconds,
+  );
+  const past = usePastAnswer(() => (terms().at === null ? null : askPast(terms())));
   /** By host and step. */
-  let values = new Map<string, Map<number, number>>();
+  let liveValues = new Map<string, Map<number, number>>();
 
   createEffect(() => {
     const { metric, fn, window } = terms();
     const stepsByHost = new Map<string, Map<number, number>>();
-    values = stepsByHost;
+    liveValues = stepsByHost;
     let newest = 0;
     setVersion(0);
     setProblem(null);
+    if (terms().at !== null) return;
 
     function take(result: AggregateResult): void {
       const oldest = serverNow() / 1000 - window.seconds - window.step;
@@ -81,7 +113,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
 
     async function loadAll(): Promise<void> {
       const query = {
-        metric: metric.selector,
+        metric: aggregatedAs(metric),
         fn,
         by: 'host',
         step: `${window.step}s`,
@@ -100,7 +132,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     const unsubscribe = subscribe(
       {
         kind: 'aggregate',
-        metric: metric.selector,
+        metric: aggregatedAs(metric),
         fn,
         by: 'host',
         stepMs,
@@ -125,17 +157,19 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
 
   return createMemo((): HeatCells => {
     const { metric, fn, window } = terms();
-    const isLoading = version() === 0;
+    const isLive = terms().at === null;
+    const isLoading = isLive ? version() === 0 : past.answer() === null;
+    const values = isLive ? liveValues : past.answer()?.values;
     const { step, seconds } = window;
-    const end = Math.floor((serverNow() / 1000 - UNDER_WAY_SECONDS) / step) * step;
+    const end = endOf(terms());
     let first = end;
-    for (const steps of values.values()) for (const time of steps.keys()) first = Math.min(first, time);
-    const start = Math.min(Math.max(end - seconds, first), end - NARROWEST);
+    for (const steps of values?.values() ?? []) for (const time of steps.keys()) first = Math.min(first, time);
+    const start = Math.min(Math.max(end - seconds, first), end - Math.ceil(NARROWEST / step) * step);
     const count = Math.round((end - start) / step);
     let highest = 0;
     const lines = new Map(
       hosts().map(({ hostId }) => {
-        const steps = values.get(hostId);
+        const steps = values?.get(hostId);
         const line = Array.from({ length: count }, (_, at) => steps?.get(start + at * step) ?? null);
         for (const value of line) highest = Math.max(highest, value ?? 0);
         return [hostId, line] as const;
@@ -143,6 +177,13 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     );
     const scale = metricScale(metric, series(), fn === 'rate');
     const top = scale === shareScale ? 1 : nextTop(scale, 0, highest);
-    return { range: [start, end], lines, scale, isLoading, top, problem: problem() };
+    return {
+      range: [start, end],
+      lines,
+      scale,
+      isLoading,
+      top,
+      problem: problem() ?? past.problem() ?? past.answer()?.notice ?? null,
+    };
   });
 }

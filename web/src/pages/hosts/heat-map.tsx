@@ -6,18 +6,23 @@ import { HeatScale } from '../../charts/heat-scale.tsx';
 import { timeMarks } from '../../charts/time-axis.ts';
 import { markText } from '../../charts/value-scale.ts';
 import { go, hostPath, query, setQuery } from '../../frame/address.ts';
-import { duration, timeOfDay } from '../../parts/format.ts';
+import { ExploreLink } from '../../panels/explore-link.tsx';
+import { day, duration, timeOfDay } from '../../parts/format.ts';
 import { MetricChooser } from '../../parts/metric-chooser.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import type { Host } from '../../store/host.ts';
+import { mainQuery } from '../../store/main-queries.ts';
 import { metricOf } from '../../store/metrics.ts';
+import { moment, stepSince } from '../../store/moment.ts';
 import { serverNow } from '../../stream/connection.ts';
 import { hostName } from '../../store/host.ts';
-import { createHeatCells, HEAT_WINDOWS, type HeatTerms } from './heat-cells.ts';
+import { createHeatCells, HEAT_WINDOWS, type HeatTerms, type HeatWindow } from './heat-cells.ts';
 import { type HeatPlace, placeHosts } from './heat-groups.ts';
 
 const NAMES_WIDTH = 84;
 const FOOT = 20;
+/** For more hosts, the link to Explore is for all. */
+const NAMED_MAX = 50;
 /** A click opens the host's charts with at least this many seconds on each side of the clicked time. */
 const AROUND = 150;
 
@@ -30,17 +35,25 @@ interface Pointed {
   readonly y: number;
 }
 
-/** Reads its metric, function and window from the address. */
+export const heatWindow = (): HeatWindow =>
+  HEAT_WINDOWS.find(({ seconds }) => String(seconds) === query('window')) ?? HEAT_WINDOWS[1];
+
+/** Reads its metric, function, window and moment from the address. */
 export function HeatMap(props: { hosts: readonly Host[] }) {
   let canvas!: HTMLCanvasElement;
   const [width, setWidth] = createSignal(0);
   const [isChoosing, setChoosing] = createSignal(false);
   const [pointed, setPointed] = createSignal<Pointed | null>(null);
-  const terms = createMemo((): HeatTerms => {
-    const metric = metricOf(query('metric') ?? 'cpu');
-    const window = HEAT_WINDOWS.find(({ seconds }) => String(seconds) === query('window')) ?? HEAT_WINDOWS[1];
-    return { metric, fn: query('fn') ?? metric.fn, window };
-  });
+  const terms = createMemo(
+    (): HeatTerms => {
+      const metric = metricOf(query('metric') ?? 'cpu');
+      const [window, at] = [heatWindow(), moment()];
+      const step = at === null ? window.step : stepSince(at - window.seconds, window.step);
+      return { metric, fn: query('fn') ?? metric.fn, window: { ...window, step }, at };
+    },
+    undefined,
+    { equals: (a, b) => JSON.stringify(a) === JSON.stringify(b) },
+  );
   const layout = createMemo(() => placeHosts(props.hosts));
 
   const cells = createHeatCells(() => props.hosts, terms);
@@ -92,7 +105,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
     if (cell === null) return;
     const around = Math.max(AROUND, terms().window.step);
     const [from, to] = [cell.time - around, cell.time + around].map((seconds) => Math.round(seconds * 1000));
-    const isPast = (to ?? 0) < serverNow();
+    const isPast = terms().at !== null || (to ?? 0) < serverNow();
     go(`${hostPath(cell.host.hostId)}${isPast ? `?from=${from}&to=${to}` : ''}`);
   }
 
@@ -121,6 +134,20 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
         <span class="muted small">
           {cells().problem ?? (cells().isLoading ? 'loading …' : `${duration(terms().window.step * 1000)} per column`)}
         </span>
+        <Show
+          when={mainQuery(
+            terms().metric,
+            props.hosts.length > NAMED_MAX ? null : props.hosts.map(({ hostId }) => hostId),
+          )}
+        >
+          {(spec) => (
+            <ExploreLink
+              spec={spec()}
+              when={terms().at === null ? terms().window.seconds : cells().range}
+              about={terms().metric.label}
+            />
+          )}
+        </Show>
         <HeatScale from="0" to={markText(cells().scale, cells().top)} />
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: keyboard users can open the same hosts in the table. */}
@@ -128,7 +155,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
         ref={canvas}
         style={{ height: `${layout().height + FOOT}px` }}
         role="img"
-        aria-label={`${terms().metric.label} of ${props.hosts.length} hosts over the last ${terms().window.label}`}
+        aria-label={`${terms().metric.label} of ${props.hosts.length} hosts over ${terms().window.label}`}
         onPointerMove={(event) => setPointed(point(event))}
         onPointerLeave={() => setPointed(null)}
         onClick={open}
@@ -141,7 +168,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
               class="tip"
               style={{ transform: `translate(min(${cell().x + 14}px, 100vw - 100% - 8px), ${cell().y + 16}px)` }}
             >
-              {hostName(cell().host.hostId)} · {timeOfDay(cell().time * 1000)} ·{' '}
+              {hostName(cell().host.hostId)} · {day(cell().time * 1000)} {timeOfDay(cell().time * 1000)} ·{' '}
               {value() === null ? 'no rows' : cells().scale.format(value())}
             </div>
           );

@@ -1,38 +1,33 @@
-import { Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { hostPath, link } from '../../frame/address.ts';
-import { DeleteHost } from '../../parts/delete-host.tsx';
+import { link } from '../../frame/address.ts';
 import { bytesPerSecond, percent } from '../../parts/format.ts';
-import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx';
-import { type Fleet, FLEET_SECONDS } from '../../store/fleet.ts';
+import { StateMark } from '../../parts/host-state.tsx';
 import type { Host } from '../../store/host.ts';
 import { hostName } from '../../store/host.ts';
-import { useLiveHost } from './live-host.ts';
+import { hostPathUntilMoment } from '../../store/moment.ts';
+import type { FleetView } from './fleet-view.tsx';
+import { SelectHost } from './selection.tsx';
 
-export function HostCard(props: { fleet: Fleet; host: Host }) {
-  const live = useLiveHost(props.fleet, props.host);
+export function HostCard(props: { fleet: FleetView; host: Host }) {
+  const shown = props.fleet.show(props.host);
   const cpu = () => {
-    const value = live.figures().cpu;
+    const value = shown.figures().cpu;
     return value === null ? '–' : String(Math.round(value * 100));
   };
   return (
     <article
       class="card host"
       data-host={props.host.hostId}
-      data-state={stateOf(props.host)}
-      data-old={isOld(props.host)}
+      data-state={props.fleet.stateOf(props.host)}
+      data-old={shown.isOld()}
     >
       <header>
-        <StateMark state={stateOf(props.host)} />
-        <a href={link(hostPath(props.host.hostId))}>{hostName(props.host.hostId)}</a>
+        <StateMark state={props.fleet.stateOf(props.host)} />
+        <a href={link(hostPathUntilMoment(props.host.hostId, props.fleet.seconds))}>{hostName(props.host.hostId)}</a>
         <span class="notes">
-          <HostNotes host={props.host} newestRowMs={live.newestRow()} />
+          <shown.Notes />
         </span>
-        <Show when={stateOf(props.host) === 'offline'}>
-          <DeleteHost class="plain" hostId={props.host.hostId} onDeleted={() => void props.fleet.reload()}>
-            ×
-          </DeleteHost>
-        </Show>
+        <SelectHost hostId={props.host.hostId} />
       </header>
       <div class="hero">
         <span class="big">
@@ -41,22 +36,22 @@ export function HostCard(props: { fleet: Fleet; host: Host }) {
           <small>%</small>
         </span>
         <Sparkline
-          data={() => live.history('system.cpu.utilization')}
-          seconds={FLEET_SECONDS}
+          data={() => shown.history('cpu')}
+          seconds={props.fleet.seconds}
           top={1}
-          isOld={isOld(props.host)}
-          label={`CPU of ${props.host.hostId}, last 3 minutes`}
+          isOld={shown.isOld()}
+          label={`CPU of ${props.host.hostId}, ${props.fleet.seconds / 60} minutes`}
         />
       </div>
       <dl>
         <dt>Memory</dt>
-        <dd>{percent(live.figures().memory)}</dd>
+        <dd>{percent(shown.figures().memory)}</dd>
         <dt>Disk</dt>
-        <dd>{percent(live.figures().disk)}</dd>
+        <dd>{percent(shown.figures().disk)}</dd>
         <dt>In</dt>
-        <dd>{bytesPerSecond(live.figures().in)}</dd>
+        <dd>{bytesPerSecond(shown.figures().in)}</dd>
         <dt>Out</dt>
-        <dd>{bytesPerSecond(live.figures().out)}</dd>
+        <dd>{bytesPerSecond(shown.figures().out)}</dd>
       </dl>
     </article>
   );

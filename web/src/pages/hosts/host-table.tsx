@@ -1,16 +1,15 @@
 import { createEffect, createMemo, createSignal, For, on, onCleanup, onMount, Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import { hostPath, link } from '../../frame/address.ts';
-import { DeleteHost } from '../../parts/delete-host.tsx';
+import { link } from '../../frame/address.ts';
 import { bytesPerSecond, percent, plainNumber } from '../../parts/format.ts';
-import { HostNotes, isOld, StateMark, stateOf } from '../../parts/host-state.tsx';
+import { StateMark } from '../../parts/host-state.tsx';
 import { browserNow } from '../../parts/now.ts';
-import type { Fleet } from '../../store/fleet.ts';
 import type { Host } from '../../store/host.ts';
 import { hostName } from '../../store/host.ts';
 import { type SortKey, sortHosts } from './choose-hosts.ts';
-import { sortValue } from './figures.ts';
-import { useLiveHost } from './live-host.ts';
+import { hostPathUntilMoment } from '../../store/moment.ts';
+import type { FleetView } from './fleet-view.tsx';
+import { SelectHost } from './selection.tsx';
 
 export const COLUMNS: readonly { key: SortKey; label: string; span?: number }[] = [
   { key: 'name', label: 'Host' },
@@ -39,7 +38,7 @@ const SPARK_SECONDS = 120;
 const DISK_NEARLY_FULL = 0.85;
 
 export function HostTable(props: {
-  fleet: Fleet;
+  fleet: FleetView;
   hosts: readonly Host[];
   sort: SortKey;
   isReversed: boolean;
@@ -48,13 +47,16 @@ export function HostTable(props: {
   const [shown, setShown] = createSignal(ROWS_AT_ONCE);
   const sorted = useStableOrder(props);
   const isAscending = () => (props.sort === 'name') !== props.isReversed;
+  const caption = () => {
+    if (props.sort === 'name' || props.sort === 'disk') return SORTED_BY[props.sort];
+    return props.fleet.isLive
+      ? `${SORTED_BY[props.sort]}. The rows show the newest values`
+      : 'the values at that moment';
+  };
   return (
     <div class="card fleet">
       <table>
-        <caption class="muted small">
-          Sorted by {SORTED_BY[props.sort]}
-          {props.sort === 'name' || props.sort === 'disk' ? '.' : '. The rows show the newest values.'}
-        </caption>
+        <caption class="muted small">Sorted by {caption()}.</caption>
         {/* Fixed widths, so that columns do not move when values change. */}
         <colgroup>
           <For each={WIDTHS}>{(width) => <col style={{ width: `${width}%` }} />}</For>
@@ -90,7 +92,7 @@ export function HostTable(props: {
 }
 
 /** New values change the order only every few seconds, and not while the pointer is on the rows. New hosts change it at once. */
-function useStableOrder(props: { fleet: Fleet; hosts: readonly Host[]; sort: SortKey; isReversed: boolean }) {
+function useStableOrder(props: { fleet: FleetView; hosts: readonly Host[]; sort: SortKey; isReversed: boolean }) {
   const [turn, setTurn] = createSignal(0);
   let isHeld = false;
   let sortedAt = 0;
@@ -102,18 +104,11 @@ function useStableOrder(props: { fleet: Fleet; hosts: readonly Host[]; sort: Sor
     }),
   );
   // When the page opens, the list of hosts arrives before their rows.
-  const reporting = createMemo(
-    () => props.hosts.filter(({ hostId }) => props.fleet.rowsOf(hostId).version() > 0).length,
-  );
+  const reporting = createMemo(() => props.hosts.filter((host) => props.fleet.hasFigures(host)).length);
   const hosts = createMemo(() => {
     turn();
     reporting();
-    return sortHosts(
-      props.hosts,
-      props.sort,
-      ({ hostId }, key) => sortValue(props.fleet.rowsOf(hostId).rows, key),
-      props.isReversed,
-    );
+    return sortHosts(props.hosts, props.sort, (host, key) => props.fleet.sortValue(host, key), props.isReversed);
   });
   return {
     hosts,
@@ -139,50 +134,47 @@ function More(props: { onSeen: () => void }) {
   );
 }
 
-function Row(props: { fleet: Fleet; host: Host }) {
-  const live = useLiveHost(props.fleet, props.host);
-  const spark = (metric: string, name: string, colour: string) => (
+function Row(props: { fleet: FleetView; host: Host }) {
+  const shown = props.fleet.show(props.host);
+  const seconds = props.fleet.isLive ? SPARK_SECONDS : props.fleet.seconds;
+  const spark = (figure: 'cpu' | 'memory', name: string, colour: string) => (
     <Sparkline
-      data={() => live.history(metric)}
-      seconds={SPARK_SECONDS}
+      data={() => shown.history(figure)}
+      seconds={seconds}
       top={1}
       colour={colour}
-      isOld={isOld(props.host)}
-      label={`${name} of ${props.host.hostId}, last 2 minutes`}
+      isOld={shown.isOld()}
+      label={`${name} of ${props.host.hostId}, ${seconds / 60} minutes`}
     />
   );
   return (
-    <tr data-host={props.host.hostId} data-state={stateOf(props.host)} data-old={isOld(props.host)}>
+    <tr data-host={props.host.hostId} data-state={props.fleet.stateOf(props.host)} data-old={shown.isOld()}>
       <th scope="row">
-        <a href={link(hostPath(props.host.hostId))}>
-          <StateMark state={stateOf(props.host)} />
+        <SelectHost hostId={props.host.hostId} />
+        <a href={link(hostPathUntilMoment(props.host.hostId, props.fleet.seconds))}>
+          <StateMark state={props.fleet.stateOf(props.host)} />
           {hostName(props.host.hostId)}
         </a>
       </th>
-      <td class="number figure">{percent(live.figures().cpu)}</td>
-      <td class="spark">{spark('system.cpu.utilization', 'CPU', '--series-1')}</td>
+      <td class="number figure">{percent(shown.figures().cpu)}</td>
+      <td class="spark">{spark('cpu', 'CPU', '--series-1')}</td>
       <td class="number figure small-line" data-label="mem">
-        {percent(live.figures().memory)}
+        {percent(shown.figures().memory)}
       </td>
-      <td class="spark wide-only">{spark('system.memory.utilization', 'Memory', '--series-3')}</td>
+      <td class="spark wide-only">{spark('memory', 'Memory', '--series-3')}</td>
       <td class="number small-line" data-label="disk">
-        {percent(live.figures().disk)}
-        <span class="meter" data-full={(live.figures().disk ?? 0) > DISK_NEARLY_FULL}>
-          <i style={{ transform: `scaleX(${live.figures().disk ?? 0})` }} />
+        {percent(shown.figures().disk)}
+        <span class="meter" data-full={(shown.figures().disk ?? 0) > DISK_NEARLY_FULL}>
+          <i style={{ transform: `scaleX(${shown.figures().disk ?? 0})` }} />
         </span>
       </td>
       <td class="number small-line" data-label="in">
-        {bytesPerSecond(live.figures().in)}
+        {bytesPerSecond(shown.figures().in)}
       </td>
-      <td class="number wide-only">{bytesPerSecond(live.figures().out)}</td>
-      <td class="number wide-only">{plainNumber(live.figures().load)}</td>
+      <td class="number wide-only">{bytesPerSecond(shown.figures().out)}</td>
+      <td class="number wide-only">{plainNumber(shown.figures().load)}</td>
       <td class="number note">
-        <HostNotes host={props.host} newestRowMs={live.newestRow()} />
-        <Show when={stateOf(props.host) === 'offline'}>
-          <DeleteHost class="plain" hostId={props.host.hostId} onDeleted={() => void props.fleet.reload()}>
-            ×
-          </DeleteHost>
-        </Show>
+        <shown.Notes />
       </td>
     </tr>
   );

@@ -1,19 +1,23 @@
-// The page "Hosts": cards for a few hosts, a table for many, or a heat map.
+// The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
 import { createMemo, For, Match, Show, Switch } from 'solid-js';
 import './hosts.css';
 import { query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
-import { StateMark, stateOf } from '../../parts/host-state.tsx';
+import { StateMark } from '../../parts/host-state.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
-import { alertsOf } from '../../store/alerts.ts';
-import { createFleet } from '../../store/fleet.ts';
-import type { Host } from '../../store/host.ts';
+import { MOMENT_KEYS, MomentChooser, MomentNotice } from '../../parts/moment-chooser.tsx';
+import { searchHosts } from '../../store/host-search.ts';
+import { moment } from '../../store/moment.ts';
+import { useTargetLabels } from '../../store/target-labels.ts';
 import type { Page } from '../page.ts';
 import { AddHostButton, AddHostSteps } from './add-host.tsx';
-import { commonLabels, matchesSearch, type SortKey, sortHosts } from './choose-hosts.ts';
-import { HeatMap } from './heat-map.tsx';
+import { commonLabels, type SortKey, sortHosts } from './choose-hosts.ts';
+import { createLiveFleet, WITH_ALERTS } from './fleet-view.tsx';
+import { HeatMap, heatWindow } from './heat-map.tsx';
 import { HostCard } from './host-card.tsx';
 import { COLUMNS, HostTable } from './host-table.tsx';
+import { createPastFleet, LOOKBACK } from './past-fleet.tsx';
+import { CompareBar } from './selection.tsx';
 
 const VIEWS = [
   ['cards', 'Cards'],
@@ -22,30 +26,35 @@ const VIEWS = [
 ] as const;
 type View = (typeof VIEWS)[number][0];
 
-const WITH_ALERTS = 'with alerts';
-const STATES = ['online', 'suspect', 'stale', 'offline', 'unseen', 'removed', 'unknown', WITH_ALERTS];
-const isIn = (host: Host, state: string | null): boolean =>
-  state === WITH_ALERTS ? alertsOf(host.hostId).length > 0 : stateOf(host) === state;
 /** More cards do not fit on the screen of a laptop. */
 const CARDS_MAX = 12;
 /** The default order of the table: the busiest hosts first. */
 const FIRST_SORT: SortKey = 'cpu';
 
 function Hosts() {
-  const fleet = createFleet();
+  const at = createMemo(moment);
+  const fleet = createMemo(() => {
+    const time = at();
+    return time === null ? createLiveFleet() : createPastFleet(time);
+  });
+  const hosts = () => fleet().hosts();
   const search = () => query('q') ?? '';
-  const state = () => query('state');
+  // The present and the past have different states.
+  const state = () => fleet().states.find((name) => name === query('state')) ?? null;
   const sort = () => COLUMNS.find(({ key }) => key === query('sort'))?.key ?? FIRST_SORT;
   const isReversed = () => query('order') === 'reversed';
   const view = createMemo((): View => {
     const chosen = VIEWS.find(([name]) => name === query('as'));
-    return chosen?.[0] ?? (fleet.hosts.length > CARDS_MAX ? 'table' : 'cards');
+    return chosen?.[0] ?? (hosts().length > CARDS_MAX ? 'table' : 'cards');
   });
-  const shown = createMemo(() =>
-    fleet.hosts.filter((host) => matchesSearch(host, search()) && (state() === null || isIn(host, state()))),
-  );
+  const targetLabels = useTargetLabels(search, at);
+  const found = createMemo(() => searchHosts(hosts(), search(), targetLabels() ?? undefined));
+  const shown = createMemo(() => {
+    const name = state();
+    return name === null ? found().hosts : found().hosts.filter((host) => fleet().isIn(host, name));
+  });
   const byName = createMemo(() => sortHosts(shown(), 'name', () => null));
-  const inState = (name: string) => fleet.hosts.filter((host) => isIn(host, name)).length;
+  const inState = (name: string) => hosts().filter((host) => fleet().isIn(host, name)).length;
 
   /** The filters that hide hosts, by their parameter in the address. */
   const filters = () => [
@@ -58,7 +67,7 @@ function Hosts() {
       <div class="head">
         <h1>Hosts</h1>
         <div class="filters">
-          <For each={STATES.filter((name) => inState(name) > 0 || state() === name)}>
+          <For each={fleet().states.filter((name) => inState(name) > 0 || state() === name)}>
             {(name) => (
               <button
                 type="button"
@@ -73,35 +82,51 @@ function Hosts() {
             )}
           </For>
         </div>
-        <Show when={fleet.hosts.length > 0}>
+        <Show when={hosts().length > 0 || at() !== null}>
           <div class="controls">
             <input
               type="search"
-              placeholder="Search name or label"
+              placeholder="Name, db-* or role=db"
               aria-label="Search hosts"
               list="labels"
               value={search()}
               onInput={(event) => setQuery({ q: event.currentTarget.value }, 'replace')}
             />
             <datalist id="labels">
-              <For each={commonLabels(fleet.hosts)}>{(label) => <option value={label} />}</For>
+              <For each={commonLabels(hosts())}>{(label) => <option value={label} />}</For>
             </datalist>
             <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
+            <MomentChooser step={view() === 'heat' ? heatWindow().seconds / 2 : LOOKBACK} />
             <AddHostButton />
           </div>
         </Show>
       </div>
+      <MomentNotice other={['Top', '/top']}>Alerts and heartbeats of that time are not shown.</MomentNotice>
+      <Show when={fleet().notice()}>
+        <p class="notice" role="status">
+          {fleet().notice()}
+        </p>
+      </Show>
+      <Show when={shown().length > 0 && found().unmatched.length > 0}>
+        <p class="muted small unmatched">No host matches {found().unmatched.join(', ')}.</p>
+      </Show>
+      <CompareBar found={shown()} />
       <Switch>
-        <Match when={fleet.problem() !== null && fleet.hosts.length === 0}>
+        <Match when={fleet().problem() !== null}>
           <section class="card empty">
             <h2>The hosts cannot be listed</h2>
-            <p class="muted">{fleet.problem()}</p>
+            <p class="muted">{fleet().problem()}</p>
           </section>
         </Match>
-        <Match when={!fleet.isLoaded()}>
+        <Match when={!fleet().isLoaded() || (shown().length === 0 && targetLabels() === null)}>
           <p class="muted">Waiting for the brokers …</p>
         </Match>
-        <Match when={fleet.hosts.length === 0}>
+        <Match when={hosts().length === 0 && at() !== null}>
+          <section class="card empty">
+            <h2>No host had reported at that time</h2>
+          </section>
+        </Match>
+        <Match when={hosts().length === 0}>
           <section class="card empty">
             <h2>No host has reported yet</h2>
             <AddHostSteps />
@@ -111,7 +136,7 @@ function Hosts() {
           <section class="card empty">
             <h2>No host matches</h2>
             <p class="muted">
-              {count(fleet.hosts.length, 'host is', 'hosts are')} hidden by{' '}
+              {count(hosts().length, 'host is', 'hosts are')} hidden by{' '}
               {filters()
                 .map(({ says }) => says)
                 .join(' and ')}
@@ -133,7 +158,7 @@ function Hosts() {
         </Match>
         <Match when={view() === 'table'}>
           <HostTable
-            fleet={fleet}
+            fleet={fleet()}
             hosts={shown()}
             sort={sort()}
             isReversed={isReversed()}
@@ -150,7 +175,7 @@ function Hosts() {
         </Match>
         <Match when={view() === 'cards'}>
           <div class="cards">
-            <For each={byName()}>{(host) => <HostCard fleet={fleet} host={host} />}</For>
+            <For each={byName()}>{(host) => <HostCard fleet={fleet()} host={host} />}</For>
           </div>
         </Match>
       </Switch>
@@ -162,6 +187,6 @@ export const hostsPage: Page = {
   path: /^\/(?:hosts)?$/,
   section: 'Hosts',
   title: () => 'Hosts',
-  keys: [['/', 'search']],
+  keys: [['/', 'search'], ...MOMENT_KEYS],
   view: Hosts,
 };

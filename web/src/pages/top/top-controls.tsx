@@ -1,7 +1,10 @@
 // The controls that the rankings of hosts and of programs share. Their values are in the address.
 import { For } from 'solid-js';
-import { query, setQuery } from '../../frame/address.ts';
+import { hostPath, query, setQuery } from '../../frame/address.ts';
+import type { When } from '../../panels/panel-spec.ts';
+import { MomentNotice } from '../../parts/moment-chooser.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
+import { hostPathUntilMoment, moment } from '../../store/moment.ts';
 
 export const WINDOWS = [
   [60, '1 min'],
@@ -23,6 +26,24 @@ export const ranksPrograms = (): boolean => query('programs') !== null;
 export const chosenWindow = (): number =>
   WINDOWS.find(([seconds]) => String(seconds) === query('window'))?.[0] ?? USUAL_WINDOW;
 export const chosenCount = (): number => COUNTS.find((k) => String(k) === query('k')) ?? USUAL_COUNT;
+
+/** The path of a host's charts for the time of the ranking. */
+export const rankedHostPath = (hostId: string): string =>
+  moment() === null && query('window') !== null
+    ? `${hostPath(hostId)}?window=${chosenWindow()}`
+    : hostPathUntilMoment(hostId, chosenWindow());
+
+/** The time of the ranking, for Explore. */
+export function rankedTime(): When {
+  const at = moment();
+  return at === null ? chosenWindow() : [at - chosenWindow(), at];
+}
+
+export const PastNotice = () => (
+  <MomentNotice other={['Hosts', '/']}>
+    The ranking is for the {WINDOWS.find(([seconds]) => seconds === chosenWindow())?.[1]} before.
+  </MomentNotice>
+);
 
 export const SubjectChooser = () => (
   <Segmented

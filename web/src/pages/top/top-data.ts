@@ -1,9 +1,11 @@
-// Subscribes to the top k query in the address, and to the rows of the hosts in its result.
+// Subscribes to the top k query in the address, and to the rows of the hosts in its result. For a moment of the past, it asks once.
 import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import type { SparkData } from '../../charts/sparkline.tsx';
+import { request } from '../../parts/api.ts';
 import { createHostRows, type HostRows } from '../../store/host-rows.ts';
-import { type Metric, metricPoints, rowSelectors } from '../../store/metrics.ts';
+import { aggregatedAs, type Metric, metricPoints, rowSelectors } from '../../store/metrics.ts';
+import { rangeUntil, stepSince, usePastAnswer } from '../../store/moment.ts';
 import { withValues } from '../../store/points.ts';
 import { subscribe, type TopResult } from '../../stream/connection.ts';
 import { nextPlaces } from './places.ts';
@@ -16,6 +18,8 @@ export interface Terms {
   readonly window: number;
   readonly k: number;
   readonly order: 'desc' | 'asc';
+  /** The end of the window in seconds since 1970; null for now. */
+  readonly at: number | null;
 }
 
 /** A result with its query. After the query has changed, the old result is shown with its own labels until the new one arrives. */
@@ -39,12 +43,48 @@ export const SPARK_SECONDS = 300;
 export const refreshMs = (window: number): number => (window > 3600 ? 30_000 : 1_000);
 
 export function createTop(terms: Accessor<Terms>): Top {
+  const isLive = createMemo(() => terms().at === null);
+  const top = createMemo(() => (isLive() ? createLiveTop(terms) : createPastTop(terms)));
+  return { answer: () => top().answer(), problem: () => top().problem(), history: (hostId) => top().history(hostId) };
+}
+
+const SPARK_STEP = 5;
+
+function createPastTop(terms: Accessor<Terms>): Top {
+  async function askTop(asked: Terms): Promise<Answer> {
+    const { metric, fn, window, k, order, at } = asked;
+    const query = { metric: aggregatedAs(metric), fn, k: `${k}`, order, other: 'true' } as const;
+    const found = await request('GET /api/v1/topk', { query: { ...query, ...rangeUntil(at ?? 0, window) } });
+    const places = found.rows.flatMap(({ hostId, other }) => (other ? [] : hostId));
+    return { ...found, atMs: (at ?? 0) * 1000, terms: asked, places };
+  }
+  const { answer, problem } = usePastAnswer(() => askTop(terms()));
+  const lines = usePastAnswer(() => {
+    const found = answer();
+    if (found === null || found.places.length === 0) return null;
+    const { metric, fn } = found.terms;
+    const end = found.atMs / 1000;
+    const query = {
+      ...{ metric: aggregatedAs(metric), hosts: found.places.join(), by: 'host' },
+      fn: fn === 'rate' || fn === 'increase' ? 'rate' : metric.fn,
+      step: `${stepSince(end - SPARK_SECONDS, SPARK_STEP)}s`,
+    };
+    return request('GET /api/v1/aggregate', { query: { ...query, ...rangeUntil(end, SPARK_SECONDS) } });
+  });
+  function history(hostId: string): SparkData {
+    const line = lines.answer()?.series.find(({ group }) => group['host'] === hostId);
+    return { times: line?.timestamps.map((ms) => ms / 1000) ?? [], values: line?.values ?? [], end: terms().at ?? 0 };
+  }
+  return { answer, problem, history };
+}
+
+function createLiveTop(terms: Accessor<Terms>): Top {
   const [answer, setAnswer] = createSignal<Answer | null>(null);
   const [problem, setProblem] = createSignal<string | null>(null);
   createEffect(() => {
     const requested = terms();
     const { metric, fn, window, k, order } = requested;
-    const query = { metric: metric.selector, fn, k, order, windowMs: window * 1000, other: true };
+    const query = { metric: aggregatedAs(metric), fn, k, order, windowMs: window * 1000, other: true };
     const everyMs = refreshMs(window);
     setProblem(null);
     const unsubscribe = subscribe(
@@ -103,10 +143,10 @@ function useRows(answer: Accessor<Answer | null>): Top['history'] {
   });
   return (hostId) => {
     void versions[hostId];
-    const table = rows.get(hostId);
+    const [table, shown] = [rows.get(hostId), metric()];
     // Other series of the host may have other times.
     const { times, lines } = withValues(table?.times ?? [], [
-      { points: table === undefined ? [] : metricPoints(table) },
+      { points: table === undefined || shown === undefined ? [] : metricPoints(shown, table) },
     ]);
     return { times, values: lines[0]?.points ?? [], end: (answer()?.atMs ?? 0) / 1000 };
   };

@@ -1,22 +1,26 @@
-// The page "Top": the hosts with the highest or lowest values of a metric, live, or the busiest programs.
+// The page "Top": the hosts with the highest or lowest values of a metric, or the busiest programs; live, or at a moment of the past.
 import { createEffect, createMemo, createSignal, For, on, Show } from 'solid-js';
 import './top.css';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { nextTop, shareScale } from '../../charts/value-scale.ts';
-import { hostPath, link, query, setQuery } from '../../frame/address.ts';
+import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
+import { ExploreLink } from '../../panels/explore-link.tsx';
 import { count, timeOfDay } from '../../parts/format.ts';
 import { MetricChooser } from '../../parts/metric-chooser.tsx';
+import { MOMENT_KEYS, MomentChooser } from '../../parts/moment-chooser.tsx';
 import { browserNow } from '../../parts/now.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { isClusterUnavailable } from '../../store/cluster.ts';
+import { mainQuery } from '../../store/main-queries.ts';
 import { metricOf, metricScale } from '../../store/metrics.ts';
+import { moment } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { Page } from '../page.ts';
 import { hostName } from '../../store/host.ts';
 import { chosenCount, chosenWindow, CountChooser, ranksPrograms, SubjectChooser } from './top-controls.tsx';
-import { WindowChooser, WINDOWS } from './top-controls.tsx';
+import { PastNotice, rankedHostPath, rankedTime, WindowChooser, WINDOWS } from './top-controls.tsx';
 import { TopPrograms } from './top-programs.tsx';
 import { createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
 
@@ -38,6 +42,8 @@ const ORDERS = [
 ] as const;
 /** A result is no longer live when the next one is this late. */
 const OLD_MS = 6_000;
+/** A selector has no brackets or operators before its labels. */
+const LIKE_PROMQL = /^[^{]*[([<>+ ]|\}./;
 const GLIDE = { duration: 550, easing: 'cubic-bezier(.3,.8,.3,1)' };
 
 function Top() {
@@ -46,7 +52,7 @@ function Top() {
   useKeys({ '/': () => setChoosing(true) });
 
   const metric = createMemo(() => metricOf(query('metric') ?? 'cpu'));
-  const chosen = useSeries(metric);
+  const chosen = useSeries(metric, chosenWindow);
   const terms = createMemo((): Terms => {
     const usual = chosen()?.isCounter === true ? 'rate' : metric().fn;
     return {
@@ -55,10 +61,14 @@ function Top() {
       window: chosenWindow(),
       k: chosenCount(),
       order: query('order') === 'asc' ? 'asc' : 'desc',
+      at: moment(),
     };
   });
   const { answer, problem, history } = createTop(terms);
-  const series = useSeries(createMemo(() => answer()?.terms.metric ?? metric()));
+  const series = useSeries(
+    createMemo(() => answer()?.terms.metric ?? metric()),
+    chosenWindow,
+  );
   const places = createMemo(() => answer()?.places ?? []);
   const values = createMemo(() => new Map(answer()?.rows.map(({ hostId, value }) => [hostId, value])));
   const others = () => answer()?.rows.find(({ other }) => other);
@@ -71,7 +81,9 @@ function Top() {
     return scale() === shareScale ? 1 : nextTop({ ...scale(), least: 1e-9 }, before, highest);
   }, 0);
   const isOld = () =>
-    browserNow() > 0 && serverNow() - (answer()?.atMs ?? 0) > refreshMs(answer()?.terms.window ?? 0) + OLD_MS;
+    terms().at === null &&
+    browserNow() > 0 &&
+    serverNow() - (answer()?.atMs ?? 0) > refreshMs(answer()?.terms.window ?? 0) + OLD_MS;
 
   // Animates bars that change their places.
   createEffect(
@@ -100,6 +112,9 @@ function Top() {
             </span>
           )}
         </Show>
+        <Show when={mainQuery(metric(), null)}>
+          {(spec) => <ExploreLink spec={spec()} when={rankedTime()} about={metric().label} />}
+        </Show>
         <div class="controls">
           <MetricChooser
             chosen={terms().metric.id}
@@ -126,8 +141,16 @@ function Top() {
             onChoose={(order) => setQuery({ order: order === 'desc' ? null : order })}
           />
           <CountChooser label="Hosts" />
+          <MomentChooser step={terms().window} />
         </div>
       </div>
+      <PastNotice />
+      <Show when={LIKE_PROMQL.test(metric().id)}>
+        <p class="notice" role="status">
+          Top takes the name of a metric, but this looks like PromQL.{' '}
+          <ExploreLink spec={{ queries: [{ promql: metric().id }] }} when={rankedTime()} />
+        </p>
+      </Show>
       <Show when={problem()}>
         {(text) => (
           <p class="notice" role="alert">
@@ -140,6 +163,11 @@ function Top() {
           Some hosts are missing: {answer()?.incompleteReason}
         </p>
       </Show>
+      <Show when={answer()?.estimateReason}>
+        <p class="notice" role="status">
+          This is an estimate: {answer()?.estimateReason}
+        </p>
+      </Show>
       <Show
         when={places().length > 0}
         fallback={
@@ -148,7 +176,8 @@ function Top() {
               <section class="card empty">
                 <h2>No host reports {result().terms.metric.label}</h2>
                 <p class="muted">
-                  None did in the last {WINDOWS.find(([seconds]) => seconds === result().terms.window)?.[1]}. The page{' '}
+                  None did in {result().terms.at === null ? 'the last' : 'those'}{' '}
+                  {WINDOWS.find(([seconds]) => seconds === result().terms.window)?.[1]}. The page{' '}
                   <a href={link('/')}>Hosts</a> lists all hosts, and shows how to add one.
                 </p>
                 <button type="button" onClick={() => setChoosing(true)}>
@@ -164,12 +193,7 @@ function Top() {
             <For each={places()}>
               {(hostId, at) => (
                 <li data-host={hostId}>
-                  <a
-                    class="lane"
-                    href={link(
-                      `${hostPath(hostId)}${location.search.includes('window=') ? `?window=${terms().window}` : ''}`,
-                    )}
-                  >
+                  <a class="lane" href={link(rankedHostPath(hostId))}>
                     <span class="rank">{at() + 1}</span>
                     <b>{hostName(hostId)}</b>
                     <span class="track">
@@ -185,7 +209,7 @@ function Top() {
                       seconds={SPARK_SECONDS}
                       {...(scale() === shareScale ? { top: 1 } : {})}
                       isOld={isOld()}
-                      label={`${terms().metric.label} of ${hostId}, last 5 minutes`}
+                      label={`${terms().metric.label} of ${hostId}, 5 minutes`}
                     />
                   </a>
                 </li>
@@ -220,7 +244,7 @@ export const topPage: Page = {
   path: /^\/top$/,
   section: 'Top',
   title: () => `Top ${ranksPrograms() ? 'programs' : metricOf(query('metric') ?? 'cpu').label}`,
-  keys: [['/', 'choose a metric']],
+  keys: [['/', 'choose a metric'], ...MOMENT_KEYS],
   view: () => (
     <Show when={ranksPrograms()} fallback={<Top />}>
       <TopPrograms />

@@ -1,12 +1,22 @@
 // The programs that use the most CPU or memory in the fleet.
-import { createEffect, createMemo, createSignal, Index, onCleanup, Show } from 'solid-js';
-import { hostPath, link, query, setQuery } from '../../frame/address.ts';
+import { createEffect, createMemo, createSignal, Index, on, onCleanup, Show } from 'solid-js';
+import { link, query, setQuery } from '../../frame/address.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
+import { MomentChooser } from '../../parts/moment-chooser.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { hostName } from '../../store/host.ts';
+import { moment, rangeUntil } from '../../store/moment.ts';
 import { amountOf, type Resource, RESOURCES } from '../../store/programs.ts';
-import { chosenCount, chosenWindow, CountChooser, SubjectChooser, WindowChooser } from './top-controls.tsx';
+import {
+  chosenCount,
+  chosenWindow,
+  CountChooser,
+  PastNotice,
+  rankedHostPath,
+  SubjectChooser,
+  WindowChooser,
+} from './top-controls.tsx';
 import { refreshMs } from './top-data.ts';
 
 const GROUPINGS = [
@@ -18,12 +28,16 @@ const REFRESH_MIN_MS = 3_000;
 export function TopPrograms() {
   const by = createMemo((): Resource => (query('programs') === 'memory' ? 'memory' : 'cpu'));
   const total = createMemo(() => (query('total') === 'true' ? 'true' : 'false'));
-  const [window, k] = [createMemo(chosenWindow), createMemo(chosenCount)];
+  const [window, k, until] = [createMemo(chosenWindow), createMemo(chosenCount), createMemo(moment)];
   /** The old answer stays, with its own unit, until the new one arrives. */
   const [answer, setAnswer] = createSignal<(Json<'Programs'> & { readonly by: Resource }) | null>(null);
   const [problem, setProblem] = createSignal('');
+  // The answer for one time must not stand for another.
+  createEffect(on(until, () => setAnswer(null)));
   createEffect(() => {
-    const asked = { by: by(), total: total(), start: `-${window()}s`, k: String(k()) };
+    const at = until();
+    const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
+    const asked = { by: by(), total: total(), ...range, k: String(k()) };
     const pauseMs = Math.max(REFRESH_MIN_MS, refreshMs(window()));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOutdated = false;
@@ -32,7 +46,7 @@ export function TopPrograms() {
       if (isOutdated) return;
       setProblem(typeof found === 'string' ? found : '');
       setAnswer(typeof found === 'string' ? null : { ...found, by: asked.by });
-      timer = setTimeout(() => void load(), pauseMs);
+      if (at === null || typeof found === 'string') timer = setTimeout(() => void load(), pauseMs);
     }
     void load();
     onCleanup(() => {
@@ -69,8 +83,10 @@ export function TopPrograms() {
           />
           <WindowChooser />
           <CountChooser label="Programs" />
+          <MomentChooser step={window()} />
         </div>
       </div>
+      <PastNotice />
       <Show when={notice()}>
         <p class="notice" role="status">
           {notice()}
@@ -93,10 +109,7 @@ export function TopPrograms() {
             <Index each={programs()}>
               {(program, at) => (
                 <li>
-                  <a
-                    class="lane"
-                    href={link(`${hostPath(program().hostId)}${query('window') === null ? '' : `?window=${window()}`}`)}
-                  >
+                  <a class="lane" href={link(rankedHostPath(program().hostId))}>
                     <span class="rank">{at + 1}</span>
                     <b title={`${program().name} ${program().container || program().unit}`}>
                       {program().name} <span class="muted small">{program().container || program().unit}</span>

@@ -1,0 +1,84 @@
+// One metric, with a line for each host. It has the same values as Top and the heat map, and requests them only while it is on the screen.
+import { createMemo, createSignal, onMount, Show } from 'solid-js';
+import { type Line, LineChart } from '../../charts/line-chart.tsx';
+import { watchVisible } from '../../charts/on-screen.ts';
+import type { TimeView } from '../../charts/time-view.ts';
+import { shareScale } from '../../charts/value-scale.ts';
+import { request } from '../../parts/api.ts';
+import { count } from '../../parts/format.ts';
+import { hostName } from '../../store/host.ts';
+import { mainQuery } from '../../store/main-queries.ts';
+import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
+import { isByMinutes } from '../../store/moment.ts';
+import type { PastRange } from '../host/past.ts';
+import { useStepped } from '../host/stepped.ts';
+import { onSteps } from './steps.ts';
+
+const COLOURS = 6;
+const PATTERNS = ['solid', 'dashed', 'dotted'] as const;
+const NAMES_SHOWN = 5;
+
+/** A host has the same line in all charts. */
+export const strokeOf = (place: number): Pick<Line, 'colour' | 'pattern'> => ({
+  colour: `--series-${(place % COLOURS) + 1}`,
+  pattern: PATTERNS[Math.floor(place / COLOURS) % PATTERNS.length],
+});
+
+/** @param props.hostIds must not change. */
+export function CompareChart(props: { metric: Metric; hostIds: readonly string[]; view: TimeView }) {
+  let place!: HTMLDivElement;
+  const { metric, hostIds, view } = props;
+  const [isVisible, setVisible] = createSignal(false);
+  onMount(() => watchVisible(place, setVisible));
+
+  async function ask({ start, end, step }: PastRange) {
+    const to = view.range()[1];
+    // The last step of a fixed range must not have later samples.
+    const endMs = view.isLive() || isByMinutes(to) ? end * 1000 - 1 : Math.round(Math.min(to, end) * 1000) - 1;
+    const range = { start: `${start * 1000}`, end: `${endMs}`, step: `${step}s` };
+    const query = { metric: aggregatedAs(metric), fn: metric.fn, by: 'host', hosts: hostIds.join(), ...range };
+    const found = await request('GET /api/v1/aggregate', { query });
+    const times = Array.from({ length: Math.round((end - start) / step) }, (_, at) => start + at * step);
+    const lines = hostIds.flatMap((hostId, at): Line[] => {
+      const line = found.series.find(({ group }) => group['host'] === hostId);
+      if (line === undefined) return [];
+      const steps = line.timestamps.map((ms) => Math.round((ms / 1000 - start) / step));
+      return [{ name: hostName(hostId), ...strokeOf(at), points: onSteps(steps, line.values, times.length) }];
+    });
+    const reason = found.incompleteReason ?? found.estimateReason;
+    return {
+      times,
+      lines,
+      note: reason === undefined ? '' : `${found.complete ? 'Estimate' : 'Incomplete'}: ${reason}.`,
+    };
+  }
+  const { answer, problem } = useStepped(view, isVisible, ask);
+  const absent = createMemo(() => {
+    const drawn = new Set(answer()?.lines.map(({ name }) => name));
+    const names = answer() === null ? [] : hostIds.map(hostName).filter((name) => !drawn.has(name));
+    if (names.length === 0) return '';
+    return `No values of ${names.length > NAMES_SHOWN ? count(names.length, 'host') : names.join(', ')} in this time.`;
+  });
+  const note = () => problem() || `${absent()} ${answer()?.note ?? ''}`.trim();
+  const scale = metricScale(metric, undefined, metric.fn === 'rate');
+  return (
+    <div ref={place} data-metric={metric.id}>
+      <LineChart
+        title={metric.label}
+        form="lines"
+        scale={scale}
+        top={scale === shareScale && metric.id !== 'cpu' ? 1 : undefined}
+        times={answer()?.times ?? []}
+        isComplete
+        lines={answer()?.lines ?? []}
+        view={view}
+        explore={mainQuery(metric, hostIds)}
+        notes={
+          <Show when={note()}>
+            <p class="muted small">{note()}</p>
+          </Show>
+        }
+      />
+    </div>
+  );
+}

@@ -1,0 +1,135 @@
+// The page "Compare": the main charts of several hosts, with a line for each. The hosts are in the address:
+//
+//   ?q=db-*                those that a search finds (store/host-search.ts)
+//   ?hosts=web-1,web-3     exactly these ids
+import { createMemo, createSignal, For, Match, onCleanup, Show, Switch } from 'solid-js';
+import './compare.css';
+import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { hostPath, link, query, setQuery } from '../../frame/address.ts';
+import { messageOf, request } from '../../parts/api.ts';
+import { count } from '../../parts/format.ts';
+import { type Host, hostName } from '../../store/host.ts';
+import { searchHosts } from '../../store/host-search.ts';
+import { mainMetrics } from '../../store/metrics.ts';
+import { useTargetLabels } from '../../store/target-labels.ts';
+import { sortHosts } from '../hosts/choose-hosts.ts';
+import { CompareChart, strokeOf } from './compare-chart.tsx';
+
+/** More lines could not be told apart, and their names might not fit into a request. */
+const HOSTS_MAX = 50;
+const RELOAD_MS = 15_000;
+
+function useHosts() {
+  const [hosts, setHosts] = createSignal<readonly Host[] | null>(null);
+  const [problem, setProblem] = createSignal('');
+  const load = () =>
+    request('GET /api/v1/hosts').then(
+      (list) => {
+        setHosts(sortHosts(list.hosts, 'name', () => null));
+        setProblem(list.complete ? '' : `Some hosts may be missing: ${list.reason}`);
+      },
+      (error: unknown) => setProblem(messageOf(error)),
+    );
+  void load();
+  const timer = setInterval(() => void load(), RELOAD_MS);
+  onCleanup(() => clearInterval(timer));
+  return { hosts, problem };
+}
+
+export function Compare() {
+  const view = createPageView();
+  const { hosts, problem } = useHosts();
+  const search = () => query('q') ?? '';
+  const named = () => [...new Set(query('hosts')?.split(',').filter(Boolean))];
+  const labels = useTargetLabels(search, () => (view.isLive() ? null : view.range()[1]));
+  const found = createMemo(() => {
+    if (named().length > 0 || search().trim() === '') return { ids: named(), unmatched: [] };
+    const [all, more] = [hosts(), labels()];
+    if (all === null || more === null) return null;
+    const { hosts: matching, unmatched } = searchHosts(all, search(), more);
+    return { ids: matching.map(({ hostId }) => hostId), unmatched };
+  });
+  /** Stays while the labels of another time are requested, so that the charts do not vanish with each zoom. */
+  const shown = createMemo((before: string[]) => found()?.ids.slice(0, HOSTS_MAX) ?? before, [], {
+    equals: (a, b) => a.join() === b.join(),
+  });
+  const ofTime = () => {
+    const kept = ['window', 'from', 'to'].flatMap((name) => (query(name) === null ? [] : [[name, query(name) ?? '']]));
+    return kept.length === 0 ? '' : `?${new URLSearchParams(kept)}`;
+  };
+  const inHosts = (more: Record<string, string> = {}) => {
+    const choice = named().length > 0 ? { selected: named().join() } : { q: search() };
+    const at = view.isLive() ? {} : { at: query('to') ?? '' };
+    return `/?${new URLSearchParams(Object.entries({ ...choice, ...at, ...more }).filter(([, value]) => value !== ''))}`;
+  };
+
+  return (
+    <>
+      <div class="head">
+        <a href={link(inHosts())} class="muted">
+          Hosts
+        </a>
+        <span class="muted">/</span>
+        <h1>Compare</h1>
+        <input
+          type="search"
+          placeholder="Name, db-* or role=db"
+          aria-label="Search hosts"
+          value={named().length > 0 ? named().map(hostName).join() : search()}
+          onInput={(event) => setQuery({ q: event.currentTarget.value, hosts: null }, 'replace')}
+        />
+        <div class="controls">
+          <TimeControls view={view} />
+        </div>
+      </div>
+      <Show when={problem()}>
+        <p class="notice" role="status">
+          {problem()}
+        </p>
+      </Show>
+      <Show when={(found()?.ids.length ?? 0) > HOSTS_MAX}>
+        <p class="notice" role="status">
+          These are the first {HOSTS_MAX} of {count(found()?.ids.length ?? 0, 'host')}. Narrow the search, or see all in
+          the <a href={link(inHosts({ as: 'heat' }))}>heat map</a>.
+        </p>
+      </Show>
+      <Switch>
+        <Match when={shown().length > 0 && shown()} keyed>
+          {(hostIds) => (
+            <>
+              <ul class="compared" aria-label="Hosts">
+                <For each={hostIds}>
+                  {(hostId, at) => (
+                    <li class="pill" data-host={hostId}>
+                      <i data-pattern={strokeOf(at()).pattern} style={{ color: `var(${strokeOf(at()).colour})` }} />
+                      <a href={link(hostPath(hostId) + ofTime())}>{hostName(hostId)}</a>
+                    </li>
+                  )}
+                </For>
+                <Show when={found()?.unmatched.length}>
+                  <li class="muted small">No host matches {found()?.unmatched.join(', ')}.</li>
+                </Show>
+              </ul>
+              <div class="charts comparison">
+                <For each={mainMetrics}>
+                  {(metric) => <CompareChart metric={metric} hostIds={hostIds} view={view} />}
+                </For>
+              </div>
+            </>
+          )}
+        </Match>
+        <Match when={found() === null}>
+          <p class="muted">Waiting for the brokers …</p>
+        </Match>
+        <Match when={true}>
+          <section class="card empty">
+            <h2>{search().trim() === '' ? 'Choose the hosts to compare' : `No host matches “${search()}”`}</h2>
+            <p class="muted">
+              Search for db-*, web-1,web-3 or role=db, or select them on <a href={link('/')}>Hosts</a>.
+            </p>
+          </section>
+        </Match>
+      </Switch>
+    </>
+  );
+}

@@ -1,0 +1,35 @@
+// The labels that Prometheus or the Collector gives a host without an agent. They are on its series, and not in the list of hosts.
+import { type Accessor, createMemo } from 'solid-js';
+import { request } from '../parts/api.ts';
+import { usePastAnswer } from './moment.ts';
+
+/** By the name of the host. Several jobs may scrape a host, so a label can have several values. */
+export type TargetLabels = ReadonlyMap<string, readonly (readonly [key: string, value: string])[]>;
+
+/** Each target has one of these, and they have no labels of their own. */
+const SELECTOR = '{__name__=~"up|target_info|node_memory_MemTotal_bytes|node_load1"}';
+const HOUR = 3600;
+const NONE: TargetLabels = new Map();
+
+/**
+ * Asks only while the search has a label. Null while it waits; empty if the request fails.
+ * @param until the labels are those of the hour before this time, in seconds since 1970; null for now.
+ */
+export function useTargetLabels(
+  search: Accessor<string>,
+  until: Accessor<number | null>,
+): Accessor<TargetLabels | null> {
+  const isNeeded = createMemo(() => search().includes('='));
+  const end = createMemo(until);
+  const { answer, problem } = usePastAnswer(() => (isNeeded() ? askLabels(end()) : null));
+  return () => (isNeeded() && problem() === null ? answer() : NONE);
+}
+
+async function askLabels(end: number | null): Promise<TargetLabels> {
+  const range = end === null ? {} : { start: `${end - HOUR}`, end: `${end}` };
+  const { data } = await request('GET /prometheus/api/v1/series', { query: { 'match[]': SELECTOR, ...range } });
+  const byHost = new Map<string, [string, string][]>();
+  for (const { __name__: _, instance = '', ...labels } of data)
+    byHost.set(instance, [...(byHost.get(instance) ?? []), ...Object.entries(labels)]);
+  return byHost;
+}
