@@ -77,7 +77,7 @@ function promqlHint(words: readonly string[], isEmptyResult: boolean): string {
   if (words.length > 1)
     return words.some((word) => /[()]|^[=<>!+/]+$/.test(word)) ? '\nA PromQL query must be in quotes.' : '';
   if (isEmptyResult && !first.includes('-')) return '\nAs a PromQL query, it has no series at that time.';
-  return /^system\./.test(first) ? `\nTo see this metric on all hosts, run: vedette top ${first}` : '';
+  return first.startsWith('system.') ? `\nTo see this metric on all hosts, run: vedette top ${first}` : '';
 }
 
 async function queryHost(ask: Ask, values: Values, period: Period, step: string): Promise<number> {

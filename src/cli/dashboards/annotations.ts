@@ -1,10 +1,9 @@
 // `vedette annotate` adds a line of text to the charts of some hosts. `vedette annotations` lists and deletes such lines.
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
-import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { splitSelectors } from '../../core/names.ts';
-import { durationOf, parseDate, parseDuration, shortList } from '../../core/units.ts';
+import { shortList } from '../../core/units.ts';
 import { print, timeText } from '../alerts/output.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
@@ -13,7 +12,7 @@ import type { Command, Flag, Values } from '../common/flags.ts';
 import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
-import { sinceFlag } from '../common/time-range.ts';
+import { parseTime, periodOf, sinceFlag } from '../common/time-range.ts';
 
 const HOSTS_SHOWN = 5;
 
@@ -52,7 +51,7 @@ export const annotateCommand: Command = {
     if (text === 'list') throw invalidArgument('words', 'did you mean vedette annotations list?');
     const at = values.optional('at');
     const hosts = splitSelectors(values.optional('hosts') ?? '');
-    const body = { text, hosts, ...(at !== undefined && { atMs: parseAt(at) }) };
+    const body = { text, hosts, ...(at !== undefined && { atMs: parseTime(at, 'at') }) };
     const answer = await (await findBrokers(values))('POST /api/v1/annotations', { body });
     const done = `annotated ${hostsText(answer.hosts)} at ${timeText(answer.atMs)} (id ${answer.id})`;
     print(values.switch('json') ? jsonLine(answer) : `${printable(done)}\n`);
@@ -60,13 +59,6 @@ export const annotateCommand: Command = {
     return 0;
   },
 };
-
-function parseAt(text: string): Millis {
-  const before = text.startsWith('-') ? durationOf(text.slice(1)) : null;
-  const time = before !== null ? Date.now() - before : /^\d{4}-/.test(text) ? parseDate(text) : Number.NaN;
-  if (!Number.isNaN(time)) return time;
-  throw invalidArgument('at', `--at ${JSON.stringify(text)} is not a time: write -10m or 2026-01-31T12:00Z`);
-}
 
 export const annotationsCommand: Command = {
   name: 'annotations',
@@ -86,8 +78,8 @@ export const annotationsCommand: Command = {
 async function list(values: Values, [extra]: readonly string[]): Promise<number> {
   if (extra !== undefined)
     throw invalidArgument('words', `vedette annotations list takes no ${JSON.stringify(extra)}; did you mean --hosts?`);
-  const since = values.text('since');
-  const start = `-${parseDuration(since, 'since')}ms`;
+  const { since, range } = periodOf(values);
+  const { start } = range;
   const query = { start, hosts: values.optional('hosts') ?? '', limit: String(limits.annotations.stored.max) };
   const answer = await (await findBrokers(values))('GET /api/v1/annotations', { query });
   const rows = answer.annotations
