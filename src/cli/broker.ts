@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { setFlagsFromString } from 'node:v8';
 import { firstValueFrom } from 'rxjs';
 import { createBroker } from '../actors/broker/create-broker.ts';
 import { createThreadPool } from '../actors/compute/thread-pool.ts';
@@ -45,6 +44,7 @@ import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
+import { limitHeapGrowth } from './common/heap-growth.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
 import { checkNames, warnOfMissingNames } from './common/check-names.ts';
@@ -106,8 +106,7 @@ export const brokerCommand: Command = {
 };
 
 async function runBroker(values: Values): Promise<number> {
-  // By default, the heap may grow to four times its live size before it is collected, and the buffers of old log entries stay with it.
-  setFlagsFromString('--heap-growing-percent=40');
+  limitHeapGrowth();
   const id = parseBrokerId(values.text('id'), 'id');
   const grpcAddress = parseAddress(values.text('grpc'), 'grpc');
   const httpAddress = parseAddress(values.text('http'), 'http');
