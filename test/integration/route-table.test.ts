@@ -192,11 +192,11 @@ async function speakProtocols({ server, call, post, form }: Client): Promise<voi
   await call('GET /prometheus/api/v1/label/{name}/values', { params: { name: 'instance' }, query: { limit: '1' } });
   await post('POST /prometheus/api/v1/write', 'application/x-protobuf', Uint8Array.from(compress(new Uint8Array())));
 
-  const dataPoints = [now, 1].map((seconds) => ({ timeUnixNano: `${seconds}000000000`, asDouble: 1 }));
+  const dataPoints = [now, 1].map((seconds) => ({ timeUnixNano: `${seconds}000000000`, asDouble: 0 }));
   const resource = { attributes: [{ key: 'host.name', value: { stringValue: server } }] };
-  const resourceMetrics = [{ resource, scopeMetrics: [{ metrics: [{ name: 'a', gauge: { dataPoints } }] }] }];
+  const resourceMetrics = [{ resource, scopeMetrics: [{ metrics: [{ name: 'up', gauge: { dataPoints } }] }] }];
   await post('POST /otlp/v1/metrics', 'application/json', JSON.stringify({ resourceMetrics }));
-  // This host has sent no heartbeat, so it can be deleted.
+  // A host whose `up` is 0 never comes online, so it can be deleted.
   await call('DELETE /api/v1/hosts/{id}', { params: { id: server } });
 }
 
