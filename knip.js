@@ -33,6 +33,7 @@ export default ({ production = false }) => ({
     'bench/**/*.ts!',
     'scenarios/**/*.ts!',
     'test/**/*.ts',
+    'scripts/reference/*.ts',
     'web/src/**/*.{ts,tsx}!',
     'lab/*.{ts,tsx}!',
   ],

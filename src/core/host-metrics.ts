@@ -22,71 +22,154 @@ const counter = (unit: string, decimals: Decimals = 0): MetricDefinition => ({ u
 /** 1 or 0. With the unit `1`, PromQL would call it a ratio. */
 const flag = gauge('', 0);
 
+/** The comments become docs/reference/metrics.md. */
 export const hostMetrics = {
+  /** The busy share of all CPUs. */
   'system.cpu.utilization': gauge('1', 4),
+  /** The busy share of one CPU. Label: `cpu.logical_number`. */
   'system.cpu.core.utilization': gauge('1', 3),
+  /** The time of all CPUs. Label: `cpu.mode` (`user` `nice` `system` `idle` `iowait` `interrupt` `softirq` `steal`). */
   'system.cpu.time': counter('s', 2),
+  /** The number of CPUs. */
   'system.cpu.logical.count': gauge('{cpu}', 0),
+  /** The load average over one minute. */
   'system.cpu.load_average.1m': gauge('1', 2),
+  /** The load average over five minutes. */
   'system.cpu.load_average.5m': gauge('1', 2),
+  /** The load average over 15 minutes. */
   'system.cpu.load_average.15m': gauge('1', 2),
+  /** The share of memory that is not available. */
   'system.memory.utilization': gauge('1', 4),
+  /** Memory by its use. Label: `system.memory.state` (`used` `buffers` `cached` `free`). */
   'system.memory.usage': gauge('By', 0),
+  /** All memory. */
   'system.memory.limit': gauge('By', 0),
+  /** The memory that programs can get without swapping. */
   'system.memory.linux.available': gauge('By', 0),
+  /** The size of ZFS's cache. */
   'system.memory.zfs.arc': gauge('By', 0),
+  /** Processes that the kernel ended for lack of memory. */
   'system.memory.oom_kills': counter('{process}'),
+  /** Swap space. Label: `system.paging.state` (`used` `free`). */
   'system.paging.usage': gauge('By', 0),
+  /** The used share of swap space. */
   'system.paging.utilization': gauge('1', 4),
+  /** Pages read from and written to swap. Label: `system.paging.direction` (`in` `out`). */
   'system.paging.operations': counter('{operation}'),
+  /** Page faults. Label: `system.paging.fault.type` (`major` `minor`). */
   'system.paging.faults': counter('{fault}'),
+  /**
+   * The time in which some or all tasks waited for a resource. Labels: `system.pressure.resource` (`cpu` `memory` `io`),
+   * `system.pressure.kind` (`some` `full`).
+   */
   'system.pressure.time': counter('s', 3),
+  /**
+   * The space of a file system. Labels as for `system.filesystem.utilization`, and `system.filesystem.state` (`used` `free` `reserved`).
+   */
   'system.filesystem.usage': gauge('By', 0),
+  /** The used share of a file system. Labels: `system.device`, `system.filesystem.mountpoint`, `system.filesystem.type`. */
   'system.filesystem.utilization': gauge('1', 4),
+  /** The size of a file system. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.limit': gauge('By', 0),
+  /**
+   * Inodes, if the file system has a fixed number of them. Labels as for `system.filesystem.utilization`, and `system.filesystem.state`
+   * (`used` `free`).
+   */
   'system.filesystem.inodes.usage': gauge('{inode}', 0),
+  /** The used share of inodes. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.inodes.utilization': gauge('1', 4),
+  /** 1 if a file system is read-only. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.readonly': flag,
+  /** 1 if a file system on a disk refuses writes, though it was mounted for them. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.forced_readonly': flag,
+  /** 1 if a file system hangs or answers with an error. Its space is then unknown. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.unreadable': flag,
+  /** The bytes of a disk. Labels: `system.device`, `disk.io.direction` (`read` `write`). */
   'system.disk.io': counter('By'),
+  /** Reads and writes. Labels as for `system.disk.io`. */
   'system.disk.operations': counter('{operation}'),
+  /** The time in which a disk was busy. Label: `system.device`. */
   'system.disk.io_time': counter('s', 2),
+  /** Divided by the operations, this is their latency. Labels as for `system.disk.io`. */
   'system.disk.operation_time': counter('s', 3),
+  /** Its rate is the length of a disk's queue. Label: `system.device`. */
   'system.disk.weighted_io_time': counter('s', 3),
+  /** The bytes of all disks, each counted once. Label: `disk.io.direction`. */
   'system.disk.host.io': counter('By'),
+  /** The disks of a software RAID. Labels: `system.device`, `system.raid.disk.state` (`active` `failed` `spare` `missing`). */
   'system.raid.disks': gauge('{disk}', 0),
+  /** 1 unless the array is being rebuilt or checked. Label: `system.device`. */
   'system.raid.sync.progress': gauge('1', 3),
+  /** The bytes of an interface. Labels: `network.interface.name`, `network.io.direction` (`receive` `transmit`). */
   'system.network.io': counter('By'),
+  /** Packets. Labels as for `system.network.io`. */
   'system.network.packet.count': counter('{packet}'),
+  /** Dropped packets. Labels as for `system.network.io`. */
   'system.network.packet.dropped': counter('{packet}'),
+  /** Errors of an interface. Labels as for `system.network.io`. */
   'system.network.errors': counter('{error}'),
+  /** The bytes of all interfaces, each counted once. Label: `network.io.direction`. */
   'system.network.host.io': counter('By'),
+  /** The ports of a bond. Labels: `network.interface.name`, `system.network.bond.port.state` (`up` `down`). */
   'system.network.bond.ports': gauge('{port}', 0),
+  /** Connections. Labels: `network.connection.state` (`established` `time_wait`), `network.transport` (`tcp`). */
   'system.network.connection.count': gauge('{connection}', 0),
+  /** TCP segments. Label: `network.io.direction`. */
   'system.network.tcp.segments': counter('{segment}'),
+  /** TCP segments that were sent again. */
   'system.network.tcp.retransmits': counter('{segment}'),
+  /** Entries in the table of tracked connections. */
   'system.network.conntrack.count': gauge('{entry}', 0),
+  /** The size of the table of tracked connections. */
   'system.network.conntrack.max': gauge('{entry}', 0),
+  /** The used share of the table of tracked connections. */
   'system.network.conntrack.utilization': gauge('1', 4),
+  /** Open files of the whole host. */
   'system.file_handle.count': gauge('{handle}', 0),
+  /** The kernel's limit on open files. */
   'system.file_handle.limit': gauge('{handle}', 0),
+  /** The used share of the limit on open files. */
   'system.file_handle.utilization': gauge('1', 4),
+  /** Processes. Label: `process.state` (`running` `blocked` `sleeping`). */
   'system.process.count': gauge('{process}', 0),
+  /** Processes and threads that were started. */
   'system.process.created': counter('{process}'),
+  /** The time since the boot. */
   'system.uptime': gauge('s', 0),
+  /** 1 if NTP or PTP keeps the clock right. */
   'system.clock.synchronized': flag,
+  /** The number of units that have failed. */
   'systemd.unit.failed': gauge('{unit}', 0),
+  /**
+   * 1 for each unit that has failed. After a repair it is 0 for ten minutes. Labels: `systemd.unit.name`, `systemd.unit.active_state`
+   * (`failed`).
+   */
   'systemd.unit.state': flag,
+  /**
+   * The state of a software RAID or a ZFS pool. Labels: `hw.id` (such as `md0` or `zfs/tank`), `hw.type` (`logical_disk`), `hw.state`
+   * (`ok` `degraded` `failed`).
+   */
   'hw.status': flag,
+  /** 1 if an interface has a link. Label: `network.interface.name`. */
   'hw.network.up': flag,
+  /** The value of a sensor. Label: `hw.id` (chip and sensor, such as `coretemp/Package id 0`). */
   'hw.temperature': gauge('Cel', 1),
+  /** The number of CPUs that a container keeps busy. Label: `container.name`. */
   'container.cpu.usage': gauge('{cpu}', 3),
+  /** A container's memory without the files that can be dropped from it, as `docker stats` shows it. Label: `container.name`. */
   'container.memory.usage': gauge('By', 0),
+  /** The bytes of the busiest containers, counted from their first report. Labels: `container.name`, `disk.io.direction`. */
   'container.disk.io': counter('By'),
+  /** The bytes of the busiest units, counted from their first report. Labels: `systemd.unit`, `disk.io.direction`. */
   'systemd.unit.disk.io': counter('By'),
+  /**
+   * The CPUs of each of the busiest programs, and of `other`. Labels: `process.executable.name`, and `systemd.unit` or `container.name` if
+   * there is one.
+   */
   'process.cpu.usage': gauge('{cpu}', 3),
+  /** The memory of the same programs. Labels as for `process.cpu.usage`. */
   'process.memory.usage': gauge('By', 0),
+  /** Series that the agent leaves out of its rows. Its log says why. */
   'vedette.agent.series.omitted': gauge('{series}', 0),
 } as const satisfies Record<string, MetricDefinition>;
 

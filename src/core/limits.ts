@@ -1,5 +1,5 @@
 // Everything has a limit. The limits are here and in limits/, with what happens when they are reached. At start, `checkLimits` makes sure
-// that they fit together.
+// that they fit together. The comments become docs/reference/limits.md: each describes the fields up to the next one.
 import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';

@@ -1,8 +1,9 @@
-// The documentation names only files and headings that exist.
+// The documentation names only files and headings that exist, and its reference is up to date.
 import { strict as assert } from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'uvu';
+import { referencePages } from '../../scripts/reference/pages.ts';
 
 const FOLDERS = ['bench', 'bin', 'docs', 'native', 'proto', 'scenarios', 'scripts', 'src', 'test', 'web'];
 const files = FOLDERS.flatMap((folder) =>
@@ -39,5 +40,11 @@ for (const page of pages) {
     assert.deepEqual([...missing, ...anchors], []);
   });
 }
+
+test('the reference has the flags, metrics and limits of the program', async () => {
+  const pages = Object.entries(await referencePages());
+  const outdated = pages.filter(([path, text]) => readFileSync(path, 'utf8') !== text).map(([path]) => path);
+  assert.ok(outdated.length === 0, `${outdated.join(', ')}: not up to date; run: npm run reference`);
+});
 
 test.run();

@@ -31,7 +31,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
     [
       'vedette_peer_latency_seconds',
       'gauge',
-      'Time until another broker answers.',
+      'Time until another broker answers. Label: peer.',
       broker.view
         .links()
         .flatMap(({ to, latencyMs }) => (latencyMs === null ? [] : [[{ peer: to }, latencyMs / 1000] as const])),
@@ -138,7 +138,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
     [
       'vedette_failed_operations_total',
       'counter',
-      'Queries of clients and commands to Redis that timed out or failed.',
+      'Queries of clients and commands to Redis that timed out or failed. Label: operation.',
       [
         [{ operation: 'query' }, figures.queriesFailed],
         [{ operation: 'redis' }, broker.storage()?.failedCommands ?? 0],
@@ -174,10 +174,30 @@ function remoteWriteMetrics(broker: Broker): readonly Metric[] {
 
 function groupMetrics(groups: readonly RaftGroup[]): Metric[] {
   const metrics: [name: string, type: MetricType, help: string, of: (status: RaftStatus) => number][] = [
-    ['vedette_raft_term', 'gauge', "The group's term, as far as its member here knows.", ({ term }) => term],
-    ['vedette_raft_commit_index', 'gauge', 'The last entry known to be committed.', ({ commit }) => commit],
-    ['vedette_raft_applied_index', 'gauge', 'The last entry that was applied here.', ({ applied }) => applied],
-    ['vedette_raft_leader', 'gauge', '1 while this broker leads the group.', ({ role }) => (role === 'leader' ? 1 : 0)],
+    [
+      'vedette_raft_term',
+      'gauge',
+      "The group's term, as far as its member here knows. Label: group.",
+      ({ term }) => term,
+    ],
+    [
+      'vedette_raft_commit_index',
+      'gauge',
+      'The last entry known to be committed. Label: group.',
+      ({ commit }) => commit,
+    ],
+    [
+      'vedette_raft_applied_index',
+      'gauge',
+      'The last entry that was applied here. Label: group.',
+      ({ applied }) => applied,
+    ],
+    [
+      'vedette_raft_leader',
+      'gauge',
+      '1 while this broker leads the group. Label: group.',
+      ({ role }) => (role === 'leader' ? 1 : 0),
+    ],
   ];
   return metrics.map(([name, type, help, of]) => [
     name,

@@ -6,12 +6,27 @@ import type { PoolFigures } from '../redis/pool.ts';
 type PoolMetric = readonly [name: string, type: MetricType, help: string, of: (pool: PoolFigures) => number];
 
 const POOL_METRICS: readonly PoolMetric[] = [
-  ['connections', 'gauge', 'Connections to Redis, open or reconnecting.', ({ connections }) => connections],
-  ['connections_open', 'gauge', 'Open connections to Redis.', ({ open }) => open],
-  ['busy_bytes', 'gauge', 'Bytes of commands without a response.', ({ busyBytes }) => busyBytes],
-  ['commands_total', 'counter', 'Commands with a response.', ({ commands }) => commands],
-  ['command_errors_total', 'counter', 'Commands that failed.', ({ errors }) => errors],
-  ['command_seconds_total', 'counter', 'Total time until the response to commands.', ({ waitedMs }) => waitedMs / 1000],
+  [
+    'vedette_storage_connections',
+    'gauge',
+    'Connections to Redis, open or reconnecting. Label: to.',
+    ({ connections }) => connections,
+  ],
+  ['vedette_storage_connections_open', 'gauge', 'Open connections to Redis. Label: to.', ({ open }) => open],
+  [
+    'vedette_storage_busy_bytes',
+    'gauge',
+    'Bytes of commands without a response. Label: to.',
+    ({ busyBytes }) => busyBytes,
+  ],
+  ['vedette_storage_commands_total', 'counter', 'Commands with a response. Label: to.', ({ commands }) => commands],
+  ['vedette_storage_command_errors_total', 'counter', 'Commands that failed. Label: to.', ({ errors }) => errors],
+  [
+    'vedette_storage_command_seconds_total',
+    'counter',
+    'Total time until the response to commands. Label: to.',
+    ({ waitedMs }) => waitedMs / 1000,
+  ],
 ];
 
 /** `vedette_storage_ready` is reported even without Redis. */
@@ -20,7 +35,7 @@ export function storageMetrics(broker: Pick<Broker, 'health' | 'storage'>): read
   const ready: Metric = [
     'vedette_storage_ready',
     'gauge',
-    '1 if the storage is ready, 0 if it is degraded; the label has the reason.',
+    '1 if the storage is ready, 0 if it is degraded. Labels: kind, reason.',
     [[{ kind, reason }, state === 'ready' ? 1 : 0]],
   ];
   const figures = broker.storage();
@@ -40,7 +55,7 @@ export function storageMetrics(broker: Pick<Broker, 'health' | 'storage'>): read
       const values = Object.entries(pools).flatMap(([to, pool]) =>
         pool === null ? [] : [[{ to }, of(pool)] as const],
       );
-      return [`vedette_storage_${name}`, type, help, values];
+      return [name, type, help, values];
     }),
   ];
 }

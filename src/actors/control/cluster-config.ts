@@ -90,10 +90,8 @@ const valuesOf = (value: (key: Key) => number): ClusterConfig =>
 
 export const defaultConfig: ClusterConfig = valuesOf((key) => SETTINGS[key].defaultValue);
 
-export interface ConfigKey {
+export interface ConfigKey extends Setting {
   readonly key: string;
-  readonly description: string;
-  readonly defaultValue: number;
 }
 export const configKeys: readonly ConfigKey[] = NAMES.map((key) => ({ key, ...SETTINGS[key] }));
 

@@ -6,6 +6,7 @@ import { KIB, MIB } from './units.ts';
  * `too_far_in_future` are rejected individually.
  */
 export const frames = {
+  /** The rows in a frame, and the series in a row. A frame with more is rejected as `over_limit`. */
   rowsPerFrameMax: 10_000,
   seriesPerHostMax: 2_000,
   /** The names, labels and units of all series of a frame. */

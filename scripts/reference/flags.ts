@@ -1,0 +1,43 @@
+// docs/reference/flags.md
+import { loadDeclarations } from '../../src/cli/commands.ts';
+import { type Command, environmentName, type Flag, usageOf } from '../../src/cli/common/flags.ts';
+import { code, page, prose, table } from './markdown.ts';
+
+const linkTo = ({ name }: Command): string => `[${code(name)}](#vedette-${name.replaceAll(' ', '-')})`;
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${prose(text.slice(1))}.`;
+
+function row([name, flag]: readonly [string, Flag]): string[] {
+  const preset = flag.required === true ? 'required' : (flag.defaultText ?? code(flag.default ?? ''));
+  const notes = [
+    prose(flag.help),
+    ...(flag.repeats === true && !flag.help.includes('repeated') ? ['can be repeated'] : []),
+    ...(flag.variable === undefined ? [] : [`the variable is ${code(environmentName(name, flag))}`]),
+  ];
+  return [code(`--${name} ${flag.value ?? ''}`.trim()), preset, notes.join('; ')];
+}
+
+/** `install agent` has nearly all flags of `agent`, so its section lists only the differences. */
+function section(command: Command, all: readonly Command[]): string[] {
+  const [, subcommand] = command.name.split(' ');
+  const base = all.find(({ name }) => name === subcommand);
+  const own = Object.entries(command.flags).filter(([name, flag]) => base?.flags[name] !== flag);
+  const missing = Object.keys(base?.flags ?? {}).filter((name) => !Object.hasOwn(command.flags, name));
+  const except = missing.length === 0 ? '' : ` except ${missing.map((name) => code(`--${name}`)).join(', ')}`;
+  return [
+    `## vedette ${command.name}`,
+    sentence(command.summary),
+    ['```', usageOf(command), ...(command.details === undefined ? [] : ['', command.details]), '```'].join('\n'),
+    base === undefined ? '' : `It takes the flags of ${linkTo(base)}${except}, and these:`,
+    own.length === 0 ? '' : table(['flag', 'default', 'meaning'], own.map(row)),
+  ];
+}
+
+export async function flagsPage(): Promise<string> {
+  const commands = await loadDeclarations();
+  return page('Commands and flags', 'the declarations in src/cli', [
+    'Every command also takes `--help` and `--config FILE`. You can set each flag in that file, or in a variable: `--host-id` is\n' +
+      '`VEDETTE_HOST_ID`. [Configuration](../operations.md#configuration) has the details.',
+    commands.map(linkTo).join(' · '),
+    ...commands.flatMap((command) => section(command, commands)),
+  ]);
+}
