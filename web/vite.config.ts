@@ -33,6 +33,8 @@ function monitorProto(): Plugin {
 export default defineConfig({
   root,
   plugins: [pageHead(), monitorProto(), solid()],
+  // The editor asks for an older grammar. It gets the one of the brokers.
+  resolve: { dedupe: ['@prometheus-io/lezer-promql'] },
   build: {
     outDir: '../dist/web',
     emptyOutDir: true,

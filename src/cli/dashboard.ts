@@ -76,6 +76,7 @@ const PAGES = [
   /^\/hosts\/[^/]+$/,
   /^\/compare$/,
   /^\/top$/,
+  /^\/explore$/,
   /^\/alerts$/,
   /^\/cluster$/,
   /^\/inspector$/,

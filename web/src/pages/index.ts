@@ -1,6 +1,7 @@
 import { alertsPage } from './alerts/alerts-page.tsx';
 import { clusterPage } from './cluster/cluster-page.tsx';
 import { comparePage } from './compare/compare-page.ts';
+import { explorePage } from './explore/explore-page.ts';
 import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
@@ -12,6 +13,7 @@ export const pages: readonly Page[] = [
   hostPage,
   comparePage,
   topPage,
+  explorePage,
   alertsPage,
   clusterPage,
   inspectorPage,

@@ -1,7 +1,7 @@
 // Sends the queries of a panel to the brokers.
 import type { Range } from '../charts/time-view.ts';
 import { ApiError, isTransient, type Json, messageOf, request } from '../parts/api.ts';
-import { factsOf } from './metadata.ts';
+import { unitOfMetric } from './metadata.ts';
 import { readQuery } from './read-query.ts';
 import type { Grid, Result, ResultSeries } from './results.ts';
 
@@ -38,16 +38,16 @@ function seriesIn({ data }: Json<'PrometheusResult'>): ResultSeries[] {
 async function askOne(promql: string, { start, end, step }: Grid, largest: number): Promise<Result> {
   const facts = readQuery(promql);
   const common = { query: promql, largest: `${largest}` };
-  const metrics = facts.metrics.slice(0, METRICS_MAX);
+  const metrics = facts.metrics.slice(0, METRICS_MAX).map((name) => name.replace(/_bucket$/, '_sum'));
   const [answer, ofMetrics] = await Promise.all([
     step === 0 || facts.isRaw
       ? request('GET /prometheus/api/v1/query', { query: { ...common, time: `${end}` } })
       : request('GET /prometheus/api/v1/query_range', {
           query: { ...common, start: `${start}`, end: `${end}`, step: `${step}` },
         }),
-    Promise.all(metrics.flatMap((name) => factsOf(name.replace(/_bucket$/, '_sum')))),
+    Promise.all(metrics.map(unitOfMetric)),
   ]);
-  const units = new Map(metrics.map((name, at) => [name.replace(/_bucket$/, '_sum'), ofMetrics[at]?.unit]));
+  const units = new Map(metrics.map((name, at) => [name, ofMetrics[at]]));
   return {
     promql,
     type: answer.data.resultType === 'string' ? 'string' : facts.isRaw ? 'samples' : 'values',

@@ -20,6 +20,7 @@ export interface PanelData {
   readonly answer: Accessor<PanelAnswer | null>;
   /** True from a change until its answer. */
   readonly isOutdated: Accessor<boolean>;
+  readonly reload: () => void;
 }
 
 const isDrawn = (kind: PanelKind) => kind === 'chart' || kind === 'stack';
@@ -31,8 +32,14 @@ export function createPanelData(
 ): PanelData {
   const [loaded, setLoaded] = createSignal<(PanelAnswer & { readonly question: string }) | null>(null);
   const queries = createMemo(() => spec().queries.filter(({ promql }) => promql.trim() !== ''));
+  const [turn, setTurn] = createSignal(0);
   const question = createMemo(() =>
-    JSON.stringify([queries().map(({ promql }) => promql), spec().kind, view.isLive() ? view.window() : view.range()]),
+    JSON.stringify([
+      turn(),
+      queries().map(({ promql }) => promql),
+      spec().kind,
+      view.isLive() ? view.window() : view.range(),
+    ]),
   );
 
   createEffect(() => {
@@ -78,5 +85,5 @@ export function createPanelData(
     }));
     return { ...found, results };
   });
-  return { answer, isOutdated: () => loaded()?.question !== question() };
+  return { answer, isOutdated: () => loaded()?.question !== question(), reload: () => void setTurn(turn() + 1) };
 }

@@ -1,5 +1,6 @@
 // Reads from the text of a query what its answer does not say: its unit, its hosts, and whether it can be drawn.
 import { parser } from '@prometheus-io/lezer-promql';
+import { labelOf, type Result } from './results.ts';
 
 type Node = ReturnType<typeof parser.parse>['topNode'];
 
@@ -28,6 +29,8 @@ const WRAPPER = /^(?:PromQL|ParenExpr|OffsetExpr|StepInvariantExpr)$/;
 const CALL = /^(?:FunctionCall|AggregateExpr)$/;
 /** Deeper queries get no unit, because reading them could overflow the stack. */
 const DEPTH_MAX = 200;
+/** More would not fit into an address. */
+const HOSTS_MAX = 200;
 
 function partsOf(node: Node | null): Node[] {
   const parts: Node[] = [];
@@ -102,4 +105,15 @@ export function readQuery(text: string): QueryFacts {
     hosts: hosts.includes('') ? [] : [...new Set(hosts)],
     unit: (ofMetric) => unitOf(tree.topNode, ofMetric, 0) ?? '',
   };
+}
+
+/** The hosts that results are about, for "What changed?". Empty for all: the hosts behind a sum or omitted series are not known. */
+export function hostsOf(results: readonly Result[]): string[] {
+  const each = results.map(({ promql, series, omitted }) => {
+    const named = readQuery(promql).hosts;
+    return named.length > 0 ? named : omitted > 0 ? [''] : series.map(({ labels }) => labelOf(labels, 'instance'));
+  });
+  const hosts = [...new Set(each.flat())].sort();
+  // Commas separate the hosts of a request.
+  return hosts.some((host) => host === '' || host.includes(',')) || hosts.length > HOSTS_MAX ? [] : hosts;
 }

@@ -1,20 +1,32 @@
 // A button with the name of the chosen metric. It opens a list of all metrics, with a search field.
-import { createMemo, createSignal, For, onMount, Show } from 'solid-js';
+import { type Accessor, createMemo, createSignal, For, onMount, Show } from 'solid-js';
 import './metric-chooser.css';
+import { go } from '../frame/address.ts';
+import { explorePath } from '../panels/panel-spec.ts';
 import { mainMetrics, metricOf } from '../store/metrics.ts';
 import { useSeriesNames } from '../store/series-names.ts';
 
-interface Choice {
+export interface MetricChoice {
   readonly id: string;
   readonly label: string;
   readonly fn: string;
+  /** True if `id` is a query for Explore. */
+  readonly isQuery?: boolean;
 }
 
 const SIMILAR = 0.5;
 const SIMILAR_MAX = 6;
+const LISTED_MAX = 1_000;
+
+/** Outside of braces, no selector of a metric has these characters. */
+export const isPromql = (text: string): boolean =>
+  /[([<>=]|\s[-+*/]\s/.test(text.replace(/\{.*\}/, '')) || /=~|!=|!~/.test(text);
 
 interface ChooserProps {
   readonly chosen: string;
+  readonly label?: string;
+  /** Loads another list than that of vedette's own names. Any text can then be chosen. */
+  readonly useChoices?: () => Accessor<readonly MetricChoice[]>;
   /** @param fn the usual function for this metric: the rate for a counter, the average for a gauge. */
   readonly onChoose: (id: string, fn: string) => void;
 }
@@ -41,7 +53,7 @@ export function MetricChooser(props: ChooserProps & { isOpen: boolean; onOpen: (
         title="Choose a metric"
         onClick={() => props.onOpen(!props.isOpen)}
       >
-        {metricOf(props.chosen).label}
+        {props.label ?? metricOf(props.chosen).label}
       </button>
       <Show when={props.isOpen}>
         <Choices {...props} onClose={close} />
@@ -59,9 +71,9 @@ function similarity(one: string, other: string): number {
 }
 
 /** Metrics with a part of their name that is spelled almost like `search`, the most similar ones first. */
-function similar(search: string, choices: readonly Choice[]): Choice[] {
+function similar(search: string, choices: readonly MetricChoice[]): MetricChoice[] {
   const word = search.toLowerCase();
-  const scoreOf = ({ id, label }: Choice) =>
+  const scoreOf = ({ id, label }: MetricChoice) =>
     Math.max(...[id, ...`${id} ${label}`.split(/[^A-Za-z0-9]+/)].map((part) => similarity(word, part.toLowerCase())));
   return choices
     .map((choice) => ({ choice, score: scoreOf(choice) }))
@@ -71,33 +83,47 @@ function similar(search: string, choices: readonly Choice[]): Choice[] {
     .map(({ choice }) => choice);
 }
 
+function useOwnNames(): Accessor<readonly MetricChoice[]> {
+  const names = useSeriesNames();
+  return () => [
+    ...mainMetrics,
+    ...names().map(({ id, isCounter }) => ({ ...metricOf(id), fn: isCounter ? 'rate' : 'avg' })),
+  ];
+}
+
 function Choices(props: ChooserProps & { onClose: () => void }) {
   let field!: HTMLInputElement;
   let list!: HTMLUListElement;
-  const names = useSeriesNames();
   const [search, setSearch] = createSignal('');
   const [marked, setMarked] = createSignal(0);
   onMount(() => field.focus());
 
-  const all = createMemo((): Choice[] => [
-    ...mainMetrics,
-    ...names().map(({ id, isCounter }) => ({ ...metricOf(id), fn: isCounter ? 'rate' : 'avg' })),
-  ]);
+  const all = createMemo((props.useChoices ?? useOwnNames)());
   const matching = createMemo(() => {
     const words = search().toLowerCase().split(/\s+/).filter(Boolean);
     return all().filter(({ id, label }) => words.every((word) => `${id} ${label}`.toLowerCase().includes(word)));
   });
-  // The list comes from a few hosts only. Others may report more metrics.
-  const found = createMemo((): Choice[] =>
+  /** The list may lack the metric: it comes from a few hosts, or from one hour. */
+  function offers(id: string): MetricChoice[] {
+    if (props.useChoices !== undefined) return [{ id, label: `Use “${id}”`, fn: 'avg' }];
+    const draw = { id, label: `Draw “${id}” in Explore`, fn: '', isQuery: true };
+    if (isPromql(id)) return [draw];
+    return [
+      { id, label: `Ask all hosts for “${id}”`, fn: 'avg' },
+      ...(/^[\w:]*_[\w:]*(?:\{|$)/.test(id) ? [draw] : []),
+    ];
+  }
+  const found = createMemo((): MetricChoice[] =>
     matching().length > 0
-      ? matching()
-      : [...similar(search(), all()), { id: search(), label: `Ask all hosts for “${search()}”`, fn: 'avg' }],
+      ? matching().slice(0, LISTED_MAX)
+      : [...(isPromql(search()) ? [] : similar(search(), all())), ...offers(search().trim())],
   );
-  const isUnknown = () => matching().length === 0 && names().length > 0;
+  const isUnknown = () => matching().length === 0 && all().length > mainMetrics.length && !isPromql(search());
 
-  function choose({ id, fn }: Choice): void {
-    props.onChoose(id, fn);
+  function choose({ id, fn, isQuery }: MetricChoice): void {
     props.onClose();
+    if (isQuery) go(explorePath({ queries: [{ promql: id }] }));
+    else props.onChoose(id, fn);
   }
 
   function press(event: KeyboardEvent): void {
@@ -151,6 +177,9 @@ function Choices(props: ChooserProps & { onClose: () => void }) {
           )}
         </For>
       </ul>
+      <Show when={matching().length > LISTED_MAX}>
+        <p class="muted small">Type to search the other {matching().length - LISTED_MAX}.</p>
+      </Show>
     </div>
   );
 }

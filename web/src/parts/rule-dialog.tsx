@@ -1,6 +1,6 @@
 // The dialog "Tell me when …": a sentence with blanks to fill in, which becomes an alert rule. It shows how often the rule would have fired
 // lately.
-import { createEffect, createMemo, createSignal, For, onCleanup, onMount, Show, untrack } from 'solid-js';
+import { createEffect, createMemo, createSignal, For, lazy, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { reloadAlerts, type Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
@@ -16,11 +16,17 @@ export interface RuleDraft {
   /** The function for this metric, if it is not the usual one: `rate` for a counter. */
   readonly fn?: string;
   readonly hostId?: string;
+  /** A query instead of a metric. */
+  readonly promql?: string;
+  /** True if that query has a condition of its own, and so needs no threshold. */
+  readonly isFilter?: boolean;
   /** The rule to edit; missing for a new rule. */
   readonly rule?: Rule;
   /** The version of that rule. If somebody has changed the rule meanwhile, it is not saved. */
   readonly version?: number;
 }
+
+const RuleChart = lazy(async () => ({ default: (await import('./rule-dialog-chart.tsx')).RuleChart }));
 
 type Tested = Json<'RuleTest'>;
 
@@ -43,7 +49,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const before = props.start.rule && { ...props.start.rule };
   const mainMetric = before === undefined ? undefined : mainMetrics.find((metric) => metric.selector === before.metric);
   /** Null if the rule watches a metric. */
-  const [promql, setPromql] = createSignal(before?.promql ?? null);
+  const [promql, setPromql] = createSignal(before?.promql ?? props.start.promql ?? null);
   const metricBefore = before?.promql === undefined ? before?.metric : undefined;
   const named = mainMetric ?? metricOf(metricBefore ?? props.start.metric ?? 'cpu');
   const first = { ...named, fn: before?.fn ?? props.start.fn ?? named.fn };
@@ -58,7 +64,9 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const unscaled = (value: number) => Number((value / scale()).toPrecision(15));
   const [host, setHost] = createSignal(before?.hosts.join(', ') ?? props.start.hostId ?? '');
   const [condition, setCondition] = createSignal<Condition>(
-    before !== undefined && before.threshold === undefined ? 'there' : (before?.when ?? 'above'),
+    (before === undefined ? props.start.isFilter : before.threshold === undefined)
+      ? 'there'
+      : (before?.when ?? 'above'),
   );
   /** Only a query can do without a threshold. */
   const when = (): Condition => (promql() === null && condition() === 'there' ? 'above' : condition());
@@ -293,6 +301,9 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
             {(file) => (
               <p class="muted small">It comes from {file()}. Applying that file again replaces your changes.</p>
             )}
+          </Show>
+          <Show when={promql() !== null || !isFact(metric().selector)}>
+            <RuleChart rule={rule()} />
           </Show>
           <p class="muted small guess">{testSummary()}</p>
           <For each={tested()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>

@@ -3,11 +3,13 @@ import { createMemo, createResource, createSignal, For, onCleanup, Show } from '
 import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
 import { AlertChanges } from '../../explain/alert-changes.tsx';
 import { hostPath, link } from '../../frame/address.ts';
+import { ExploreLink } from '../../panels/explore-link.tsx';
 import { request } from '../../parts/api.ts';
 import { spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
+import { seriesOf, specOf } from './alert-series.ts';
 import { forecastOf, secondsOf } from './forecast.ts';
 import { Severity } from './severity.tsx';
 import { untilText } from './silence-text.ts';
@@ -200,22 +202,14 @@ function RecentValues(props: { alert: Alert; isVisible: boolean }) {
   const [points] = createResource(
     () => props.isVisible && [turn()],
     async () => {
-      const { hostId, ruleNow, labels } = props.alert;
-      const { metric = '', fn = 'avg', promql } = ruleNow ?? {};
+      const { fn = 'avg', promql } = props.alert.ruleNow ?? {};
       if (promql !== undefined) return queryPoints(promql, props.alert);
-      const hosts = hostId === 'cluster' ? (ruleNow?.hosts.join() ?? '') : hostId;
-      // The labels of the alert name its series, such as one of several disks.
-      const pairs = Object.entries(labels).flatMap(([name, value]) =>
-        name === 'instance' ? [] : `${name}="${value}"`,
-      );
-      // The rule for failed units counts them, but its alerts are about single ones.
-      const name = metric.split('{')[0]?.replace('systemd.unit.failed', 'systemd.unit.state');
-      const selector = pairs.length === 0 ? metric : `${name}{${pairs.join()}}`;
+      const { selector, hosts } = seriesOf(props.alert);
       const range =
         ahead() === 0
           ? { step: '10s', start: '-15m' }
           : { step: `${Math.ceil(span() / 12)}s`, start: `-${Math.ceil(3 * span())}s` };
-      const query = { metric: selector, fn, hosts, ...range };
+      const query = { metric: selector, fn, hosts: hosts.join(), ...range };
       const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
       const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
       return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
@@ -229,7 +223,12 @@ function RecentValues(props: { alert: Alert; isVisible: boolean }) {
   });
   const isShare = () => props.alert.ruleNow?.metric.includes('.utilization') === true;
   return (
-    <div>
+    <div class="recent">
+      <ExploreLink
+        spec={specOf(props.alert, STEP_MS / 1000)}
+        when={ahead() === 0 ? SECONDS : 3 * span()}
+        about={props.alert.rule}
+      />
       <Sparkline
         data={data}
         seconds={data().forecast === undefined ? SECONDS : data().end - (data().times[0] ?? 0)}

@@ -1,29 +1,39 @@
 // The charts of a broker, which reports itself as the host `vedette/ID`. The names are those of its /metrics.
 
-import type { Line } from '../../charts/line-chart.tsx';
 import { byteScale, countScale, shareScale, timeScale, type ValueScale } from '../../charts/value-scale.ts';
 import { shortDuration } from '../../parts/format.ts';
-import type { Table } from '../../store/host-rows.ts';
 import { columnsOf } from '../../store/points.ts';
 import { coloured, gauges, type HostChart, rates } from './host-charts.ts';
 
 type Pairs = readonly (readonly [metric: string, name: string])[];
 
-const gaugesOf = (table: Table, pairs: Pairs): Line[] =>
-  coloured(pairs.map(([metric, name]) => [name, gauges(columnsOf(table, metric))]));
-const ratesOf = (table: Table, pairs: Pairs): Line[] =>
-  coloured(pairs.map(([metric, name]) => [name, rates(table, columnsOf(table, metric))]));
+type Lines = Pick<HostChart, 'lines' | 'query'>;
 
-const quantilesOf = (table: Table, metric: string): Line[] =>
-  coloured(
-    [
-      ['0.5', 'half of them'],
-      ['0.99', '99 %'],
-    ].map(([quantile, name = '']) => [
-      name,
-      gauges(columnsOf(table, metric, (labels) => labels['quantile'] === quantile)),
-    ]),
-  );
+const linesOf = (fn: 'avg' | 'rate', pairs: Pairs): Lines => ({
+  lines: (table) =>
+    coloured(
+      pairs.map(([metric, name]) => [
+        name,
+        fn === 'avg' ? gauges(columnsOf(table, metric)) : rates(table, columnsOf(table, metric)),
+      ]),
+    ),
+  query: (write, line) => write(fn, pairs.find(([, name]) => name === line)?.[0] ?? ''),
+});
+const gaugesOf = (pairs: Pairs) => linesOf('avg', pairs);
+const ratesOf = (pairs: Pairs) => linesOf('rate', pairs);
+
+const QUANTILES = new Map(Object.entries({ 'half of them': '0.5', '99 %': '0.99' }));
+
+const quantilesOf = (metric: string): Lines => ({
+  lines: (table) =>
+    coloured(
+      [...QUANTILES].map(([name, quantile]) => [
+        name,
+        gauges(columnsOf(table, metric, (labels) => labels['quantile'] === quantile)),
+      ]),
+    ),
+  query: (write, name) => write('avg', `${metric}{quantile=${QUANTILES.get(name)}}`),
+});
 
 const shortTimes: ValueScale = {
   ...timeScale,
@@ -36,110 +46,103 @@ export const brokerCharts: readonly HostChart[] = [
     title: 'Rows a second',
     form: 'lines',
     scale: countScale,
-    lines: (table) =>
-      ratesOf(table, [
-        ['vedette_acked_rows_total', 'from agents here'],
-        ['vedette_rows_applied_total', 'applied to replicas'],
-      ]),
+    ...ratesOf([
+      ['vedette_acked_rows_total', 'from agents here'],
+      ['vedette_rows_applied_total', 'applied to replicas'],
+    ]),
   },
   {
     title: 'Until rows are acknowledged',
     watch: 'vedette_write_duration_seconds{quantile=0.5}',
     form: 'lines',
     scale: shortTimes,
-    lines: (table) => quantilesOf(table, 'vedette_write_duration_seconds'),
+    ...quantilesOf('vedette_write_duration_seconds'),
   },
   {
     title: 'Queries a second',
     form: 'lines',
     scale: countScale,
-    lines: (table) =>
-      ratesOf(table, [
-        ['vedette_queries_total', 'all'],
-        ['vedette_queries_failed_total', 'failed'],
-      ]),
+    ...ratesOf([
+      ['vedette_queries_total', 'all'],
+      ['vedette_queries_failed_total', 'failed'],
+    ]),
   },
   {
     title: 'Until queries are answered',
     watch: 'vedette_query_duration_seconds{quantile=0.5}',
     form: 'lines',
     scale: shortTimes,
-    lines: (table) => quantilesOf(table, 'vedette_query_duration_seconds'),
+    ...quantilesOf('vedette_query_duration_seconds'),
   },
   {
     title: 'Processor time of the broker',
     form: 'lines',
     scale: shareScale,
-    lines: (table) => ratesOf(table, [['process_cpu_seconds_total', 'of one core']]),
+    ...ratesOf([['process_cpu_seconds_total', 'of one core']]),
   },
   {
     title: 'Memory of the broker',
     watch: 'process_resident_memory_bytes',
     form: 'lines',
     scale: byteScale,
-    lines: (table) =>
-      gaugesOf(table, [
-        ['process_resident_memory_bytes', 'process'],
-        ['vedette_heap_bytes', 'objects'],
-        ['vedette_window_bytes', 'recent rows'],
-        ['vedette_series_bytes', 'series'],
-      ]),
+    ...gaugesOf([
+      ['process_resident_memory_bytes', 'process'],
+      ['vedette_heap_bytes', 'objects'],
+      ['vedette_window_bytes', 'recent rows'],
+      ['vedette_series_bytes', 'series'],
+    ]),
   },
   {
     title: 'Series of other programs',
     watch: 'vedette_series_active',
     form: 'lines',
     scale: countScale,
-    lines: (table) =>
-      gaugesOf(table, [
-        ['vedette_series_active', 'active'],
-        ['vedette_series_in_memory', 'in memory'],
-      ]),
+    ...gaugesOf([
+      ['vedette_series_active', 'active'],
+      ['vedette_series_in_memory', 'in memory'],
+    ]),
   },
   {
     title: 'Event loop delay',
     watch: 'vedette_event_loop_delay_p99_seconds',
     form: 'lines',
     scale: shortTimes,
-    lines: (table) =>
-      gaugesOf(table, [
-        ['vedette_event_loop_delay_p99_seconds', '99 %'],
-        ['vedette_event_loop_delay_max_seconds', 'longest'],
-      ]),
+    ...gaugesOf([
+      ['vedette_event_loop_delay_p99_seconds', '99 %'],
+      ['vedette_event_loop_delay_max_seconds', 'longest'],
+    ]),
   },
   {
     title: 'Connections',
     form: 'lines',
     scale: countScale,
-    lines: (table) =>
-      gaugesOf(table, [
-        ['vedette_sessions', 'agents'],
-        ['vedette_subscriptions', 'subscriptions'],
-        ['vedette_peers_up', 'brokers'],
-      ]),
+    ...gaugesOf([
+      ['vedette_sessions', 'agents'],
+      ['vedette_subscriptions', 'subscriptions'],
+      ['vedette_peers_up', 'brokers'],
+    ]),
   },
   {
     title: 'Raft groups',
     form: 'lines',
     scale: countScale,
-    lines: (table) =>
-      gaugesOf(table, [
-        ['vedette_raft_groups_led', 'led here'],
-        ['vedette_raft_leaderless_groups', 'without a leader'],
-      ]),
+    ...gaugesOf([
+      ['vedette_raft_groups_led', 'led here'],
+      ['vedette_raft_leaderless_groups', 'without a leader'],
+    ]),
   },
   {
     title: 'Free disk space',
     watch: 'vedette_disk_free_bytes',
     form: 'lines',
     scale: byteScale,
-    lines: (table) => gaugesOf(table, [['vedette_disk_free_bytes', 'free']]),
+    ...gaugesOf([['vedette_disk_free_bytes', 'free']]),
   },
   {
     title: 'Redis is behind by',
     watch: 'vedette_storage_lag_seconds',
     form: 'lines',
     scale: shortTimes,
-    lines: (table) => gaugesOf(table, [['vedette_storage_lag_seconds', 'oldest row']]),
+    ...gaugesOf([['vedette_storage_lag_seconds', 'oldest row']]),
   },
 ];

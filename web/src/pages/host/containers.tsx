@@ -1,10 +1,12 @@
 // The resources that each container uses, the busiest first.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import { Sparkline } from '../../charts/sparkline.tsx';
-import type { Range } from '../../charts/time-view.ts';
+import type { TimeView } from '../../charts/time-view.ts';
+import { ExploreLink, whenOf } from '../../panels/explore-link.tsx';
 import { bytes, count, percent } from '../../parts/format.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
 import { columnsOf, newest } from '../../store/points.ts';
+import type { WriteQuery } from './host-queries.ts';
 
 const SHOWN_AT_FIRST = 8;
 
@@ -35,7 +37,7 @@ function containersIn(table: Table): Container[] {
     .sort((a, b) => mean(b.cpu) - mean(a.cpu));
 }
 
-export function Containers(props: { table: Table; range: Range }) {
+export function Containers(props: { table: Table; view: TimeView; write: WriteQuery }) {
   const [showsAll, setShowsAll] = createSignal(false);
   const containers = createMemo(() => containersIn(props.table));
   const shown = createMemo(() => (showsAll() ? containers() : containers().slice(0, SHOWN_AT_FIRST)));
@@ -45,12 +47,19 @@ export function Containers(props: { table: Table; range: Range }) {
     return values.reduce((most, value) => Math.max(most, value), 0.01);
   });
   const containerNamed = (name: string) => containers().find((container) => container.name === name);
+  const shares = () =>
+    `${props.write('avg', 'container.cpu.usage')} / scalar(${props.write('avg', 'system.cpu.logical.count')})`;
   return (
     <Show when={containers().length > 0}>
       <section class="card panel">
         <header>
           <h2>Containers</h2>
           <span class="muted small">{containers().length} running</span>
+          <ExploreLink
+            spec={{ queries: [{ promql: shares(), name: '{{container_name}}' }], unit: '1' }}
+            when={whenOf(props.view)}
+            about="Containers"
+          />
         </header>
         <table>
           <thead>
@@ -76,9 +85,9 @@ export function Containers(props: { table: Table; range: Range }) {
                       data={() => ({
                         times: props.table.times,
                         values: containerNamed(name)?.cpu ?? [],
-                        end: props.range[1],
+                        end: props.view.range()[1],
                       })}
-                      seconds={props.range[1] - props.range[0]}
+                      seconds={props.view.range()[1] - props.view.range()[0]}
                       top={highest()}
                       label={`CPU of ${name}`}
                     />

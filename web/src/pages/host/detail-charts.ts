@@ -10,6 +10,7 @@ import {
 import { shortNumber } from '../../parts/format.ts';
 import type { Column } from '../../store/host-rows.ts';
 import type { Series } from '../../stream/rows.ts';
+import type { WriteQuery } from './host-queries.ts';
 import { mean, type NameOf } from './metric-lines.ts';
 import type { StepFunction } from './past.ts';
 
@@ -23,6 +24,8 @@ export interface DetailChart {
   readonly nameOf: NameOf;
   /** Computes the columns to draw. Then no rule can be made from the chart. */
   readonly compute?: (columns: readonly Column[]) => readonly Column[];
+  /** The query that draws the same in Explore, unless that is `fn` of the first metric. */
+  readonly query?: (write: WriteQuery) => string;
   /** Chooses the lines if there are too many. By default, the highest values win. */
   readonly weightOf?: (column: Column) => number;
   /** The metric with the limit of the values, for the title. */
@@ -103,6 +106,8 @@ export const detailCharts: readonly DetailChart[] = [
   {
     ...rates('Disk latency', ['system.disk.operation_time', 'system.disk.operations'], ofDisk, milliseconds),
     compute: latencies,
+    query: (write) =>
+      `${write('rate', 'system.disk.operation_time')} / clamp_min(${write('rate', 'system.disk.operations')}, 1e-9)`,
   },
   rates('Requests at each disk', ['system.disk.weighted_io_time'], by(DISK), countScale),
   rates('Disk operations', ['system.disk.operations'], ofDisk),
@@ -114,6 +119,7 @@ export const detailCharts: readonly DetailChart[] = [
   {
     ...problems('Degraded or failed arrays and pools', 'hw.status', by('hw.id', 'hw.state')),
     compute: where('hw.state', (state) => state !== 'ok'),
+    query: (write) => write('max', 'hw.status', 'hw_state!="ok"'),
   },
   {
     ...levels('Disks in RAID', 'system.raid.disks', by(DISK, 'system.raid.disk.state')),
@@ -132,6 +138,7 @@ export const detailCharts: readonly DetailChart[] = [
     ...levels('Links that are down', 'hw.network.up', by(INTERFACE), yesOrNo),
     fn: 'min',
     compute: (columns) => columns.map(({ series, values }) => ({ series, values: values.map((up) => 1 - up) })),
+    query: (write) => `1 - ${write('min', 'hw.network.up')}`,
   },
   {
     ...problems(
@@ -165,6 +172,7 @@ export const detailCharts: readonly DetailChart[] = [
       countScale,
     ),
     metrics: ['systemd.unit.failed', 'systemd.unit.state'],
+    query: (write) => `${write('max', 'systemd.unit.failed')} or ${write('max', 'systemd.unit.state')}`,
   },
   { ...levels('Clock is synchronized', 'system.clock.synchronized', called('by NTP or PTP'), yesOrNo), fn: 'min' },
   problems('Series that the agent leaves out', 'vedette.agent.series.omitted', called('see its log'), countScale),

@@ -1,6 +1,7 @@
 // The further charts of an agent's metrics, as far as the host has them.
 import { createMemo, For, Show } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
+import { countScale } from '../../charts/value-scale.ts';
 import { shortNumber } from '../../parts/format.ts';
 import type { RuleDraft } from '../../parts/rule-dialog.tsx';
 import { isForeign } from '../../store/agent-series.ts';
@@ -36,10 +37,13 @@ export function Details(props: {
               const metric = metricIn(metrics[0]);
               return (
                 <SteppedChart
+                  hostId={props.hostId}
                   metric={metric}
                   title={titleOf(chart)}
                   ask={(range) => askLines(props.hostId, metrics.join(), fn, range)}
                   columns={(all) => (compute ?? ((own) => own))(all.filter(({ series }) => !isForeign(series)))}
+                  query={chart.query ?? ((write) => write(fn, metrics[0]))}
+                  unit={chart.scale === countScale ? 'none' : undefined}
                   nameOf={chart.nameOf}
                   weightOf={chart.weightOf}
                   scale={chart.scale}

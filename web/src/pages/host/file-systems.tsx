@@ -2,6 +2,8 @@
 import { createMemo, createSignal, Index, Show } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { shareScale } from '../../charts/value-scale.ts';
+import { promqlLabel } from '../../panels/promql-names.ts';
+import { equals } from '../../panels/write-query.ts';
 import { bytes, count, percent } from '../../parts/format.ts';
 import { isForeign } from '../../store/agent-series.ts';
 import { activeAlerts } from '../../store/alerts.ts';
@@ -88,10 +90,12 @@ export function FileSystems(props: { hostId: string; view: TimeView; onAlert: ()
       fallback={problem() && <p class="muted">File systems cannot be read: {problem()}</p>}
     >
       <SteppedChart
+        hostId={props.hostId}
         metric={USED}
         title={title()}
         ask={(range) => askLines(props.hostId, USED, 'max', range)}
         columns={(all) => all.filter(isCharted)}
+        query={(write) => write('max', USED, chosen() === null ? '' : equals(promqlLabel(MOUNT), charted()))}
         nameOf={pathOf}
         scale={shareScale}
         top={1}

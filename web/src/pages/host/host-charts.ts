@@ -9,9 +9,12 @@ import {
   temperatureScale,
   type ValueScale,
 } from '../../charts/value-scale.ts';
-import { TRAFFIC, type Traffic } from '../../store/agent-series.ts';
+import type { PanelSpec } from '../../panels/panel-spec.ts';
+import { equals, like } from '../../panels/write-query.ts';
+import { devicesOf, totalOf, TRAFFIC, type Traffic } from '../../store/agent-series.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
 import { columnsOf, gauge, newest, type Points, rate, sum, trafficOf, withinSteps } from '../../store/points.ts';
+import type { WriteQuery } from './host-queries.ts';
 import type { Extremes } from './past.ts';
 
 export interface HostChart {
@@ -25,6 +28,8 @@ export interface HostChart {
   readonly onAxis?: (value: number, table: Table) => number;
   /** Empty if the host does not report these series. Then there is no chart. */
   readonly lines: (table: Table) => readonly Line[];
+  /** The query that draws the line with this name in Explore. */
+  readonly query: (write: WriteQuery, name: string, table: Table) => string;
 }
 
 const COLOURS = ['--series-1', '--series-2', '--series-3', '--series-4', '--series-5', '--series-6'];
@@ -44,20 +49,31 @@ export const rates = ({ times }: Table, columns: readonly Column[]): Points =>
 export const gauges = (columns: readonly Column[]): Points => sum(columns.map(({ values }) => gauge(values)));
 const newestOf = (table: Table, metric: string) => newest(table.columns.get(metric)?.values ?? []);
 
+/** The modes in each line of the chart of the CPU. */
+const MODES = new Map(
+  Object.entries({
+    user: ['user', 'nice'],
+    system: ['system'],
+    'I/O wait': ['iowait'],
+    interrupts: ['interrupt', 'softirq'],
+    stolen: ['steal'],
+  }),
+);
+
+function cpuQuery(write: WriteQuery, name: string): string {
+  const modes = MODES.get(name);
+  if (modes === undefined) return write('avg', 'system.cpu.utilization');
+  return `sum(${write('rate', 'system.cpu.time', like('cpu_mode', modes))}) / sum(${write('rate', 'system.cpu.time')})`;
+}
+
 function cpu(table: Table): Line[] {
   // The share of the time that the processor counted, not of the time between two samples. So all modes together are 100 %.
   const total = rates(table, columnsOf(table, 'system.cpu.time'));
-  const share = (...modes: string[]): Points => {
+  const share = (modes: readonly string[]): Points => {
     const columns = columnsOf(table, 'system.cpu.time', (labels) => modes.includes(labels['cpu.mode'] ?? ''));
     return rates(table, columns).map((value, at) => (value === null || !total[at] ? null : value / total[at]));
   };
-  const lines = coloured([
-    ['user', share('user', 'nice')],
-    ['system', share('system')],
-    ['I/O wait', share('iowait')],
-    ['interrupts', share('interrupt', 'softirq')],
-    ['stolen', share('steal')],
-  ]);
+  const lines = coloured([...MODES].map(([name, modes]) => [name, share(modes)]));
   return lines.length > 0 ? lines : coloured([['in use', gauges(columnsOf(table, 'system.cpu.utilization'))]]);
 }
 
@@ -70,9 +86,17 @@ function memory(table: Table): Line[] {
   ]);
 }
 
-/** A line for each direction. A `mirrored` chart draws the first above zero, and the second below. */
-const traffic = (table: Table, kind: Traffic, names: Readonly<Record<string, string>>): Line[] =>
-  coloured(Object.entries(names).map(([direction, name]) => [name, trafficOf(table, kind, direction)]));
+/** A line for each direction, by its name. A `mirrored` chart draws the first above zero, and the second below. */
+const traffic = (kind: Traffic, directions: Readonly<Record<string, string>>): Pick<HostChart, 'lines' | 'query'> => ({
+  lines: (table) =>
+    coloured(Object.entries(directions).map(([name, direction]) => [name, trafficOf(table, kind, direction)])),
+  query(write, name, table) {
+    if (columnsOf(table, `system.${kind}.host.io`).length > 0) return write('rate', totalOf(kind, directions[name]));
+    return `sum(${devicesOf(kind, directions[name])
+      .map((devices) => write('rate', devices))
+      .join(' or ')})`;
+  },
+});
 
 /** If there are more sensors than colours, those of single cores are left out, because the whole processor has a sensor. */
 function temperatures(table: Table): Line[] {
@@ -96,7 +120,7 @@ export const CHARTED: readonly string[] = [
 ];
 
 export const hostCharts: readonly HostChart[] = [
-  { title: 'CPU', watch: 'cpu', form: 'stacked', scale: shareScale, top: () => 1, lines: cpu },
+  { title: 'CPU', watch: 'cpu', form: 'stacked', scale: shareScale, top: () => 1, lines: cpu, query: cpuQuery },
   {
     title: 'Memory',
     watch: 'memory',
@@ -105,6 +129,7 @@ export const hostCharts: readonly HostChart[] = [
     scale: byteScale,
     top: (table) => byteScale.roundUp(newestOf(table, 'system.memory.limit') ?? 1),
     lines: memory,
+    query: (write, name) => write('avg', 'system.memory.usage', equals('system_memory_state', name)),
   },
   {
     // The Collector may send only shares.
@@ -117,20 +142,21 @@ export const hostCharts: readonly HostChart[] = [
       columnsOf(table, 'system.memory.usage').length > 0
         ? []
         : coloured([['used', gauges(columnsOf(table, 'system.memory.utilization'))]]),
+    query: (write) => write('avg', 'system.memory.utilization'),
   },
   {
     title: 'Network',
     watch: 'in',
     form: 'mirrored',
     scale: byteRateScale,
-    lines: (table) => traffic(table, 'network', { receive: 'in', transmit: 'out' }),
+    ...traffic('network', { in: 'receive', out: 'transmit' }),
   },
   {
     title: 'Disk',
     watch: 'read',
     form: 'mirrored',
     scale: byteRateScale,
-    lines: (table) => traffic(table, 'disk', { read: 'read', write: 'write' }),
+    ...traffic('disk', { read: 'read', write: 'write' }),
   },
   {
     title: 'Load',
@@ -144,6 +170,7 @@ export const hostCharts: readonly HostChart[] = [
           gauges(columnsOf(table, `system.cpu.load_average.${minutes}m`)),
         ]),
       ),
+    query: (write, name) => write('avg', `system.cpu.load_average.${Number.parseInt(name, 10)}m`),
   },
   {
     title: 'Temperature',
@@ -151,6 +178,7 @@ export const hostCharts: readonly HostChart[] = [
     form: 'lines',
     scale: temperatureScale,
     lines: temperatures,
+    query: (write, name) => write('avg', 'hw.temperature', equals('hw_id', name)),
   },
   {
     title: 'Swap',
@@ -163,8 +191,19 @@ export const hostCharts: readonly HostChart[] = [
       swapSize(table) === 0
         ? []
         : coloured([['used', gauges(columnsOf(table, 'system.paging.usage', has('system.paging.state', 'used')))]]),
+    query: (write) => write('avg', 'system.paging.usage{system.paging.state=used}'),
   },
 ];
+
+export const specOf = (
+  { form, query }: HostChart,
+  lines: readonly Line[],
+  write: WriteQuery,
+  table: Table,
+): PanelSpec => ({
+  kind: form === 'stacked' ? 'stack' : 'chart',
+  queries: lines.map(({ name }) => ({ name, promql: query(write, name, table) })),
+});
 
 /** The ranges of the values within each step. A stack has one only for its first line, because the peaks of the others do not add up. */
 export function bandsOf({ form, lines }: HostChart, { times }: Table, extremes: Extremes): Band[] {

@@ -33,7 +33,8 @@ import { FileSystems } from './file-systems.tsx';
 import { useMetricList } from './metric-list.ts';
 import { OtherMetrics } from './other-metrics.tsx';
 import { brokerCharts } from './broker-charts.ts';
-import { bandsOf, CHARTED, hostCharts } from './host-charts.ts';
+import { bandsOf, CHARTED, hostCharts, specOf } from './host-charts.ts';
+import { queryWriter } from './host-queries.ts';
 import { Presence } from './presence.tsx';
 import { Programs } from './programs/programs.tsx';
 import { createHostSource } from './host-data.ts';
@@ -63,6 +64,14 @@ function HostView(props: { id: string }) {
 
   const seen = source.within(view.range);
   const table = () => seen().table;
+  const write = createMemo(() =>
+    queryWriter({
+      hostId: props.id,
+      times: table().times,
+      columns: [...table().columns.values()],
+      step: seen().loaded?.step ?? 0,
+    }),
+  );
   const cores = createMemo(() =>
     withValues(
       table().times,
@@ -199,6 +208,7 @@ function HostView(props: { id: string }) {
                     lines={lines()}
                     bands={bands()}
                     view={view}
+                    explore={specOf(chart, lines(), write(), table())}
                     leaderless={leaderless()}
                     alerts={marksOf(chart, props.id, table())}
                     onAlert={chart.watch === undefined ? undefined : () => setWatching({ metric: chart.watch ?? '' })}
@@ -208,9 +218,20 @@ function HostView(props: { id: string }) {
             }}
           </For>
           <Show when={cores().lines.length > 0}>
-            <HeatChart title="Cores" times={cores().times} loaded={seen().loaded} rows={cores().lines} view={view} />
+            <HeatChart
+              title="Cores"
+              times={cores().times}
+              loaded={seen().loaded}
+              rows={cores().lines}
+              view={view}
+              explore={{
+                queries: [
+                  { promql: write()('avg', 'system.cpu.core.utilization'), name: 'core {{cpu_logical_number}}' },
+                ],
+              }}
+            />
           </Show>
-          <Containers table={table()} range={view.range()} />
+          <Containers table={table()} view={view} write={write()} />
           <Show when={broker === ''}>
             <FileSystems hostId={props.id} view={view} onAlert={() => setWatching({ metric: 'disk' })} />
           </Show>

@@ -29,10 +29,13 @@ export function MetricChart(props: {
   }
   return (
     <SteppedChart
+      hostId={props.hostId}
       metric={props.name}
       title={props.name}
       ask={ask}
       columns={(all) => all.filter(({ series }) => !isDerived(series))}
+      query={(write) => write(fn(), props.name)}
+      measure={reported() ?? facts()}
       scale={metricScale(props.name, facts())}
       view={props.view}
       alerts={marksOfMetric(props.name, facts().isCounter, props.hostId)}

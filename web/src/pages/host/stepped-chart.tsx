@@ -5,7 +5,10 @@ import type { AlertMark } from '../../charts/line-marks.ts';
 import { watchVisible } from '../../charts/on-screen.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import type { ValueScale } from '../../charts/value-scale.ts';
+import type { PanelSpec } from '../../panels/panel-spec.ts';
+import type { Measure } from '../../panels/promql-names.ts';
 import type { Column, Table } from '../../store/host-rows.ts';
+import { queryWriter, type WriteQuery } from './host-queries.ts';
 import { metricLines, type NameOf } from './metric-lines.ts';
 import { askMetric, type PastRange, type StepFunction } from './past.ts';
 import { STEP, useStepped } from './stepped.ts';
@@ -33,12 +36,18 @@ export async function askLines(
 }
 
 export function SteppedChart(props: {
+  hostId: string;
   /** The name of its metric. */
   metric: string;
   title: string;
   ask: (range: PastRange) => Promise<SteppedLines>;
   /** Chooses or computes the columns to draw. */
   columns: (all: readonly Column[]) => readonly Column[];
+  /** The query that draws the same lines in Explore. */
+  query: (write: WriteQuery) => string;
+  /** The unit of its result, if it does not follow from the query. */
+  unit?: string | undefined;
+  measure?: Measure;
   nameOf?: NameOf | undefined;
   weightOf?: ((column: Column) => number) | undefined;
   scale: ValueScale;
@@ -57,14 +66,25 @@ export function SteppedChart(props: {
     }),
   );
   const { answer, problem } = useStepped(props.view, isVisible, (range) => props.ask(range));
+  const columns = createMemo(() => props.columns([...(answer()?.table.columns.values() ?? [])]));
   const shown = createMemo(() => {
     const { table = NO_TABLE, extremes = null } = answer() ?? {};
-    const columns = props.columns([...table.columns.values()]);
-    return metricLines(table.times, columns, extremes, props.nameOf, props.weightOf);
+    return metricLines(table.times, columns(), extremes, props.nameOf, props.weightOf);
   });
   const title = () => {
     const { lines, series } = shown();
     return series > lines.length && lines.length > 0 ? `${props.title} · ${lines.length} of ${series}` : props.title;
+  };
+  const explore = (): PanelSpec => {
+    const { hostId, measure, unit } = props;
+    const drawn = {
+      hostId,
+      measure,
+      columns: columns(),
+      times: answer()?.table.times ?? [],
+      step: answer()?.asked.step ?? STEP,
+    };
+    return { queries: [{ promql: props.query(queryWriter(drawn)) }], unit };
   };
   const isSigned = () => shown().lines.some(({ points }) => points.some((value) => value !== null && value < 0));
   return (
@@ -94,6 +114,7 @@ export function SteppedChart(props: {
           view={props.view}
           alerts={props.alerts}
           onAlert={props.onAlert}
+          explore={explore()}
         />
       </Show>
     </div>

@@ -6,13 +6,13 @@ import { nextTop, shareScale } from '../../charts/value-scale.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
+import { hostValues } from '../../panels/fleet-queries.ts';
 import { count, timeOfDay } from '../../parts/format.ts';
-import { MetricChooser } from '../../parts/metric-chooser.tsx';
+import { isPromql, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { MOMENT_KEYS, MomentChooser } from '../../parts/moment-chooser.tsx';
 import { browserNow } from '../../parts/now.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { isClusterUnavailable } from '../../store/cluster.ts';
-import { mainQuery } from '../../store/main-queries.ts';
 import { metricOf, metricScale } from '../../store/metrics.ts';
 import { moment } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
@@ -42,8 +42,6 @@ const ORDERS = [
 ] as const;
 /** A result is no longer live when the next one is this late. */
 const OLD_MS = 6_000;
-/** A selector has no brackets or operators before its labels. */
-const LIKE_PROMQL = /^[^{]*[([<>+ ]|\}./;
 const GLIDE = { duration: 550, easing: 'cubic-bezier(.3,.8,.3,1)' };
 
 function Top() {
@@ -85,6 +83,17 @@ function Top() {
     browserNow() > 0 &&
     serverNow() - (answer()?.atMs ?? 0) > refreshMs(answer()?.terms.window ?? 0) + OLD_MS;
 
+  /** The lines of the sparklines. */
+  const lines = (shown: Terms) =>
+    hostValues({
+      metric: shown.metric.selector,
+      measure: series(),
+      hosts: places().map(hostName).sort(),
+      fn: series()?.isCounter ? (shown.window > SPARK_SECONDS ? 'rate' : 'irate') : '',
+      seconds: 10,
+      each: 'host',
+    });
+
   // Animates bars that change their places.
   createEffect(
     on(places, (now, before = []) => {
@@ -112,8 +121,8 @@ function Top() {
             </span>
           )}
         </Show>
-        <Show when={mainQuery(metric(), null)}>
-          {(spec) => <ExploreLink spec={spec()} when={rankedTime()} about={metric().label} />}
+        <Show when={places().length > 0 && answer()}>
+          {(result) => <ExploreLink spec={lines(result().terms)} when={rankedTime()} />}
         </Show>
         <div class="controls">
           <MetricChooser
@@ -145,7 +154,7 @@ function Top() {
         </div>
       </div>
       <PastNotice />
-      <Show when={LIKE_PROMQL.test(metric().id)}>
+      <Show when={isPromql(metric().id)}>
         <p class="notice" role="status">
           Top takes the name of a metric, but this looks like PromQL.{' '}
           <ExploreLink spec={{ queries: [{ promql: metric().id }] }} when={rankedTime()} />

@@ -1,6 +1,8 @@
 // The programs that use the most CPU or memory in the fleet.
 import { createEffect, createMemo, createSignal, Index, on, onCleanup, Show } from 'solid-js';
 import { link, query, setQuery } from '../../frame/address.ts';
+import { ExploreLink } from '../../panels/explore-link.tsx';
+import { programValues } from '../../panels/fleet-queries.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
 import { MomentChooser } from '../../parts/moment-chooser.tsx';
@@ -14,6 +16,7 @@ import {
   CountChooser,
   PastNotice,
   rankedHostPath,
+  rankedTime,
   SubjectChooser,
   WindowChooser,
 } from './top-controls.tsx';
@@ -67,6 +70,16 @@ export function TopPrograms() {
         <SubjectChooser />
         <Show when={answer()}>
           {(found) => <span class="muted">mean use on {count(found().hostsConsidered, 'host')}</span>}
+        </Show>
+        <Show when={programs().length > 0}>
+          <ExploreLink
+            spec={programValues(
+              by(),
+              programs().map(({ name }) => name),
+              total() === 'true' ? [] : programs().map(({ hostId }) => hostName(hostId)),
+            )}
+            when={rankedTime()}
+          />
         </Show>
         <div class="controls">
           <Segmented

@@ -3,12 +3,16 @@ import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from
 import { LineChart } from '../../../charts/line-chart.tsx';
 import { createTimeView } from '../../../charts/time-view.ts';
 import { shareScale } from '../../../charts/value-scale.ts';
+import { WhatChanged } from '../../../explain/what-changed.tsx';
 import { useKeys } from '../../../frame/keyboard.ts';
 import { hostPath, link } from '../../../frame/address.ts';
+import { ExploreLink, whenOf } from '../../../panels/explore-link.tsx';
+import { hostValues } from '../../../panels/fleet-queries.ts';
 import { count, percent } from '../../../parts/format.ts';
 import { browserNow } from '../../../parts/now.ts';
 import { type Gap, usualStep } from '../../../store/gaps.ts';
 import { createHostRows } from '../../../store/host-rows.ts';
+import { hostName } from '../../../store/host.ts';
 import { newestMoment } from '../../../store/newest-moment.ts';
 import { gauge, newest } from '../../../store/points.ts';
 import { serverNow, subscribe } from '../../../stream/connection.ts';
@@ -96,6 +100,11 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
         <span class="muted small">
           CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>, one row a second
         </span>
+        <ExploreLink
+          spec={hostValues({ metric: METRIC, hosts: [hostName(props.hostId)], fn: '', seconds: 0, each: 'host' })}
+          when={whenOf(view)}
+          about="CPU"
+        />
         <output data-tone={host.waiting() + host.missing() > 0 ? 'warn' : 'ok'}>{proof()}</output>
       </header>
       <LineChart
@@ -109,6 +118,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
         view={view}
         leaderless={leaderless()}
       />
+      <WhatChanged view={view} hosts={[props.hostId]} />
     </section>
   );
 }

@@ -5,10 +5,12 @@ import { nearest } from '../../../charts/legend.tsx';
 import { LineChart } from '../../../charts/line-chart.tsx';
 import type { TimeView } from '../../../charts/time-view.ts';
 import { byteScale, decimal, type ValueScale } from '../../../charts/value-scale.ts';
+import type { PanelSpec } from '../../../panels/panel-spec.ts';
 import { bytes, day, duration, timeOfDay } from '../../../parts/format.ts';
 import { usualStep } from '../../../store/gaps.ts';
-import { cores, type Resource, RESOURCES } from '../../../store/programs.ts';
+import { cores, OTHER, PROGRAM_METRICS, PROGRAM_NAME, type Resource, RESOURCES } from '../../../store/programs.ts';
 import type { HostSource } from '../host-data.ts';
+import { queryWriter } from '../host-queries.ts';
 import { useStepped } from '../stepped.ts';
 import { askPrograms, NO_PROGRAMS, OTHER_KEY, type ProgramLine, programsIn } from './program-data.ts';
 import { type ProgramTable, stackOf } from './program-data.ts';
@@ -27,6 +29,17 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
   const cpu = createMemo((before: ProgramLine[]) => stackOf(table(), 'cpu', before), []);
   const memory = createMemo((before: ProgramLine[]) => stackOf(table(), 'memory', [...cpu(), ...before]), []);
   const problem = () => (isPast() ? past.problem() : '');
+  function explore(resource: Resource): PanelSpec {
+    const step = loaded()?.step ?? 0;
+    const write = queryWriter({ hostId: props.hostId, times: table().times, columns: [], step });
+    const [metric, rest] = [PROGRAM_METRICS[resource], `${PROGRAM_METRICS[resource]}{${PROGRAM_NAME}=${OTHER}}`];
+    // A program counts as 0 in the part of a step in which it is not listed.
+    const mean = `${write('sum', metric)} / scalar(${write('count', rest)})`;
+    return {
+      kind: 'stack',
+      queries: [{ promql: write('sum', metric) === write('avg', metric) ? write('avg', metric) : mean }],
+    };
+  }
   return (
     <Show when={table().programs.length > 0 || problem()}>
       <section class="details programs">
@@ -43,6 +56,7 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
               times={table().times}
               loaded={loaded()}
               lines={cpu()}
+              explore={explore('cpu')}
               view={view}
             />
             <LineChart
@@ -52,6 +66,7 @@ export function Programs(props: { hostId: string; source: HostSource; view: Time
               times={table().times}
               loaded={loaded()}
               lines={memory()}
+              explore={explore('memory')}
               view={view}
             />
           </div>

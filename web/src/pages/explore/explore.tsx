@@ -1,0 +1,220 @@
+// The page "Explore": queries, and their results. The address has all of it (panels/panel-spec.ts), and `apart=1` for a chart for each query.
+import { createEffect, createMemo, createSignal, For, Index, on, Show } from 'solid-js';
+import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { WhatChanged } from '../../explain/what-changed.tsx';
+import { link, query, setQuery } from '../../frame/address.ts';
+import { useKeys } from '../../frame/keyboard.ts';
+import { whenOf } from '../../panels/explore-link.tsx';
+import { PanelCards } from '../../panels/panel.tsx';
+import { createPanelData } from '../../panels/panel-data.ts';
+import {
+  explorePath,
+  KINDS,
+  type PanelQuery,
+  type PanelSpec,
+  QUERIES_MAX,
+  queriesFrom,
+  queryParameters,
+} from '../../panels/panel-spec.ts';
+import { hostsOf, readQuery } from '../../panels/read-query.ts';
+import { UNITS } from '../../panels/units.ts';
+import { withoutSteps } from '../../panels/write-query.ts';
+import { duration } from '../../parts/format.ts';
+import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
+import { Segmented } from '../../parts/segmented.tsx';
+import { Builder, exampleQuery } from './builder.tsx';
+import { Download } from './download.tsx';
+import './explore.css';
+import { createNames } from './names.ts';
+import { QueryField } from './query-field.tsx';
+
+const EXAMPLES = [
+  ['cpu', 'CPU of each host'],
+  ['disk', 'The fullest disks'],
+  ['in', 'Traffic into each host'],
+] as const;
+
+export function Explore() {
+  const view = createPageView();
+  const names = createNames(view);
+  const spec = createMemo(
+    (): PanelSpec => ({
+      queries: queriesFrom(query),
+      kind: KINDS.find(([kind]) => kind === query('as'))?.[0] ?? 'chart',
+      unit: UNITS.find(([unit]) => unit === query('unit'))?.[0],
+    }),
+  );
+  const data = createPanelData(spec, view);
+  /** Empty queries at the end are not in the address. */
+  const [rowsWanted, setRowsWanted] = createSignal(1);
+  const rows = createMemo(() =>
+    Array.from(
+      { length: Math.max(rowsWanted(), spec().queries.length) },
+      (_, at) => spec().queries[at] ?? { promql: '' },
+    ),
+  );
+  const asked = () => spec().queries.filter(({ promql }) => promql.trim() !== '');
+  const [choosing, setChoosing] = createSignal<number | null>(null);
+  const [rule, setRule] = createSignal<RuleDraft | null>(null);
+  const [notes, setNotes] = createSignal<readonly string[]>([]);
+  createEffect(on(spec, () => setNotes([])));
+  useKeys({ '/': () => setChoosing(rows().length - 1) });
+
+  function change(at: number, changes: Partial<PanelQuery>): void {
+    setRowsWanted(rows().length);
+    setQuery(queryParameters(rows().map((row, place) => (place === at ? { ...row, ...changes } : row))));
+  }
+  function run(at: number, promql: string): void {
+    if (promql !== rows()[at]?.promql) change(at, { promql });
+    else if (!data.isOutdated()) data.reload();
+  }
+  function remove(at: number): void {
+    const others = rows().toSpliced(at, 1);
+    setQuery(queryParameters(others));
+    setRowsWanted(Math.max(1, others.length));
+  }
+  const errorOf = (text: string) => data.answer()?.results.find(({ promql }) => promql === text)?.problem ?? '';
+  const step = () => data.answer()?.grid.step ?? 0;
+
+  return (
+    <div class="explore">
+      <Show when={rule()}>{(start) => <RuleDialog start={start()} onClose={() => setRule(null)} />}</Show>
+      <div class="head">
+        <h1>Explore</h1>
+        <div class="controls">
+          <TimeControls view={view} />
+        </div>
+      </div>
+      <section class="card queries" aria-label="Queries">
+        <Index each={rows()}>
+          {(row, at) => (
+            <div class="query">
+              <Builder
+                promql={row().promql}
+                names={names}
+                isChoosing={choosing() === at}
+                onChoosing={(isChoosing) => setChoosing(isChoosing ? at : null)}
+                onChange={(promql) => change(at, { promql })}
+              />
+              <div class="query-acts">
+                <input
+                  type="text"
+                  aria-label={`Name of series ${at + 1}`}
+                  placeholder="Name"
+                  title="The name in the legend. {{instance}} stands for the value of that label."
+                  value={row().name ?? ''}
+                  onChange={(event) => change(at, { name: event.currentTarget.value })}
+                />
+                <button
+                  type="button"
+                  disabled={row().promql.trim() === ''}
+                  onClick={() =>
+                    setRule({ promql: withoutSteps(row().promql), isFilter: readQuery(row().promql).isFilter })
+                  }
+                >
+                  Alert me about this
+                </button>
+                <Show when={rows().length > 1}>
+                  <button
+                    type="button"
+                    class="plain"
+                    aria-label={`Remove query ${at + 1}`}
+                    title="Remove"
+                    onClick={() => remove(at)}
+                  >
+                    ×
+                  </button>
+                </Show>
+              </div>
+              <div class="query-text">
+                <QueryField
+                  label={`Query ${at + 1}`}
+                  promql={row().promql}
+                  error={errorOf(row().promql)}
+                  names={names}
+                  onRun={(promql) => run(at, promql)}
+                />
+              </div>
+              <Show when={errorOf(row().promql)}>
+                {(error) => (
+                  <p class="notice" data-tone="bad" role="alert">
+                    {error()}
+                  </p>
+                )}
+              </Show>
+            </div>
+          )}
+        </Index>
+      </section>
+      <div class="head">
+        <button type="button" disabled={rows().length >= QUERIES_MAX} onClick={() => setRowsWanted(rows().length + 1)}>
+          Add a query
+        </button>
+        <Show when={step() > 0 && asked().length > 0}>
+          <span class="muted small">a value every {duration(step() * 1000)}</span>
+        </Show>
+        <div class="controls">
+          <Show when={asked().length > 1}>
+            <label>
+              <input
+                type="checkbox"
+                checked={query('apart') !== null}
+                onChange={({ currentTarget }) => setQuery({ apart: currentTarget.checked ? '1' : null })}
+              />{' '}
+              Each query apart
+            </label>
+          </Show>
+          <Segmented
+            label="Show as"
+            choices={KINDS}
+            chosen={spec().kind ?? null}
+            onChoose={(kind) => setQuery({ as: kind === 'chart' ? null : kind })}
+          />
+          <select aria-label="Unit" onChange={(event) => setQuery({ unit: event.currentTarget.value })}>
+            <For each={[['', 'Automatic unit'] as const, ...UNITS]}>
+              {([unit, text]) => (
+                <option value={unit} selected={(spec().unit ?? '') === unit}>
+                  {text}
+                </option>
+              )}
+            </For>
+          </select>
+          <Download answer={data.isOutdated() ? null : data.answer()} onNotes={setNotes} />
+        </div>
+      </div>
+      <For each={notes()}>
+        {(text) => (
+          <p class="notice" role="status">
+            {text}
+          </p>
+        )}
+      </For>
+      <Show
+        when={asked().length > 0}
+        fallback={
+          <section class="card empty">
+            <h2>Choose a metric, or write a query</h2>
+            <p class="ways-out">
+              <For each={EXAMPLES}>
+                {([id, text]) => (
+                  <a href={link(explorePath({ queries: [{ promql: exampleQuery(id) }] }, whenOf(view)))}>{text}</a>
+                )}
+              </For>
+            </p>
+          </section>
+        }
+      >
+        <PanelCards
+          {...spec()}
+          title=""
+          view={view}
+          data={data}
+          isApart={query('apart') !== null}
+          isInExplore
+          hidesProblems
+        />
+        <WhatChanged view={view} hosts={hostsOf(data.answer()?.results ?? [])} />
+      </Show>
+    </div>
+  );
+}

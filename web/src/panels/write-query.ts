@@ -1,0 +1,90 @@
+// Writes PromQL for what the other pages ask in vedette's own terms: selectors with globs, hosts, and functions such as `p95`.
+import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
+
+const escaped = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+const globPattern = (glob: string) =>
+  escaped(glob).replace(/\\[^]/g, (found) => (found === '\\*' ? '.*' : found === '\\?' ? '.' : found));
+
+export const equals = (label: string, value: string): string => `${label}=${JSON.stringify(value)}`;
+
+/** Matches any of these values, in which `*` and `?` stand for other characters. */
+export function like(label: string, globs: readonly string[]): string {
+  const [first = ''] = globs;
+  if (globs.length === 1 && !/[*?]/.test(first)) return equals(label, first);
+  return `${label}=~${JSON.stringify(globs.map(globPattern).join('|'))}`;
+}
+
+/** Leaves out empty matchers. */
+export function selector(name: string, ...matchers: readonly string[]): string {
+  const isPlain = /^[A-Za-z_:][\w:]*$/.test(name);
+  const inner = [isPlain || name === '' ? '' : JSON.stringify(name), ...matchers].filter(Boolean).join(', ');
+  return `${isPlain ? name : ''}${inner === '' ? '' : `{${inner}}`}`;
+}
+
+/** Splits at the commas that are neither in braces nor in quotes. */
+const listIn = (text: string): string[] =>
+  text.match(/(?:"[^"]*"|\{(?:"[^"]*"|[^}])*\}|[^,])+/g)?.map((part) => part.trim()) ?? [];
+
+/** Translates one selector of vedette's API, such as `system.disk.io{system.device=sd*}`. The first of `more` comes first. */
+export function translate(written: string, [first = '', ...more]: readonly string[] = [], measure?: Measure): string {
+  const [, metric = '', labels = ''] = /^([^{]*)(?:\{([^]*)\})?$/.exec(written) ?? [];
+  const own = listIn(labels).map((pair) => {
+    const [, label = '', value = ''] = /^([^=]*)=?([^]*)$/.exec(pair) ?? [];
+    return like(promqlLabel(label.trim()), [value.trim().replace(/^"([^]*)"$/, '$1')]);
+  });
+  const isGlob = /[*?]/.test(metric);
+  const name = isGlob ? null : promqlName(metric, measure);
+  const pattern = isGlob ? globPattern(metric.replaceAll('.', '_')) : `${anyNameOf(metric)}|${escaped(metric)}`;
+  return selector(name ?? '', name === null ? `__name__=~${JSON.stringify(pattern)}` : '', first, ...own, ...more);
+}
+
+/** A range of at least this many seconds that grows with the step of a chart, so that no sample between two steps is left out. */
+export const rangeOf = (seconds: number): string =>
+  `[max_of(step(), ${seconds % 3600 === 0 ? `${seconds / 3600}h` : seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`})]`;
+
+/** A rule has no step. */
+export const withoutSteps = (promql: string): string => promql.replace(/\[max_of\(step\(\), (\w+)\)\]/g, '[$1]');
+
+/** PromQL sees the figures of hosts without an agent only if a selector names their label. `state` leaves out the Collector's own shares. */
+export const derivedMatchers = (metric: string): string[] =>
+  metric.startsWith('system.')
+    ? [
+        'vedette_derived_from=~".*"',
+        ...(/^system\.(?:cpu|memory|paging)\.utilization$/.test(metric) ? ['state=""'] : []),
+      ]
+    : [];
+
+export interface HostValues {
+  /** Selectors of vedette's API, with commas. */
+  readonly metric: string;
+  readonly measure?: Measure | undefined;
+  /** Names or globs. Empty for all. */
+  readonly hosts: readonly string[];
+  /** A function of vedette's API, or `irate`, or '' for the samples themselves. */
+  readonly fn: string;
+  readonly seconds: number;
+  /** The series to draw: one for each host, each series as it is, or one for all. */
+  readonly each: 'host' | 'series' | 'all';
+  readonly hasDerived: boolean;
+}
+
+/** The operator that combines the series of a host, for the functions that do not take their mean. */
+const OPERATORS = new Map(
+  Object.entries({ min: 'min', max: 'max', sum: 'sum', count: 'sum', rate: 'sum', irate: 'sum', increase: 'sum' }),
+);
+
+export function hostValuesQuery({ metric, measure, hosts, fn, seconds, each, hasDerived }: HostValues): string {
+  const quantile = /^p(\d+)$/.exec(fn)?.[1];
+  const parts = listIn(metric).map((written) => {
+    const more = hasDerived && !written.includes('derived_from') ? derivedMatchers(written) : [];
+    const series = translate(written, [hosts.length === 0 ? '' : like('instance', hosts), ...more], measure);
+    if (fn === '') return series;
+    const samples = series + rangeOf(seconds);
+    if (quantile !== undefined) return `quantile_over_time(0.${quantile}, ${samples})`;
+    return `${/rate|increase/.test(fn) ? fn : `${fn}_over_time`}(${samples})`;
+  });
+  const ofSamples = /\.utilization\b/.test(metric) ? 'max' : 'sum';
+  const operator = fn === '' ? ofSamples : quantile === undefined ? (OPERATORS.get(fn) ?? 'avg') : 'max';
+  const all = parts.join(' or ');
+  return each === 'series' ? all : each === 'all' ? `${operator}(${all})` : `${operator} by (instance) (${all})`;
+}
