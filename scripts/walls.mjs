@@ -24,7 +24,7 @@ const ACTORS = [
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
-  ...['protocols', 'promql', 'alerts'],
+  ...['protocols', 'promql', 'checks', 'alerts'],
   ...['dashboards', 'annotations'],
   ...['broker', 'dashboard', 'transports'],
 ];

@@ -58,6 +58,7 @@ export const agentCommand: Command = {
       default: '15s',
       help: 'interval at which these services and files are read',
     },
+    'run-checks': { help: "run the cluster's checks of services; then its admins can reach what this host can reach" },
     data: { value: 'DIR', default: './.vedette/agent', help: 'data directory; keeps rows until they are acknowledged' },
   },
   run: runAgent,
@@ -96,6 +97,8 @@ async function runAgent(values: Values): Promise<number> {
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
   const isScraping = targets.length > 0 || textfile !== undefined || hasRecords(disk, scrapes);
   const scraping = isScraping ? await loadScraping() : null;
+  const checks = values.switch('run-checks') ? await loadChecks() : null;
+  const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
     const { clock, warn } = ports;
@@ -105,7 +108,7 @@ async function runAgent(values: Values): Promise<number> {
     return createAgent({
       ...ports,
       hostId,
-      labels: { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels },
+      labels: allLabels,
       intervalMs,
       collector: createProcCollector({
         clock,
@@ -127,6 +130,13 @@ async function runAgent(values: Values): Promise<number> {
             intervalMs: scrapeMs,
             fetchPage: scraping.fetchPage,
             queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
+          }),
+      }),
+      ...(checks && {
+        startChecks: (broker) =>
+          checks.startCheckRunner({
+            ...{ ...ports, hostId, broker, labels: allLabels, probe: checks.probe },
+            queue: queueIn(`${directory}/checks`, (message) => warn(`checks: ${message}`)),
           }),
       }),
       queue: queueIn(`${directory}/queue`),
@@ -165,6 +175,12 @@ export function hostLabels(text: string): Record<string, string> {
     labels.set(name.trim(), quoted ?? plain);
   }
   return Object.fromEntries(labels);
+}
+
+async function loadChecks() {
+  const { startCheckRunner } = await import('../actors/checks/runner.ts');
+  const { createNodeProbe } = await import('../actors/transports/probes/node-probe.ts');
+  return { startCheckRunner, probe: createNodeProbe() };
 }
 
 async function loadScraping() {

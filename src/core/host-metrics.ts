@@ -171,6 +171,12 @@ export const hostMetrics = {
   'process.memory.usage': gauge('By', 0),
   /** Series that the agent leaves out of its rows. Its log says why. */
   'vedette.agent.series.omitted': gauge('{series}', 0),
+  // Agents report these with the label `check` (core/checks/samples.ts), and the leader stores the last (actors/checks/availability.ts).
+  'check.up': flag,
+  'check.duration': gauge('s', 4),
+  'check.phase.duration': gauge('s', 4),
+  'check.certificate.remaining': gauge('s', 0),
+  'check.available': flag,
 } as const satisfies Record<string, MetricDefinition>;
 
 export type HostMetric = keyof typeof hostMetrics;

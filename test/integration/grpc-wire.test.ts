@@ -44,6 +44,8 @@ const service: MonitorService = {
   select: nobody,
   compare: nobody,
   readHistory: nobody,
+syncChecks: nobody,
+readVotes: nobody,
   write: nobody,
   listHosts: nobody,
   listBrokers: nobody,

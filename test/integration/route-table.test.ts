@@ -180,6 +180,24 @@ async function keepViews({ call }: Client): Promise<void> {
   await call('DELETE /api/v1/annotations/{id}', { params: { id } });
 }
 
+async function manageChecks({ server, call }: Client): Promise<void> {
+  const params = { name: 'own' };
+  const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/?key=secret`;
+  const check: Required<Omit<Json<'NewCheck'>, 'heartbeat'>> = {
+    ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
+    ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true },
+  };
+  await call('PUT /api/v1/checks/{name}', { params, body: check });
+  const isUp = async () => (await call('GET /api/v1/checks/{name}', { params })).state === 'up';
+  if (server === 'broker') await until('the agent of "vedette up" has run the check', isUp, 30_000);
+  await call('GET /api/v1/checks');
+  await call('GET /api/v1/availability', { query: { over: 'month' } });
+  await call('PUT /api/v1/checks/{name}', { params, body: { heartbeat: '1h' } });
+  await call('POST /api/v1/checks/{name}/ping', { params });
+  await call('DELETE /api/v1/checks/{name}', { params });
+  assert.not.match(JSON.stringify(await broker.call('GET /api/v1/audit')), 'secret');
+}
+
 async function speakProtocols({ server, call, post, form }: Client): Promise<void> {
   const now = Math.floor(Date.now() / 1000);
   const selector = `{instance="${HOST}"}`;
@@ -207,7 +225,7 @@ async function inspect({ call }: Client): Promise<void> {
 
 for (const client of [broker, dashboard]) {
   test(`a ${client.server} answers as the table says`, async () => {
-    for (const story of [readHosts, manageCluster, manageAlerts, keepViews, speakProtocols, inspect])
+    for (const story of [readHosts, manageCluster, manageAlerts, manageChecks, keepViews, speakProtocols, inspect])
       await story(client);
   });
 }
@@ -232,7 +250,6 @@ test('every other route of the table is a GET without parameters, and answers as
   for (const { server, call, called } of [broker, dashboard])
     for (const key of routeKeys) {
       if (!isServedBy(server, key) || called.has(key) || NOT_CALLED.includes(key)) continue;
-      if (/checks|availability/.test(key)) continue;
       assert.ok(/^GET [^{]*$/.test(key), `add a call of ${key} to this test`);
       await call(key, {} as Call<RouteKey>);
     }

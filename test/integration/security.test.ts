@@ -234,7 +234,7 @@ test('each role is refused every gRPC method that it does not need', async () =>
   const forAll = 'Check List Watch ServerReflectionInfo ListBrokers';
   const reads =
     'GetMetrics StreamMetrics BatchGetMetrics Aggregate TopK Explain Prometheus ListHosts Subscribe GetStatus ListNodes GetConfig';
-  const reports = 'ReportMetrics Write Export';
+  const reports = 'ReportMetrics Write Export SyncChecks';
   const changes = 'OpenSession AddBroker SetConfig RemoveBroker TransferLeadership ForgetHost TakeSnapshot';
   const allowed: Record<string, string> = {
     nobody: 'Check List Watch',

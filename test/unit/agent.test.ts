@@ -70,6 +70,8 @@ function start({
     select: unexpectedCall,
     compare: unexpectedCall,
     readHistory: unexpectedCall,
+syncChecks: unexpectedCall,
+readVotes: unexpectedCall,
     write: unexpectedCall,
     listHosts: unexpectedCall,
     listBrokers: () => Promise.resolve(vedette.v1.ListBrokersResponse.create({})),

@@ -1,8 +1,9 @@
-// The alert rules and receivers of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
+// The alert rules, receivers and checks of a scenario. They are written as for the HTTP API, except that a receiver has no URL.
 import { withBuiltIn } from '../../../src/core/alerts/built-in.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from '../../../src/core/alerts/routing.ts';
 import { checkFields } from '../../../src/core/alerts/fields.ts';
 import { checkName, parseRule } from '../../../src/core/alerts/rule.ts';
+import { parseCheck } from '../../../src/core/checks/check.ts';
 import { describeError } from '../../../src/core/errors.ts';
 import { isObject } from '../../../src/core/is-object.ts';
 import { type Codec, FieldError } from '../fields.ts';
@@ -33,4 +34,10 @@ export const alertRules: Codec<Named<object>> = named((name, written) => {
 export const alertReceivers: Codec<Named<Routing>> = named((name, written) => {
   checkName(name);
   return parseRouting(checkFields(written, ROUTING_FIELDS, 'receiver of a scenario'));
+});
+
+export const checks: Codec<Named<object>> = named((name, written) => {
+  checkName(name);
+  parseCheck(written);
+  return written as object;
 });

@@ -16,7 +16,7 @@ import {
   text,
   whole,
 } from '../fields.ts';
-import { alertReceivers, alertRules } from './alerts.ts';
+import { alertReceivers, alertRules, checks } from './alerts.ts';
 import { expectation, type Expectation, stepNameOf } from './expectations.ts';
 import { checkState } from './state-names.ts';
 import { hits, step, type Step, targetsOf } from './steps.ts';
@@ -83,6 +83,7 @@ const fields = record({
     presetOf(alertReceivers),
     'Receivers by name, with match, after and repeat',
   ),
+  checks: field('checks', checks, presetOf(checks), 'Checks by name, as in /api/v1/checks. Their services are simulated'),
   simulation: field('simulation', simulation, presetOf(simulation), 'Settings that work only in simulated time'),
   forMs: field('for', duration, 30_000),
   steps: field('steps', list(step), [] as readonly Step[]),
@@ -103,7 +104,7 @@ export const scenario: Codec<Scenario> = {
 /** The targets that are not brokers. */
 const NON_BROKERS: readonly Target['type'][] = ['agent', 'dashboard', 'redis', 'receiver'];
 /** The faults whose target cannot be a broker. */
-const NOT_FOR_BROKERS: readonly string[] = ['redis', 'metric', 'acknowledge'];
+const NOT_FOR_BROKERS: readonly string[] = ['redis', 'metric', 'acknowledge', 'service'];
 const numberOf = (broker: string): number => Number(broker.slice('broker-'.length));
 const hostNames = (count: number): string[] => Array.from({ length: count }, (_, at) => `host-${at + 1}`);
 
@@ -186,6 +187,7 @@ function check(read: Scenario): void {
     steps.flatMap((step) => (step.fault === 'membership' && step.kind === 'add' ? step.targets.map(targetText) : [])),
   );
   const lastBroker = brokers + added.size;
+  const services = Object.entries(read.checks).flatMap(([name, written]) => ('url' in written ? [name] : []));
   if (zones.length !== 0 && zones.length !== lastBroker)
     throw new FieldError(['cluster', 'zones'], `must name a zone for each of the ${lastBroker} brokers`);
   if (workload.everyMs < EVERY_MIN_MS)
@@ -205,6 +207,8 @@ function check(read: Scenario): void {
     checkKind(step, brokers, ['steps', at]);
     if (step.fault === 'redis' && storage !== 'redis')
       throw new FieldError(['steps', at, 'fault'], 'needs `cluster: { storage: redis }`');
+    if (step.fault === 'service' && !services.includes(step.check))
+      throw new FieldError(['steps', at, 'check'], `is not a check with a url${didYouMean(step.check, services, 'add it to `checks`')}`);
     if (step.fault === 'metric' && step.to !== null && step.forMs === null)
       throw new FieldError(['steps', at, 'for'], 'is missing: the time in which the value changes');
     for (const target of targetsOf(step)) {

@@ -94,6 +94,12 @@ const shapes = {
     targets,
     rule: field('rule', text('rule', String, String), undefined, 'The rule whose alert about the host is acknowledged'),
   }),
+  service: record({
+    ...moment,
+    check: field('check', text('check', String, String), undefined, 'The check whose service fails'),
+    kind: field('kind', oneOf('kind', ['down', 'unreachable', 'error', 'expiring'] as const)),
+    targets: field('target', oneOrMore(target), [] as readonly Target[], 'The agents that see it; default: all'),
+  }),
   redis: record({
     ...moment,
     targets: field(
@@ -148,7 +154,7 @@ export type FaultName = keyof typeof shapes;
 
 const PROCESSES: readonly Target['type'][] = ['agent', 'dashboard', 'redis'];
 const HOSTS: readonly Target['type'][] = ['agent'];
-/** The targets other than brokers that each fault accepts. `redis`, `metric` and `acknowledge` accept no brokers (scenario.ts). */
+/** The targets other than brokers that each fault accepts. `redis`, `metric`, `acknowledge` and `service` accept no brokers (scenario.ts). */
 export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   crash: [...PROCESSES, 'receiver'],
   stop: PROCESSES,
@@ -164,6 +170,7 @@ export const hits: Readonly<Record<FaultName, readonly Target['type'][]>> = {
   memory: [],
   metric: HOSTS,
   acknowledge: HOSTS,
+  service: HOSTS,
   membership: [],
   snapshot: [],
   suspend: [],

@@ -4,8 +4,10 @@ import { createAgent } from '../../../src/actors/agent/agent.ts';
 import type { Sample } from '../../../src/actors/agent/collector.ts';
 import { addToQueue } from '../../../src/actors/agent/recorder.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
+import { startCheckRunner } from '../../../src/actors/checks/runner.ts';
 import { openQueue, type SampleQueue } from '../../../src/actors/stores/queue.ts';
 import { cached } from '../../../src/core/cached.ts';
+import type { Probe } from '../../../src/core/checks/probe.ts';
 import { crc32c } from '../../../src/core/crc32c.ts';
 import type { SeriesDefinition, SeriesKind } from '../../../src/core/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
@@ -19,6 +21,7 @@ import type { Workload } from '../format/workload.ts';
 import type { Labels } from '../model/model.ts';
 import { createMemoryDisk } from '../world/memory-disk.ts';
 import { createReadings, pastTimes, type Reading } from './readings.ts';
+import type { Services } from './services.ts';
 import type { Effect, MachineChange, Stage } from './stage.ts';
 import { followInspector } from './timeline.ts';
 
@@ -83,13 +86,14 @@ const untidySeries = (labels: Labels): Record<Reading['name'], SeriesDefinition>
   queue: { metric: 'scenario.queue', labels, unit: '', kind: 'gauge' },
 });
 
-/** @param changed called when the statechart of the agent changes its state. */
+/** @param changed called when the statechart of the agent changes its state. @param probeOf null if it runs no checks. */
 export function createHost(
   stage: Stage,
   number: number,
   workload: Workload,
   random: Random,
   changed: (change: MachineChange) => void = () => {},
+  probeOf: Services['probeOf'] = null,
 ): ScenarioHost {
   const name = `host-${number + 1}`;
   const series = createSeries(workload.metrics);
@@ -176,7 +180,7 @@ export function createHost(
     if (starts === 1)
       for (const time of pastTimes(workload, clock.now(), life.fork('past')))
         addToQueue({ queue, schemas }, collect(time));
-    createAgent({
+    const ports = {
       hostId: name as HostId,
       agentId: `agent-${name}-${life.integer(0, 1e9)}` as AgentId,
       labels: { 'host.name': name },
@@ -192,7 +196,13 @@ export function createHost(
       schemas,
       say: () => {},
       warn,
-    });
+    };
+    const startChecks = (broker: () => string | null, probe: Probe) =>
+      startCheckRunner({
+        ...{ ...ports, broker, probe },
+        queue: openQueue({ disk, directory: '/checks', clock, crc32c, warn, limits: limits.agent }),
+      });
+    createAgent({ ...ports, ...(probeOf && { startChecks: (broker) => startChecks(broker, probeOf(name, clock)) }) });
     running = { clock };
   }
 

@@ -13,6 +13,7 @@ import type { Observed } from './facts.ts';
 import { startQueries, startRows } from './load.ts';
 import type { OneAtATime } from './one-at-a-time.ts';
 import { askStatus, type Effect, type ResolvedFault, type Stage, together } from './stage.ts';
+import type { Services } from './services.ts';
 import { starve } from './starve.ts';
 import type { Timeline } from './timeline.ts';
 import { startViewers } from './viewers.ts';
@@ -31,6 +32,7 @@ export interface InflictPorts {
   /** Creates another agent that reports as this host. */
   readonly clone: (host: ScenarioHost) => ScenarioHost;
   readonly alerts: AlertReceivers | null;
+  readonly services: Services;
   readonly oneAtATime: OneAtATime;
 }
 
@@ -65,6 +67,8 @@ export function operationOf(step: Step): string {
       return 'operation';
     case 'acknowledge':
       return 'alert';
+    case 'service':
+      return 'run';
     case 'metric':
       return 'sample';
     case 'load':
@@ -81,7 +85,7 @@ export function operationOf(step: Step): string {
 /** Begins the fault of a step. */
 export async function inject(
   step: Step,
-  { stage, random, timeline, hosts, clone, alerts, oneAtATime }: InflictPorts,
+  { stage, random, timeline, hosts, clone, alerts, services, oneAtATime }: InflictPorts,
 ): Promise<Begun> {
   const ids = stage.brokers.map(({ id }) => id);
   const brokersOf = chooseBrokers(targetsOf(step), ids, timeline, random);
@@ -302,6 +306,10 @@ export async function inject(
     case 'acknowledge': {
       const names = hostsOf(step.targets).map(({ name }) => name);
       return { victims: names.map((name) => `agent:${name}`), effect: await acknowledge(stage, step.rule, names) };
+    }
+    case 'service': {
+      const names = hostsOf(step.targets).map(({ name }) => name);
+      return { victims: names.map((name) => `agent:${name}`), effect: services.disturb(step.check, step.kind, names) };
     }
     case 'memory': {
       const brokers = brokersOf(step.targets);

@@ -22,6 +22,7 @@ import { startRowWatcher } from './row-watcher.ts';
 import { type Begun, inject, lastsFor, operationOf } from './inject.ts';
 import { judge } from './judge.ts';
 import { createOneAtATime } from './one-at-a-time.ts';
+import { createServices, saveChecks } from './services.ts';
 import { startReader } from './reader.ts';
 import { watchCluster } from './cluster-watch.ts';
 import { type ExpectationReport, type FaultReport, type Report, verdictOf } from './report.ts';
@@ -33,7 +34,7 @@ import { eventually } from './waiting.ts';
 
 const READY_MS = 120_000;
 const SETTLE_MS = 60_000;
-const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge', 'snapshot'];
+const HARMLESS: readonly Step['fault'][] = ['load', 'subscriber', 'metric', 'acknowledge', 'service', 'snapshot'];
 const NEED_CLUSTER_WATCH: readonly ExpectationName[] = [
   'replicas-restored-within',
   'replicas-spread-within',
@@ -110,8 +111,9 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   running.stops.push(() => examiner?.stop());
   const exporters = await startExporters(stage, scenario, model, random);
   running.stops.push(() => exporters.forEach((exporter) => exporter.stop()));
+  const services = createServices(scenario);
   const hosts = Array.from({ length: workload.hosts }, (_, number) =>
-    createHost(stage, number, workload, random, (change) => agentChanges.next(change)),
+    createHost(stage, number, workload, random, (change) => agentChanges.next(change), services.probeOf),
   );
   running.stops.push(() => hosts.forEach((host) => host.crash()));
   for (const host of hosts) host.start();
@@ -124,6 +126,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
   const alerts = usesAlerts(scenario) ? await receiveAlerts(stage, scenario) : null;
   for (const observer of [reader, rowWatcher, cluster, alerts])
     if (observer !== null) running.stops.push(() => observer.stop());
+  await saveChecks(stage, scenario, (stop) => running.stops.push(stop));
 
   // ---------------------------------------------------------------- steps
 
@@ -144,6 +147,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     hosts,
     clone,
     alerts,
+    services,
     oneAtATime: createOneAtATime(),
   };
   const viewers = () => occurrences.flatMap(({ begun }) => begun?.viewers ?? []);

@@ -159,6 +159,12 @@ export function createMemoryClient(
     select: (request, options) => call((service) => service.select(request, options?.signal)),
     compare: (request, options) => call((service) => service.compare(request, options?.signal)),
     readHistory: (request) => call((service) => service.readHistory(request)),
+    syncChecks: (request, options) =>
+      call(async (service) =>
+        copy(v1.SyncChecksResponse, await service.syncChecks(copy(v1.SyncChecksRequest, request), context(options?.forwarded))),
+      ),
+    readVotes: (request) =>
+      call(async (service) => copy(v1.VotesResponse, await service.readVotes(copy(v1.VotesRequest, request)))),
     listHosts: (request, options) =>
       call(async (service) =>
         copy(

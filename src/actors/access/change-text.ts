@@ -8,6 +8,7 @@ const THINGS: Readonly<Record<string, string>> = {
   'alerts/rules': 'alert rule',
   'recording-rules': 'recording rule',
   silences: 'silence',
+  checks: 'check',
   hosts: 'host',
   faults: 'fault',
 };
@@ -19,7 +20,7 @@ export function changeText(method: string, path: string, body: unknown): string 
   const [verb, thing] = [VERBS[method], THINGS[folder]];
   const what =
     verb === undefined || thing === undefined ? `${method} ${path}` : `${verb} the ${thing} ${decodeName(name)}`;
-  if (typeof body !== 'object' || body === null || thing === 'receiver') return what;
+  if (typeof body !== 'object' || body === null || thing === 'receiver' || thing === 'check') return what;
   const content = JSON.stringify(body, (field, value: unknown) => (SECRETS.has(field) ? '…' : value));
   return `${what.trimEnd()} ${content}`;
 }

@@ -18,6 +18,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly collector: Collector;
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
+  /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
+  readonly startChecks?: (broker: () => string | null) => AgentScraper;
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;
@@ -71,7 +73,7 @@ export function createAgent(ports: AgentPorts): Agent {
   });
   const recorder = startRecorder({ ...ports, recorded: () => link.recorded() });
 
-  const scraper = ports.startScraper?.(() => link.status.broker);
+  const scrapers = [ports.startScraper, ports.startChecks].flatMap((start) => start?.(() => link.status.broker) ?? []);
 
   return {
     get status() {
@@ -81,14 +83,14 @@ export function createAgent(ports: AgentPorts): Agent {
         queuedRows: queue.nextSequence - queue.firstSequence,
         droppedRows: queue.droppedRows + lostRows,
       };
-      for (const [name, count] of Object.entries(scraper?.counts ?? {})) status[name as Count] += count;
+      for (const [name, count] of scrapers.flatMap(({ counts }) => Object.entries(counts))) status[name as Count] += count;
       return status;
     },
     stop() {
       if (stopped) return;
       stopped = true;
       recorder.stop();
-      scraper?.stop();
+      for (const scraper of scrapers) scraper.stop();
       link.stop();
       queue.close();
     },

@@ -1,6 +1,7 @@
-// The metrics about hosts, brokers, receivers and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
+// The metrics about hosts, brokers, receivers, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
 import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import type { Verdict } from '../../core/checks/vote.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { formerHostId } from '../../core/instances.ts';
@@ -13,6 +14,7 @@ import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
+import { certificateReading, downReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import type { Reading } from './readings.ts';
 
@@ -31,6 +33,8 @@ export interface BuiltInPorts {
   readonly receivers: () => ReadonlyMap<string, unknown>;
   /** The outcome of the last message to each receiver (notifier.ts). */
   readonly outcomes: () => ReadonlyMap<string, string | null>;
+  /** The verdict about each check. */
+  readonly verdicts: () => ReadonlyMap<string, Verdict>;
 }
 
 interface KnownHosts {
@@ -176,6 +180,10 @@ export function createBuiltInReading(
         return clockReading();
       case 'vedette.receiver.failing':
         return receiverReading();
+      case 'vedette.check.down':
+        return downReading(rule, ports.verdicts());
+      case 'vedette.check.certificate_days':
+        return certificateReading(rule, ports.verdicts(), clock.now());
       case 'vedette.cluster.elections': {
         const since = clock.now() - ELECTIONS_WITHIN_MS;
         return clusterReading(

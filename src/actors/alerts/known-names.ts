@@ -15,7 +15,7 @@ import { toTimestamp } from '../queries/timestamps.ts';
 
 export interface NamesPorts {
   readonly pool: QueryPool;
-  readonly state: Pick<ControlState, 'brokers'>;
+  readonly state: Pick<ControlState, 'brokers' | 'documents'>;
   readonly clock: Clock;
 }
 
@@ -42,10 +42,13 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
   };
   await runWork(each(series, 200, add), clock);
   for (const host of all) addLabels(host.labels);
+  // Rules, silences and receivers select a check as they select a host.
+  const checks = state.documents.all('check').map(({ name }) => name);
+  for (const check of checks) addLabels({ check });
   return {
     metrics: [...new Set([...metrics, ...BUILT_IN_METRICS])],
     counters: [...counters],
-    hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST],
+    hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST, ...checks],
     labels,
   };
 }

@@ -30,6 +30,9 @@ export interface MonitorClient {
   select(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
   compare(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
   readHistory(request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
+  /** See checks.proto. A broker of release 0.1.0 fails with UNIMPLEMENTED. */
+  syncChecks(request: vedette.v1.ISyncChecksRequest, options?: CallOptions): Promise<vedette.v1.SyncChecksResponse>;
+  readVotes(request: vedette.v1.IVotesRequest, options?: CallOptions): Promise<vedette.v1.VotesResponse>;
   listHosts(request: vedette.v1.IListHostsRequest, options?: CallOptions): Promise<vedette.v1.ListHostsResponse>;
   listBrokers(options?: CallOptions): Promise<vedette.v1.ListBrokersResponse>;
   /** Starts the call. `close` cancels it. */

@@ -52,6 +52,9 @@ export interface MonitorService {
   compare(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   /** Only for brokers: copies history files between them (history/file-exchange.ts). */
   readHistory(request: Uint8Array): Promise<Uint8Array>;
+  /** See checks.proto. */
+  syncChecks(request: vedette.v1.SyncChecksRequest, context: CallContext): Promise<vedette.v1.ISyncChecksResponse>;
+  readVotes(request: vedette.v1.VotesRequest): Promise<vedette.v1.IVotesResponse>;
   listHosts(request: vedette.v1.ListHostsRequest, context: CallContext): Promise<vedette.v1.IListHostsResponse>;
   listBrokers(context: CallContext): Promise<vedette.v1.IListBrokersResponse>;
   subscribe(

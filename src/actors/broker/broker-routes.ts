@@ -3,6 +3,7 @@ import { VedetteError } from '../../core/errors.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { AdminService } from '../api/admin-service.ts';
 import { alertRoutes } from '../alerts/alert-routes.ts';
+import { checkRoutes } from '../checks/check-routes.ts';
 import type { Broker } from './broker.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { accessRoutes } from '../access/access-routes.ts';
@@ -45,6 +46,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     }),
     ...groupRoutes(broker.admin),
     ...alertRoutes(broker.alerts, clock),
+    ...checkRoutes(broker.checks),
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),
     ...queryRoutes(pool, clock),

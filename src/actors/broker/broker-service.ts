@@ -44,6 +44,7 @@ export interface BrokerServicePorts {
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
+  readonly checks: () => Pick<MonitorService, 'syncChecks' | 'readVotes'>;
   readonly alerts: PromqlPorts['alerts'];
   /** The leader of the control group, as far as this broker knows. */
   readonly controlLeader: () => BrokerId | null;
@@ -159,6 +160,8 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
         if (history === null) throw unavailable(`${id} keeps no history`);
         return history.answer(request);
       }),
+    syncChecks: (request, context) => unlessRefused(() => ports.checks().syncChecks(request, context)),
+    readVotes: (request) => unlessRefused(() => ports.checks().readVotes(request)),
     listHosts: (request, context) => unlessRefused(() => queries.listHosts(request, context)),
     listBrokers: (context) => unlessRefused(() => queries.listBrokers(context)),
     subscribe(request, sink, context) {

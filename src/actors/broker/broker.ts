@@ -3,6 +3,7 @@ import type { Observable } from 'rxjs';
 import type { VedetteError } from '../../core/errors.ts';
 import type { Histogram } from '../../core/histogram.ts';
 import type { Alerts } from '../alerts/alerts.ts';
+import type { Checks } from '../checks/checks.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { SendMessage } from '../alerts/send-message.ts';
 import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
@@ -85,6 +86,7 @@ export interface Broker {
   readonly view: ClusterView;
   readonly admin: AdminService;
   readonly alerts: Alerts;
+  readonly checks: Checks;
   readonly access: ClusterAccess;
   health(): BrokerHealth;
   /** The figures of the additional storage; null if there is none. */

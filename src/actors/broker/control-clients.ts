@@ -1,10 +1,11 @@
-// The features that keep their settings or their progress in the state of the control group: alerts, recording rules, access and remote write.
+// The features that keep their settings or their progress in the state of the control group: alerts, checks, recording rules, access and remote write.
 import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
 import { createLocalPool } from '../api/query-client.ts';
+import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
 import type { Peers } from '../peers/peers.ts';
@@ -39,6 +40,7 @@ export function createControlClients({
   const { state } = control;
   const { change, caughtUp, reachesLeader } = admin;
   const stored = { state, change, caughtUp };
+  const isLeading = () => control.raft.status.serving && state.cluster !== null;
 
   const remoteWrite =
     broker.remoteWrite === undefined
@@ -61,9 +63,17 @@ export function createControlClients({
     samples: parts.samples,
     clock,
     warn,
-    isLeading: () => control.raft.status.serving && state.cluster !== null,
+    isLeading,
   });
   stops.add(recordingRules);
+  const checks = createChecks({
+    ...{ ...stored, isLeading, clock, warn },
+    leader: () => control.raft.status.leader && directory.client(control.raft.status.leader),
+    slackMs: () => directory.slackMs(),
+    pool: createLocalPool(parts.service),
+    samples: parts.samples,
+  });
+  stops.add(checks);
   const alerts = createAlerts({
     self: id,
     control,
@@ -74,6 +84,7 @@ export function createControlClients({
     warn,
     pool: createLocalPool(parts.service),
     explain: parts.explain,
+    verdicts: () => checks.verdicts(),
     promql: parts.promql,
     reachesLeader,
     others: () =>
@@ -98,5 +109,5 @@ export function createControlClients({
 
   const documents = { ...stored, warn, hasNewFormats: () => control.features.has('alerts') };
 
-  return { remoteWrite, recordingRules, alerts, access, documents };
+  return { remoteWrite, recordingRules, checks, alerts, access, documents };
 }

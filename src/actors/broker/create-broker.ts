@@ -230,6 +230,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     config: () => control.config,
     takesRecords: () => control.features.has('samples'),
     rules: () => clients,
+    checks: () => clients.checks,
     alerts: () => control.state.alerts,
     controlLeader: () => control.raft.status.leader,
   });
@@ -377,6 +378,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     view,
     admin,
     alerts: clients.alerts,
+    checks: clients.checks,
     access: clients.access,
     health,
     storage: storage.figures,

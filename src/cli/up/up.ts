@@ -162,6 +162,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           seeds,
           '--data',
           join(data, 'agent'),
+          '--run-checks',
           ...(agentHttp === null ? [] : ['--http', agentHttp]),
         ],
       },

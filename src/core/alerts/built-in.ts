@@ -3,7 +3,7 @@ import type { Millis } from '../ids.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
 
-/** Metrics about hosts, brokers and the cluster that the brokers compute themselves. No agent reports them. */
+/** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
   'vedette.host.offline',
   'vedette.host.clock_skew',
@@ -12,6 +12,8 @@ export const BUILT_IN_METRICS = [
   'vedette.broker.down',
   'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
+  'vedette.check.down',
+  'vedette.check.certificate_days',
   'vedette.cluster.elections',
   'vedette.cluster.leaderless_shards',
   'vedette.cluster.overloaded_brokers',
@@ -52,6 +54,21 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'Three heartbeats in a row are missing: the host, its agent or its network is down.',
   },
   ...HOST_RULES,
+  'check-down': {
+    severity: 'critical',
+    metric: 'vedette.check.down',
+    threshold: 0.5,
+    message: 'Check {host} is down: {reason}',
+    why: 'Most of the agents that check this service see it fail, or the job has not called in time.',
+  },
+  'certificate-expires': {
+    metric: 'vedette.check.certificate_days',
+    when: 'below',
+    threshold: 14,
+    recover: 14,
+    message: 'The certificate of {host} {reason}',
+    why: 'Clients refuse an expired certificate. Renew it, or find out why its renewal fails.',
+  },
   'clock-skew': {
     metric: 'vedette.host.clock_skew',
     threshold: 5,

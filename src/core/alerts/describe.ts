@@ -26,7 +26,8 @@ export function describe(rule: Rule, finding: Finding, failing: readonly SeriesV
   const shown = first ?? (/\{(?:labels|related)\./.test(rule.message) ? worst : undefined);
   const value = first === undefined || first === worst ? finding.value : first.value;
   const text = alertText(rule, finding.owner, value, { ...shown, reason, others });
-  return { host, text, labels: labelsOf(rule, host, worst), annotations: {}, severity: rule.severity };
+  const labels = rule.metric.startsWith('vedette.check.') ? { check: finding.owner } : labelsOf(rule, host, worst);
+  return { host, text, labels, annotations: {}, severity: rule.severity };
 }
 
 /** The summary, with the host and the labels that it does not name: `db-7: An array has lost a disk. (device=md0)`. */

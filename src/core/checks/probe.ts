@@ -10,7 +10,7 @@ export type ProbeInput = Pick<ServiceCheck, 'url' | 'timeoutMs' | 'expect' | 'he
 
 export interface ProbeResult {
   readonly up: boolean;
-  /** A few words such as `connection refused`, `status 502` or `no answer within 10s`; '' if it is up. Never a part of the body. */
+  /** A few words such as `connection refused`, `status 502` or `no answer within 10s`; '' if it is up. Never a part of a path, a header or a body. */
   readonly reason: string;
   /** The time of the whole run, also of a failed one. */
   readonly durationMs: Millis;

@@ -67,7 +67,7 @@ function asciiName(name: string): string {
 }
 
 /** Null if the text has a % that begins no escape. */
-export function decoded(text: string): string | null {
+function decoded(text: string): string | null {
   try {
     return decodeURIComponent(text);
   } catch {

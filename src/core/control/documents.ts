@@ -7,7 +7,7 @@ import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
 import { sizeText } from '../units.ts';
 
-/** A `position` says up to which entry a shard's rows were sent by remote write. */
+/** A `position` says up to which entry a shard's rows were sent by remote write. A `ping` is the last call of a job. */
 export type DocumentKind =
   | 'rule'
   | 'silence'
@@ -15,6 +15,8 @@ export type DocumentKind =
   | 'token'
   | 'position'
   | 'recording rule'
+  | 'check'
+  | 'ping'
   | 'dashboard'
   | 'annotation';
 

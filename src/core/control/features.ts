@@ -3,7 +3,7 @@ import { VedetteError } from '../errors.ts';
 
 /**
  * `samples`: records of samples in proposals, log entries and snapshots (core/series).
- * `alerts`: the fields of rules, alerts, silences and receivers that release 0.1.0 would misread or drop.
+ * `alerts`: the fields of rules, alerts, silences and receivers that release 0.1.0 would misread or drop; and checks, which it would not run.
  */
 export const FEATURES = ['samples', 'alerts'] as const;
 export type Feature = (typeof FEATURES)[number];

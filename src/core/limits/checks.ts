@@ -26,8 +26,15 @@ export const checks = {
   /** How often an agent reports its results and asks for its checks, and the timeout of that call. */
   syncMs: 2_000,
   syncTimeoutMs: 3_000,
-  /** An agent gathers results for this time before it queues their samples, or reports that one has changed. */
+  /** After a result has changed, the agent waits this long for others before it reports. */
   gatherMs: 250,
+  /** A run that ends this much later than it should leaves its agent without a vote. */
+  overdueMs: 60_000,
+  /** How often an agent queues its samples: usually, and while earlier ones wait. */
+  queueMs: 1_000,
+  queueBehindMs: 15_000,
+  /** A job's call is not recorded if the last one is younger than this, and than a tenth of its `heartbeat`. */
+  pingMs: 1_000,
   /** The definitions in one answer to an agent. It gets the others with its next calls. */
   definitionsLengthMax: 1 * MIB,
   /** After `quietMs` without a call, an agent has no vote, but the leader waits for it. After `silentMs`, another agent takes over. */

@@ -12,6 +12,7 @@ import { runTransportWork } from '../transport-work.ts';
 import { decodeAggregate } from './aggregate-codec.ts';
 import {
   aggregateAsBytes,
+  checkDefinition,
   computeDefinition,
   historyDefinition,
   type Method,
@@ -129,6 +130,8 @@ function createMonitorClient(address: string, credentials: Credentials): Monitor
     select: (request, options) => unary(computeDefinition.Select, request, options),
     compare: (request, options) => unary(computeDefinition.Compare, request, options),
     prometheus: (request, options) => unary(monitorDefinition.Prometheus, request, options),
+    syncChecks: (request, options) => unary(checkDefinition.SyncChecks, request, options),
+    readVotes: (request, options) => unary(checkDefinition.ReadVotes, request, options),
     listHosts: (request, options) => unary(monitorDefinition.ListHosts, request, options),
     listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),
     subscribe(request, options = {}) {

@@ -57,6 +57,11 @@ export const monitorDefinition = {
   Subscribe: method(monitor('Subscribe'), v1.SubscribeRequest, v1.SubscribeResponse, { response: true }),
 };
 
+export const checkDefinition = {
+  SyncChecks: method('/vedette.v1.CheckService/SyncChecks', v1.SyncChecksRequest, v1.SyncChecksResponse),
+  ReadVotes: method('/vedette.v1.CheckService/ReadVotes', v1.VotesRequest, v1.VotesResponse),
+};
+
 /** For messages that are encoded elsewhere: in core/compute/codec.ts, core/promql/codec.ts and history/file-exchange.ts. */
 const bytes: Codec<Uint8Array, Uint8Array> = {
   encode: (message) => ({ finish: () => message }),

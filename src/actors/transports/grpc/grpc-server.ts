@@ -36,6 +36,7 @@ import { type Certificates, disconnectOnNewAuthority, roleIn } from '../certific
 import {
   adminDefinition,
   aggregateAsBytes,
+  checkDefinition,
   computeDefinition,
   historyDefinition,
   healthDefinition,
@@ -107,6 +108,10 @@ export async function startGrpcServer({
     Compare: unary((request: Uint8Array, { signal }) => service.compare(request, signal)),
   });
   server.addService(historyDefinition, { ReadHistory: unary((request: Uint8Array) => service.readHistory(request)) });
+  server.addService(checkDefinition, {
+    SyncChecks: unary((request: vedette.v1.SyncChecksRequest, context) => service.syncChecks(request, context)),
+    ReadVotes: unary((request: vedette.v1.VotesRequest) => service.readVotes(request)),
+  });
   server.addService(otlpDefinition, {
     Export: unary(async (body: Uint8Array, context) =>
       otlpAnswer(await service.write({ format: vedette.v1.WriteFormat.OTLP_PROTOBUF, body }, context)),

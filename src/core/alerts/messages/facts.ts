@@ -19,6 +19,7 @@ export function linkOf({ dashboard }: Receiver, { host, subject, rule, firedMs }
   if (dashboard === '') return '';
   const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
   if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}`;
+  if (rule === 'check-down' || rule === 'certificate-expires') return `${dashboard}/checks`;
   const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
   return `${dashboard}/${isAboutBrokers ? 'cluster' : 'alerts'}`;
 }

@@ -11,12 +11,14 @@ const STATES: Readonly<Record<string, string>> = {
   'vedette.broker.down': 'a broker does not answer',
   'vedette.broker.clock_in_doubt': 'a broker doubts its clock',
   'vedette.receiver.failing': 'a receiver accepts no messages',
+  'vedette.check.down': 'a check is down',
   'vedette.cluster.leaderless_shards': 'a shard has no leader',
   'vedette.cluster.overloaded_brokers': 'a broker is overloaded',
 };
 const AMOUNTS: Readonly<Record<string, string>> = {
   'vedette.host.clock_skew': 'error of a clock in seconds',
   'vedette.host.agents': 'agents of one host',
+  'vedette.check.certificate_days': 'days left on a certificate',
   'vedette.cluster.elections': 'elections in 10 min',
   'vedette.cluster.rows_change': 'rows, compared with the last hour,',
   'vedette.cluster.queries_change': 'queries, compared with the last hour,',

@@ -1,0 +1,63 @@
+// The checks of a scenario, and their services. Agents run in this process on either stage, so the services are always in memory.
+import type { Json } from '../../../src/actors/api/table/json.ts';
+import type { Probe } from '../../../src/core/checks/probe.ts';
+import { VedetteError } from '../../../src/core/errors.ts';
+import { DAY_MS } from '../../../src/core/units.ts';
+import type { Clock } from '../../../src/streams/clock.ts';
+import type { Scenario } from '../format/scenario.ts';
+import type { StepOf } from '../format/steps.ts';
+import { createMemoryProbe, type MemoryService } from '../world/memory-probes.ts';
+import type { Effect, Stage } from './stage.ts';
+
+type Kind = StepOf<'service'>['kind'];
+
+export interface Services {
+  /** Null if the scenario has no checks. Then its agents run none. */
+  readonly probeOf: ((host: string, clock: Clock) => Probe) | null;
+  /** @param hosts the agents that see the fault; empty for all. */
+  disturb(check: string, kind: Kind, hosts: readonly string[]): Effect;
+}
+
+export function createServices({ checks }: Scenario): Services {
+  const faults = new Set<{ url: string; kind: Kind; hosts: readonly string[]; touched: number }>();
+
+  const probeOf = (host: string, clock: Clock): Probe =>
+    createMemoryProbe(clock, ({ url, expect }): MemoryService => {
+      const hit = [...faults].filter((one) => one.url === url && (one.hosts.length === 0 || one.hosts.includes(host)));
+      for (const fault of hit) fault.touched++;
+      const has = (kind: Kind) => hit.some((fault) => fault.kind === kind);
+      return {
+        answers: has('unreachable') ? 'never' : has('down') ? 'refusal' : 'yes',
+        status: has('error') ? 502 : (expect.status[0] ?? 200),
+        body: expect.text,
+        certificateEndMs: (Math.floor(clock.now() / DAY_MS) + (has('expiring') ? 6 : 90)) * DAY_MS,
+      };
+    });
+
+  return {
+    probeOf: Object.keys(checks).length === 0 ? null : probeOf,
+    disturb(check, kind, hosts) {
+      const { url = '' } = checks[check] as Json<'NewCheck'>;
+      const fault = { url: url.trim(), kind, hosts, touched: 0 };
+      faults.add(fault);
+      return { touched: () => fault.touched, heal: () => void faults.delete(fault) };
+    },
+  };
+}
+
+/** @param atEnd takes the function that deletes a check again. @throws VedetteError if the cluster does not accept a check. */
+export async function saveChecks(
+  { brokers, fetchJson }: Stage,
+  { checks }: Scenario,
+  atEnd: (stop: () => void) => void,
+): Promise<void> {
+  const http = brokers[0]?.http ?? '';
+  for (const [name, check] of Object.entries(checks)) {
+    const path = `/api/v1/checks/${name}`;
+    // With version 0, nothing of a cluster that is in use is replaced.
+    const { status, body } = await fetchJson(http, path, { method: 'PUT', body: { ...check, version: 0 } });
+    if (status >= 300)
+      throw new VedetteError('FAILED_PRECONDITION', `the check ${name} is refused: ${JSON.stringify(body)}`);
+    atEnd(() => void fetchJson(http, path, { method: 'DELETE', body: undefined }).catch(() => {}));
+  }
+}

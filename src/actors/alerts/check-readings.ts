@@ -1,0 +1,39 @@
+// The verdicts about checks, as values for alert rules. A check that is unknown has no value, so its alerts stay as they are.
+import type { Rule } from '../../core/alerts/rule.ts';
+import { matchLabels } from '../../core/checks/choose.ts';
+import { expiryText, type Verdict } from '../../core/checks/vote.ts';
+import type { Millis } from '../../core/ids.ts';
+import { matchNames } from '../../core/names.ts';
+import { DAY_MS } from '../../core/units.ts';
+import type { Reading } from './readings.ts';
+
+type Verdicts = ReadonlyMap<string, Verdict>;
+
+/** A rule selects checks by `hosts`, or by the label `check`. */
+function selected({ hosts, labels }: Rule, verdicts: Verdicts): Verdicts {
+  const [isNamed, hasLabels] = [matchNames(hosts), matchLabels(labels)];
+  return new Map([...verdicts].filter(([check]) => isNamed(check) && hasLabels({ check })));
+}
+
+export function downReading(rule: Rule, all: Verdicts): Reading {
+  const verdicts = selected(rule, all);
+  const known = [...verdicts].filter(([, { state }]) => state !== 'unknown');
+  return {
+    values: new Map(known.map(([name, { state }]) => [name, Number(state === 'down')])),
+    reasons: new Map(known.map(([name, { reason }]) => [name, reason])),
+    isGone: (name) => !verdicts.has(name),
+  };
+}
+
+export function certificateReading(rule: Rule, all: Verdicts, now: Millis): Reading {
+  const verdicts = selected(rule, all);
+  const ends = [...verdicts].flatMap(([name, { state, certificateEndMs }]) =>
+    state === 'unknown' || certificateEndMs === null ? [] : [[name, certificateEndMs] as const],
+  );
+  return {
+    values: new Map(ends.map(([name, endMs]) => [name, (endMs - now) / DAY_MS])),
+    reasons: new Map(ends.map(([name, endMs]) => [name, expiryText(endMs, now)])),
+    // A service that is down shows no certificate, but still has one.
+    isGone: (name) => (verdicts.get(name)?.state ?? 'up') === 'up',
+  };
+}

@@ -1,0 +1,128 @@
+// The part of an agent that runs checks. An agent without --run-checks does not load it.
+//
+//   leader ◀── last results, every 2 s ──┐
+//      └────── the agent's checks ─▶ runs ─┴─▶ samples ─▶ queue on disk ─▶ sender ─▶ broker
+//
+// Without the brokers, the agent goes on with the checks that it has. Their samples wait in a queue of their own, and are no votes.
+import SnappyJS from 'snappyjs';
+import { createCheckSamples } from '../../core/checks/samples.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { vedette } from '../../core/proto.ts';
+import type { Timer } from '../../streams/clock.ts';
+import { repeat } from '../../streams/repeat.ts';
+import type { AgentScraper } from '../agent/agent.ts';
+import { createProblemLog } from '../agent/problem-log.ts';
+import { type ScrapeSenderPorts, startScrapeSender } from '../agent/scrape/scrape-sender.ts';
+import type { MonitorClient } from '../api/monitor-client.ts';
+import { createRuns, type RunsPorts } from './runs.ts';
+
+export interface RunnerPorts extends Omit<ScrapeSenderPorts, 'signal'>, Pick<RunsPorts, 'probe'> {
+  readonly labels: Readonly<Record<string, string>>;
+  /** The seed addresses. They are asked if the broker that has the session fails. */
+  readonly brokers: readonly string[];
+  readonly clients: (address: string) => Pick<MonitorClient, 'write' | 'reportMetrics' | 'syncChecks'>;
+}
+
+const { syncMs, syncTimeoutMs, gatherMs, queueMs, queueBehindMs } = limits.checks;
+/** Single calls fail in every election, so the log has only the failures that last. */
+const FAILURES_BEFORE_WARNING = 10;
+const RETRY_MS: Millis = 500;
+
+export function startCheckRunner(ports: RunnerPorts): AgentScraper {
+  const { clock, hostId, agentId, labels } = ports;
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const samples = startSampleQueue(ports, signal);
+  const runs = createRuns({ ...ports, record: samples.add, changed: () => syncWithin(gatherMs) });
+  const report = createProblemLog('asking for checks', ports);
+  let next: { readonly timer: Timer; readonly at: Millis } | null = null;
+  let isSyncing = false;
+  let sequence = 0;
+  let failures = 0;
+  /** Counts all failures, so that the agent stays with a broker that works. */
+  let turn = 0;
+
+  function syncWithin(ms: Millis): void {
+    const at = clock.monotonic() + ms;
+    if (signal.aborted || (next !== null && next.at <= at)) return;
+    next?.timer.cancel();
+    next = { at, timer: clock.after(ms, () => void sync()) };
+  }
+
+  async function sync(): Promise<void> {
+    next = null;
+    if (isSyncing) return syncWithin(gatherMs);
+    isSyncing = true;
+    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
+    const address = addresses[turn % addresses.length] ?? '';
+    try {
+      const request = { hostId, agentId, labels, sequence: ++sequence, checks: runs.reports() };
+      const answer = await ports.clients(address).syncChecks(request, { deadlineMs: syncTimeoutMs, signal });
+      if (!answer.undecided && !signal.aborted) runs.assign(answer.checks);
+      failures = 0;
+      report('');
+    } catch (error) {
+      turn++;
+      const isOld = error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
+      if (++failures >= FAILURES_BEFORE_WARNING && !signal.aborted)
+        report(isOld ? 'the brokers must be newer than release 0.1.0' : describeError(error));
+    }
+    isSyncing = false;
+    syncWithin(failures > 0 && failures < FAILURES_BEFORE_WARNING ? RETRY_MS : syncMs);
+  }
+
+  syncWithin(0);
+  return {
+    get counts() {
+      return samples.counts();
+    },
+    stop() {
+      runs.stop();
+      stopping.abort();
+      next?.timer.cancel();
+      samples.stop();
+    },
+  };
+}
+
+function startSampleQueue(ports: RunnerPorts, signal: AbortSignal) {
+  const { clock, queue, hostId } = ports;
+  const sender = startScrapeSender({ ...ports, signal });
+  const bodies: Uint8Array[] = [];
+  const samples = createCheckSamples(hostId, (request) => bodies.push(SnappyJS.compress(request)));
+  const report = createProblemLog('recording the results of checks', ports);
+  const queued = () => queue.nextSequence - queue.firstSequence;
+  let sampledRows = 0;
+  let appendedAt = clock.monotonic();
+
+  function append(): void {
+    samples.flush();
+    if (bodies.length === 0) return;
+    appendedAt = clock.monotonic();
+    try {
+      const record = vedette.v1.QueuedScrape.encode({ hostId, job: 'checks', bodies: bodies.splice(0) }).finish();
+      queue.append(record, 1, clock.now());
+      sampledRows++;
+      sender.recorded();
+      report('');
+    } catch (error) {
+      report(describeError(error));
+    }
+  }
+
+  // Records are sent one after the other. While some wait, they get larger, so that a slow link can keep up.
+  const timer = repeat(clock, queueMs, () => {
+    if (queued() === 0 || clock.monotonic() - appendedAt >= queueBehindMs) append();
+  });
+  return {
+    add: samples.add,
+    counts: () => ({ sampledRows, queuedRows: queued(), droppedRows: queue.droppedRows, ...sender.counts }),
+    stop() {
+      timer.cancel();
+      append();
+      queue.close();
+    },
+  };
+}

@@ -1,0 +1,139 @@
+// Runs an agent's checks at their intervals, and keeps the last result of each.
+//
+// The name of a check decides its place in the interval. So the checks of an agent spread over it, and the agents of a check look at the
+// service at the same moment. A check never has two runs at a time.
+import { cutText } from '../../core/alerts/text.ts';
+import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
+import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
+import type { CheckSamples } from '../../core/checks/samples.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { hash32 } from '../../core/hash.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { vedette } from '../../core/proto.ts';
+import type { Clock, Timer } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+
+export interface Runs {
+  /** Begins the checks that are new or have changed, and ends those that are missing. */
+  assign(checks: readonly vedette.v1.IAssignedCheck[]): void;
+  reports(): vedette.v1.ICheckReport[];
+  stop(): void;
+}
+
+export interface RunsPorts {
+  readonly probe: Probe;
+  readonly clock: Clock;
+  readonly record: CheckSamples['add'];
+  /** Called after the first run of a check, and after one that is up or down unlike the one before. */
+  readonly changed: () => void;
+}
+
+interface Running {
+  readonly name: string;
+  readonly version: number;
+  /** Null if this version of the agent cannot read it. */
+  readonly check: ServiceCheck | null;
+  readonly ending: AbortController;
+  agents: number;
+  timer: Timer | null;
+  last: ProbeResult | null;
+  /** The monotonic time at which the last run ended; before that, at which the first was due. */
+  lastAt: Millis;
+}
+
+const { CHECK_WAITING, CHECK_UP, CHECK_DOWN, CHECK_SKIPPED } = vedette.v1.CheckOutcome;
+const { runsAtOnce, staggerMs, reasonMax, overdueMs } = limits.checks;
+
+export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
+  const all = new Map<string, Running>();
+  const enqueue = createQueryQueue({ atOnce: runsAtOnce, waitingMax: Number.POSITIVE_INFINITY });
+
+  async function run(running: Running, check: ServiceCheck): Promise<void> {
+    const { name, ending } = running;
+    let [startMs, startedAt] = [clock.now(), clock.monotonic()];
+    const result = await enqueue(() => {
+      [startMs, startedAt] = [clock.now(), clock.monotonic()];
+      return probe(check, ending.signal);
+    }, ending.signal).catch(() => null);
+    if (ending.signal.aborted) return;
+    // After a pause of this process, a timeout says nothing about the service.
+    const wasPaused = clock.monotonic() - startedAt > check.timeoutMs + limits.checks.quietMs;
+    if (result !== null && !wasPaused) {
+      const hasChanged = running.last?.up !== result.up;
+      running.last = { ...result, reason: cutText(result.reason, reasonMax) };
+      running.lastAt = clock.monotonic();
+      record(name, Math.floor(startMs), result);
+      if (hasChanged) changed();
+    }
+    const { everyMs } = check;
+    // A timer may fire a little early, and the first run has no place. The next run must not follow at once.
+    const restMs = Math.max(0, startedAt + everyMs / 2 - clock.monotonic());
+    const delay = restMs + everyMs - ((clock.now() + restMs + hash32(name)) % everyMs);
+    running.timer = clock.after(delay, () => void run(running, check));
+  }
+
+  function begin(name: string, version: number, check: ServiceCheck | null, afterMs: Millis): Running {
+    const delay = afterMs % (check?.everyMs ?? 1);
+    const ending = new AbortController();
+    const lastAt = clock.monotonic() + delay;
+    const running: Running = { name, version, check, ending, agents: 0, timer: null, last: null, lastAt };
+    if (check !== null) running.timer = clock.after(delay, () => void run(running, check));
+    return running;
+  }
+
+  function end({ name, timer, ending }: Running): void {
+    timer?.cancel();
+    ending.abort();
+    all.delete(name);
+  }
+
+  function reportOf({ name, version, agents, check, last, lastAt }: Running): vedette.v1.ICheckReport {
+    const which = { name, version, agents };
+    if (check === null) return { ...which, outcome: CHECK_SKIPPED, reason: 'the agent is too old for this check' };
+    const ageMs = Math.max(0, Math.round(clock.monotonic() - lastAt));
+    if (ageMs > (last === null ? 0 : 1.5 * check.everyMs) + check.timeoutMs + overdueMs)
+      return { ...which, outcome: CHECK_SKIPPED, reason: 'its run is overdue' };
+    if (last === null) return { ...which, outcome: CHECK_WAITING };
+    const { up, reason, durationMs, phases, certificateEndMs } = last;
+    return {
+      ...{ ...which, outcome: up ? CHECK_UP : CHECK_DOWN, reason, ageMs, durationMs },
+      ...{ phasesMs: phases, certificateEndMs: Math.round(certificateEndMs ?? 0) },
+    };
+  }
+
+  return {
+    assign(checks) {
+      const names = new Set(checks.map(({ name }) => name));
+      for (const running of [...all.values()].filter(({ name }) => !names.has(name))) {
+        end(running);
+        record(running.name, Math.floor(clock.now()), null);
+      }
+      let begun = 0;
+      for (const { name, version, agents, definition } of checks) {
+        let running = all.get(name ?? '');
+        if (name && definition && running?.version !== version) {
+          if (running !== undefined) end(running);
+          running = begin(name, version ?? 0, readCheck(definition), staggerMs * begun++);
+          all.set(name, running);
+        }
+        if (running !== undefined) running.agents = agents ?? 0;
+      }
+    },
+    reports: () => Array.from(all.values(), reportOf),
+    stop() {
+      for (const running of [...all.values()]) end(running);
+    },
+  };
+}
+
+/** A newer broker may send fields that this agent does not know. Ignoring them could give a wrong vote. */
+function readCheck(definition: string): ServiceCheck | null {
+  try {
+    const check = parseCheck(JSON.parse(definition));
+    return check.kind === 'service' ? check : null;
+  } catch (error) {
+    if (error instanceof VedetteError) return null;
+    throw error;
+  }
+}

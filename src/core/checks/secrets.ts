@@ -1,0 +1,52 @@
+// The secrets of a check: the login and the query of its URL, the parts of its path that are no plain words, and the values of its headers.
+// Only the agents that run a check get them. Their results never repeat them (probe.ts).
+import { invalidArgument } from '../errors.ts';
+import { isObject } from '../is-object.ts';
+import { type Check, checkJson } from './check.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const HIDDEN = '…';
+/** Such as `v2`, `health` or `index.html`. */
+const isPlain = (segment: string): boolean => segment.length < 6 || /^[a-z._-]{1,16}$/.test(segment);
+
+/** `https://…@example.com/hooks/…?…` */
+export function shownUrl(text: string): string {
+  const { protocol, username, password, host, pathname, search } = new URL(text);
+  if (!protocol.startsWith('http')) return text.replace(/#.*/s, '');
+  const login = username === '' && password === '' ? '' : `${HIDDEN}@`;
+  const path = pathname.replaceAll(/[^/]+/g, (segment) => (isPlain(segment) ? segment : HIDDEN));
+  // URL adds a slash to `https://example.com`.
+  const isBare = path === '/' && !/^[^/]*\/\/[^/?#]*\//.test(text);
+  return `${protocol}//${login}${host}${isBare ? '' : path}${search === '' ? '' : `?${HIDDEN}`}`;
+}
+
+/** Like `checkJson`, for answers. */
+export function shownCheck(check: Check) {
+  if (check.kind === 'job') return checkJson(check);
+  const headers = Object.fromEntries(Object.keys(check.headers).map((name) => [name, HIDDEN]));
+  return checkJson({ ...check, url: shownUrl(check.url), headers });
+}
+
+/**
+ * Completes a check that was written as `shownCheck` shows it, or without its URL, with the stored secrets. They never go to another server.
+ * @throws VedetteError INVALID_ARGUMENT if a hidden part cannot be completed.
+ */
+export function withSecrets(written: Fields, before: Check | undefined): Fields {
+  if ((written['heartbeat'] ?? null) !== null) return written;
+  const old = before?.kind === 'service' ? before : undefined;
+  const keepsUrl = old !== undefined && (written['url'] === undefined || written['url'] === shownUrl(old.url));
+  const url = keepsUrl ? old.url : written['url'];
+  if (!keepsUrl && typeof url === 'string' && url.includes(HIDDEN))
+    throw invalidArgument('url', `url has ${HIDDEN} in place of a secret: write the whole URL`);
+  const given = written['headers'] ?? (written['url'] === undefined ? old?.headers : undefined);
+  if (!isObject(given)) return { ...written, url };
+  const isSameServer =
+    old !== undefined && typeof url === 'string' && URL.canParse(url) && new URL(url).origin === new URL(old.url).origin;
+  const headers = Object.entries(given).map(([name, value]: [string, unknown]) => {
+    if (value !== HIDDEN) return [name, value];
+    if (isSameServer && Object.hasOwn(old.headers, name)) return [name, old.headers[name]];
+    throw invalidArgument('headers', `the header ${name} is not stored for this server: write its value`);
+  });
+  return { ...written, url, headers: Object.fromEntries(headers) };
+}

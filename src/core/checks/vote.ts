@@ -1,0 +1,75 @@
+// Decides the state of a check: that of a service by the votes of its agents, and that of a job by its last call.
+//
+// Invariant: a vote that is still awaited never changes a verdict. Until it cannot, the state is unknown. So the agent that reports first
+// does not decide alone.
+import type { Millis } from '../ids.ts';
+import { durationText } from '../units.ts';
+import type { ProbeResult } from './probe.ts';
+
+export type CheckState = 'up' | 'down' | 'unknown';
+
+/** What one agent says. */
+export interface Vote extends Pick<ProbeResult, 'reason' | 'phases' | 'certificateEndMs'> {
+  readonly hostId: string;
+  readonly zone: string;
+  readonly state: CheckState;
+  readonly atMs: Millis | null;
+  readonly durationMs: Millis | null;
+}
+
+export interface Verdict {
+  readonly state: CheckState;
+  readonly reason: string;
+  readonly agents: readonly Vote[];
+  readonly durationMs: Millis | null;
+  readonly certificateEndMs: Millis | null;
+}
+
+export const NO_FIGURES = { durationMs: null, certificateEndMs: null } as const;
+
+export const undecided = (reason: string): Verdict => ({ state: 'unknown', reason, agents: [], ...NO_FIGURES });
+
+/** @param awaited the number of agents whose vote is expected soon. They may be missing in `agents`. */
+export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
+  const up = agents.filter(({ state }) => state === 'up');
+  const down = agents.filter(({ state }) => state === 'down');
+  const durations = up.map(({ durationMs }) => durationMs ?? 0).sort((a, b) => a - b);
+  const ends = [...up, ...down].flatMap(({ certificateEndMs }) => certificateEndMs ?? []);
+  const figures = {
+    agents,
+    durationMs: durations[Math.floor((durations.length - 1) / 2)] ?? null,
+    certificateEndMs: ends.length === 0 ? null : Math.min(...ends),
+  };
+  if (down.length > up.length + awaited)
+    return { state: 'down', reason: [...new Set(down.map(({ reason }) => reason))].join('; '), ...figures };
+  if (up.length > 0 && up.length >= down.length + awaited)
+    return { state: 'up', reason: down.map((vote) => `fails from ${placed(vote)}`).join('; '), ...figures };
+  const reason =
+    awaited === 0
+      ? `no result from ${agents.map(placed).join('; ')}`
+      : `waiting for ${awaited === 1 ? 'the result of one agent' : `the results of ${awaited} agents`}`;
+  return { state: 'unknown', reason, ...figures };
+}
+
+const placed = ({ hostId, zone, reason }: Vote): string => `${hostId}${zone === '' ? '' : ` (${zone})`}: ${reason}`;
+
+/** A job that has never called is late, too, once its check is older than `heartbeatMs`. */
+export function jobVerdict(heartbeatMs: Millis, createdMs: Millis, lastPingMs: Millis | null, now: Millis): Verdict {
+  const within = durationText(heartbeatMs);
+  if (now - (lastPingMs ?? createdMs) <= heartbeatMs)
+    return lastPingMs === null ? undecided('waiting for the first call of the job') : { ...undecided(''), state: 'up' };
+  const reason =
+    lastPingMs === null
+      ? `the job has never called, and was due within ${within}`
+      : `the job is late: no call within ${within}, the last was at ${minuteText(lastPingMs)}`;
+  return { ...undecided(reason), state: 'down' };
+}
+
+const minuteText = (ms: Millis): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+
+/** Completes `The certificate of shop …`. It has the date, because the text of an alert stays as it was when it fired. */
+export function expiryText(endMs: Millis, now: Millis): string {
+  if (endMs <= now) return `expired on ${minuteText(endMs)}`;
+  const days = Math.floor((endMs - now) / 86_400_000);
+  return `expires ${days === 0 ? 'within a day' : `in ${days} ${days === 1 ? 'day' : 'days'}`}, on ${minuteText(endMs)}`;
+}

@@ -1,0 +1,313 @@
+// Checks from their documents to their alerts: whole brokers and agents on virtual time. scenarios/alerts/checks.yaml adds dying leaders.
+import { strict as assert } from 'node:assert';
+import { suite } from 'uvu';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createMemoryProbe, type MemoryService } from '../../scenarios/engine/world/memory-probes.ts';
+import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { startCheckRunner } from '../../src/actors/checks/runner.ts';
+import { openQueue } from '../../src/actors/stores/queue.ts';
+import type { ProbeInput } from '../../src/core/checks/probe.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import type { AgentId, BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { DAY_MS } from '../../src/core/units.ts';
+import { createClockView } from '../../src/streams/clock-view.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { allReady, answerOf } from '../support/scenes.ts';
+
+const test = suite('checks');
+const NOW = Date.UTC(2026, 0, 1, 12);
+const SHOP = { url: 'https://shop.test/health', every: '2s', timeout: '1s' };
+const HEALTHY: MemoryService = { answers: 'yes', status: 200, body: '', certificateEndMs: NOW + 90 * DAY_MS };
+
+async function started(brokers = 1, holdsFormats = false) {
+  /** The messages of alerts, as `RECEIVER STATE: TEXT`. */
+  const told: string[] = [];
+  const sendMessage: WorldOptions['sendMessage'] = async ({ url, body }) => {
+    const { alerts } = JSON.parse(body) as { alerts: { state: string; text: string }[] };
+    told.push(...alerts.map(({ state, text }) => `${new URL(url).hostname} ${state}: ${text}`));
+  };
+  const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, startMs: NOW, sendMessage });
+  for (const id of cluster.ids) cluster.start(id, { holdsFormats });
+  await cluster.until('the brokers are ready', allReady(cluster));
+  const leader = () => cluster.ids.find((id) => cluster.isRunning(id) && leaderSeenBy(id) === id) as BrokerId;
+  const leaderSeenBy = (id: BrokerId) => cluster.broker(id).groups.find((one) => one.id === 'control')?.status.leader;
+
+  /** Asks a broker that does not lead, if there is one. @throws Error with the message of a refusal. */
+  async function call<Answer>(path: string, method?: 'PUT' | 'POST' | 'DELETE', body?: object): Promise<Answer> {
+    const id = cluster.ids.find((one) => cluster.isRunning(one) && one !== leader()) ?? leader();
+    const answer = await answerOf(cluster, path, cluster.fetchJson(`http-${id}:1`, path, method && { method, body }));
+    if (answer.status === 200) return answer.body as Answer;
+    throw new Error((answer.body as Json<'Failure'>).error.message);
+  }
+  const put = (name: string, body: object) => call<Json<'Check'>>(`/api/v1/checks/${name}`, 'PUT', body);
+  const get = (name = 'shop') => call<Json<'Check'>>(`/api/v1/checks/${name}`);
+
+  /** The service as all agents see it, unless an agent has a view of its own. */
+  const service = { ...HEALTHY };
+  function agent(name: string, labels: Record<string, string> = {}) {
+    const clock = createClockView(cluster.clock);
+    const runs: (ProbeInput & { at: number })[] = [];
+    const sees: { -readonly [Field in keyof MemoryService]?: MemoryService[Field] } = {};
+    const warn = () => {};
+    startCheckRunner({
+      ...{ hostId: name as HostId, agentId: name as AgentId, version: 'test', labels, clock, warn },
+      ...{ brokers: cluster.addresses, clients: cluster.clientsOf({ name, clock }), random: createRandom(name) },
+      broker: () => cluster.addresses[cluster.ids.findIndex((id) => cluster.isRunning(id))] ?? null,
+      queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
+      probe: createMemoryProbe(clock, (input) => {
+        runs.push({ ...input, at: clock.now() });
+        return { ...service, ...sees };
+      }),
+    });
+    const cutOff = () => cluster.links.inject(name, '*', { cut: true });
+    return { name, runs, sees, cutOff, crash: () => clock.revoke() };
+  }
+
+  /** Returns the values of a PromQL query by their labels. */
+  async function query(promql: string): Promise<Record<string, number>> {
+    type Vector = { data: { result: { metric: object; value: [number, string] }[] } };
+    const request = { path: 'query', parameters: `query=${encodeURIComponent(promql)}` };
+    const { body } = await answerOf(cluster, promql, cluster.client(`mem-${leader()}:1`).prometheus(request));
+    const { result } = (JSON.parse(Buffer.from(body).toString()) as Vector).data;
+    return Object.fromEntries(result.map(({ metric, value }) => [Object.values(metric).join(' '), Number(value[1])]));
+  }
+
+  /** Returns each state that the check has within this time. */
+  async function statesWithin(ms: number): Promise<string[]> {
+    const states = new Set<string>();
+    const end = cluster.clock.monotonic() + ms;
+    await cluster.until('time passes', () => {
+      if (leader() !== undefined) states.add(cluster.broker(leader()).checks.verdicts().get('shop')?.state ?? '');
+      return cluster.clock.monotonic() >= end;
+    }, ms + 1_000);
+    return [...states];
+  }
+
+  const receive = (name: string, fields = {}) =>
+    call(`/api/v1/alerts/receivers/${name}`, 'PUT', { url: `https://${name}/`, ...fields });
+  return { cluster, told, service, leader, call, put, get, agent, query, statesWithin, receive };
+}
+
+const hostsOf = ({ agents }: Json<'Check'>): string[] => agents.map(({ hostId }) => hostId);
+
+test('three agents from three zones run a check; they keep it when the leader dies, and a dead one is replaced', async () => {
+  const { cluster, leader, put, get, agent, statesWithin } = await started(3);
+  const agents = 'a1 a2 a3 a4 b1 b2 c1 c2'.split(' ').map((name) => agent(name, { zone: name.charAt(0), team: 'web' }));
+  const other = agent('d1', { zone: 'd' });
+  await put('shop', { ...SHOP, from: { team: 'w*' } });
+  await cluster.advance(8_000);
+  const before = await get();
+  assert.deepEqual([before.state, before.agents.map(({ zone }) => zone)], ['up', ['a', 'b', 'c']]);
+
+  cluster.crash(leader());
+  await cluster.advance(4_000);
+  assert.deepEqual(await statesWithin(16_000), ['up']);
+  const runners = [...agents, other].filter(({ runs }) => runs.length > 0);
+  assert.deepEqual(runners.map(({ name }) => name), hostsOf(before));
+
+  runners[1]?.crash();
+  assert.deepEqual(await statesWithin(20_000), ['up']);
+  const [a, b, c] = hostsOf(before);
+  assert.deepEqual(hostsOf(await get()), [a, b === 'b1' ? 'b2' : 'b1', c]);
+});
+
+test('a minority is named, a tie is up, a silent agent has no vote, and a majority is one alert with its reason', async () => {
+  const { cluster, told, service, call, put, get, agent, statesWithin, receive } = await started();
+  const [a, b, c] = [agent('a', { region: 'eu' }), agent('b'), agent('c')];
+  await receive('web', { match: { labels: { check: 'shop' } } });
+  await receive('db', { match: { hosts: ['db'] } });
+  a.sees.answers = 'refusal';
+  await put('shop', SHOP);
+  assert.deepEqual(await statesWithin(8_000), ['unknown', 'up']);
+  assert.equal((await get()).reason, 'fails from a (eu): connection refused');
+
+  c.crash();
+  assert.ok(!(await statesWithin(20_000)).includes('down'));
+  assert.deepEqual([(await get()).state, hostsOf(await get()), told], ['up', ['a', 'b'], []]);
+
+  delete a.sees.answers;
+  service.status = 502;
+  await cluster.advance(15_000);
+  assert.deepEqual(told, ['web firing: Check shop is down: status 502']);
+  for (const one of [a, b]) one.crash();
+  await cluster.advance(25_000);
+  assert.deepEqual([(await get()).reason, told.length], ['no agent with --run-checks is online', 1]);
+  await call('/api/v1/checks/shop', 'DELETE');
+  await cluster.advance(10_000);
+  assert.match(told[1] ?? '', /^web resolved: Check shop is down/);
+});
+
+test('agents that lose the brokers together never leave one to decide, and their queued results are samples, not votes', async () => {
+  const { cluster, service, put, agent, statesWithin, query } = await started();
+  const [a, b, c] = [agent('a'), agent('b'), agent('c')];
+  a.sees.answers = 'refusal';
+  await put('shop', SHOP);
+  await cluster.advance(8_000);
+  const others = [b.cutOff(), c.cutOff()];
+  const states = await statesWithin(3_000);
+  const own = a.cutOff();
+  service.status = 500;
+  states.push(...(await statesWithin(30_000)));
+  service.status = 200;
+  own.lift();
+  states.push(...(await statesWithin(8_000)));
+  for (const fault of others) fault.lift();
+  states.push(...(await statesWithin(40_000)));
+  assert.deepEqual([[...new Set(states)], states.at(-1)], [['up', 'unknown'], 'up']);
+  assert.deepEqual(await query('count_over_time(check_up{instance="b"}[5m] offset 5s)'), {
+    'shop b': b.runs.filter(({ at }) => at <= cluster.clock.now() - 5_000).length,
+  });
+  assert.deepEqual(await query('min_over_time(check_up{instance="b"}[5m])'), { 'shop b': 0 });
+});
+
+test('results are series of the agent, which end with the check', async () => {
+  const { cluster, call, put, get, agent, query } = await started();
+  agent('a');
+  await put('shop', SHOP);
+  await cluster.advance(12_000);
+  const { 'check_certificate_remaining_seconds shop a': remaining = 0, ...others } = await query('{check="shop"}');
+  assert.equal(Math.round(remaining / 86_400), 90);
+  assert.deepEqual(others, {
+    ...{ 'check_available shop': 1, 'check_up shop a': 1, 'check_duration_seconds shop a': 0.02 },
+    ...Object.fromEntries(
+      ['connect', 'tls', 'wait', 'transfer'].map((phase) => [`check_phase_duration_seconds shop a ${phase}`, 0.005]),
+    ),
+  });
+  const { series } = await call<Json<'Aggregate'>>('/api/v1/aggregate?metric=check.up&by=host,check');
+  assert.deepEqual(series.map(({ group }) => group), [{ host: 'a', check: 'shop' }]);
+  const { durationMs, certificateEndMs } = await get();
+  assert.deepEqual([durationMs, certificateEndMs], [20, HEALTHY.certificateEndMs]);
+  await call('/api/v1/checks/shop', 'DELETE');
+  await cluster.advance(15_000);
+  assert.deepEqual(await query('{check="shop"}'), {});
+});
+
+test('availability follows the vote, and says how much of its range is known', async () => {
+  const { cluster, service, call, put, agent } = await started();
+  for (const name of ['a', 'b']) agent(name);
+  agent('c').sees.answers = 'refusal';
+  await put('shop', SHOP);
+  await put('nowhere', { ...SHOP, from: { zone: 'moon' } });
+  await cluster.advance(95_000);
+  service.answers = 'refusal';
+  await cluster.advance(30_000);
+  const day = await call<Json<'Availability'>>('/api/v1/availability');
+  assert.deepEqual(day.checks[0], { name: 'nowhere', up: null, known: 0, steps: Array(24).fill(null) });
+  assert.deepEqual(day.checks[1], {
+    ...{ name: 'shop', up: 0.75, known: 12 / (23 * 360 + 12) },
+    steps: [...Array<null>(23).fill(null), 0.75],
+  });
+  const month = await call<Json<'Availability'>>('/api/v1/availability?over=month');
+  assert.deepEqual([month.checks[1]?.up, month.checks[1]?.steps.length, month.complete], [0.75, 30, true]);
+  const { checks } = await call<Json<'CheckList'>>('/api/v1/checks');
+  assert.deepEqual([checks[0]?.state, checks[0]?.reason], ['unknown', 'no agent with --run-checks matches zone=moon']);
+});
+
+test('the alert about a certificate outlasts an outage, and ends with a new certificate; a silence holds back the outage', async () => {
+  const { cluster, told, service, call, put, agent, receive } = await started();
+  agent('a');
+  await receive('web');
+  service.certificateEndMs = NOW + 9.5 * DAY_MS;
+  await put('shop', SHOP);
+  const silence = { hosts: ['shop'], rules: ['check-down'], for: '1h' };
+  assert.deepEqual((await call<Json<'SavedSilence'>>('/api/v1/silences', 'POST', silence)).warnings, []);
+  await cluster.advance(15_000);
+  service.answers = 'refusal';
+  await cluster.advance(15_000);
+  assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
+  Object.assign(service, HEALTHY);
+  await cluster.advance(15_000);
+  assert.deepEqual(told.map((text) => text.split(':')[0]), ['web firing', 'web resolved']);
+});
+
+test("a job's last call outlives all brokers, and a late job is one alert", async () => {
+  const { cluster, told, call, put, get, receive } = await started(3);
+  const ping = (name: string) => call<Json<'Ping'>>(`/api/v1/checks/${name}/ping`, 'POST');
+  await receive('ops');
+  assert.equal((await put('backup', { heartbeat: '15s' })).state, 'unknown');
+  const [{ atMs }] = await Promise.all([ping('backup'), ping('backup')]);
+  for (const id of cluster.ids) cluster.crash(id);
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('the brokers are ready', allReady(cluster));
+  const { state, lastPingMs } = await put('backup', { heartbeat: '15s' });
+  assert.ok(state === 'up' && Math.abs((lastPingMs ?? 0) - atMs) < 100);
+  await cluster.advance(22_000);
+  const reason = 'the job is late: no call within 15s, the last was at 2026-01-01 12:00 UTC';
+  assert.deepEqual(told, [`ops firing: Check backup is down: ${reason}`]);
+  await ping('backup');
+  await cluster.advance(7_000);
+  assert.deepEqual([(await get('backup')).state, told.length], ['up', 2]);
+
+  await call('/api/v1/checks/backup', 'DELETE');
+  await assert.rejects(ping('backup'), /there is no check "backup"/);
+  assert.equal((await put('backup', { heartbeat: '1h' })).lastPingMs, null);
+  await put('shop', SHOP);
+  await assert.rejects(ping('shop'), /only one with heartbeat takes calls/);
+});
+
+test('only the agents get the secrets of a check, and a change need not repeat them', async () => {
+  const { cluster, told, service, call, put, get, agent, query, receive } = await started();
+  const { runs } = agent('a');
+  await receive('web');
+  service.status = 403;
+  const url = 'https://me:SECRET-1@shop.test/v2/SECRET-2/health?key=SECRET-3';
+  const headers = { Authorization: 'Bearer SECRET-4' };
+  const saved = await put('shop', { ...SHOP, url, headers });
+  assert.deepEqual([saved.url, saved.headers], ['https://…@shop.test/v2/…/health?…', { Authorization: '…' }]);
+  assert.equal((await put('shop', { ...SHOP, url, headers })).version, saved.version);
+  await put('shop', { ...(await get()), every: '3s' });
+  await put('shop', { every: '1s' });
+  await cluster.advance(15_000);
+  assert.deepEqual([runs.at(-1)?.url, runs.at(-1)?.headers, told.length], [url, headers, 1]);
+  const seen = [told, cluster.warnings, await query('{check="shop"}'), await call('/api/v1/checks'), await call('/api/v1/alerts')];
+  assert.doesNotMatch(JSON.stringify(seen), /SECRET/);
+
+  await assert.rejects(put('shop', { url: 'https://other.test', headers: saved.headers }), /not stored for this server/);
+  await assert.rejects(put('copy', { url: saved.url }), /write the whole URL/);
+  await assert.rejects(put('shop', saved), /has changed meanwhile/);
+  const asked = vedette.v1.SyncChecksRequest.create({ hostId: 'a' });
+  const caller = { forwarded: false, remoteAddress: 'test', hosts: ['db-*'] };
+  await assert.rejects(cluster.broker('broker-1' as BrokerId).service.syncChecks(asked, caller), /not for a/);
+});
+
+test('a wrong check is refused with its field, and so is any check during an upgrade', async () => {
+  const { put } = await started();
+  const wrong: [object, RegExp][] = [
+    [{}, /url is missing/],
+    [{ url: 'shop.test' }, /must begin with http:/],
+    [{ url: 'tcp://db.test' }, /needs a port/],
+    [{ url: 'dns://10.0.0.1' }, /no name to look up/],
+    [{ ...SHOP, every: '500ms' }, /every is "500ms"; it must be 1s to 1d/],
+    [{ ...SHOP, every: 30 }, /every is 30; it must be a duration/],
+    [{ ...SHOP, evry: '1m' }, /did you mean every/],
+    [{ ...SHOP, expect: { status: 'ok' } }, /expect.status is "ok"/],
+    [{ ...SHOP, headers: { Key: 'a\nSECRET' } }, /^Error: the header Key must be one line of ASCII text$/],
+    [{ url: 'tls://shop.test', expect: { text: 'a' } }, /leave it out for tls/],
+    [{ ...SHOP, heartbeat: '1h' }, /leave out url/],
+  ];
+  for (const [body, message] of wrong) await assert.rejects(put('shop', body), message);
+  await assert.rejects(put('a b', SHOP), /name "a b"/);
+  await assert.rejects((await started(1, true)).put('shop', SHOP), /Upgrade every broker/);
+});
+
+test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {
+  const { cluster, service, put, agent } = await started();
+  const count = limits.checks.runsAtOnce + 40;
+  await Promise.all(Array.from({ length: count }, (_, at) => put(`c${at}`, { url: `tcp://db.test:${at + 1}`, every: '10s', timeout: '1m' })));
+  const { runs } = agent('a');
+  await cluster.advance(25_000);
+  runs.length = 0;
+  await cluster.advance(10_000);
+  const perSecond = Array.from({ length: 10 }, (_, second) => runs.filter(({ at }) => Math.floor(at / 1000) % 10 === second).length);
+  assert.ok(runs.length === count && Math.max(...perSecond) < count / 5, perSecond.join());
+  service.answers = 'never';
+  runs.length = 0;
+  await cluster.advance(30_000);
+  assert.equal(runs.length, limits.checks.runsAtOnce);
+});
+
+test.run();
