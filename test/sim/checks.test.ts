@@ -80,10 +80,14 @@ async function started(brokers = 1, holdsFormats = false) {
   async function statesWithin(ms: number): Promise<string[]> {
     const states = new Set<string>();
     const end = cluster.clock.monotonic() + ms;
-    await cluster.until('time passes', () => {
-      if (leader() !== undefined) states.add(cluster.broker(leader()).checks.verdicts().get('shop')?.state ?? '');
-      return cluster.clock.monotonic() >= end;
-    }, ms + 1_000);
+    await cluster.until(
+      'time passes',
+      () => {
+        if (leader() !== undefined) states.add(cluster.broker(leader()).checks.verdicts().get('shop')?.state ?? '');
+        return cluster.clock.monotonic() >= end;
+      },
+      ms + 1_000,
+    );
     return [...states];
   }
 
@@ -107,7 +111,10 @@ test('three agents from three zones run a check; they keep it when the leader di
   await cluster.advance(4_000);
   assert.deepEqual(await statesWithin(16_000), ['up']);
   const runners = [...agents, other].filter(({ runs }) => runs.length > 0);
-  assert.deepEqual(runners.map(({ name }) => name), hostsOf(before));
+  assert.deepEqual(
+    runners.map(({ name }) => name),
+    hostsOf(before),
+  );
 
   runners[1]?.crash();
   assert.deepEqual(await statesWithin(20_000), ['up']);
@@ -178,7 +185,10 @@ test('results are series of the agent, which end with the check', async () => {
     ),
   });
   const { series } = await call<Json<'Aggregate'>>('/api/v1/aggregate?metric=check.up&by=host,check');
-  assert.deepEqual(series.map(({ group }) => group), [{ host: 'a', check: 'shop' }]);
+  assert.deepEqual(
+    series.map(({ group }) => group),
+    [{ host: 'a', check: 'shop' }],
+  );
   const { durationMs, certificateEndMs } = await get();
   assert.deepEqual([durationMs, certificateEndMs], [20, HEALTHY.certificateEndMs]);
   await call('/api/v1/checks/shop', 'DELETE');
@@ -221,7 +231,10 @@ test('the alert about a certificate outlasts an outage, and ends with a new cert
   assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
   Object.assign(service, HEALTHY);
   await cluster.advance(15_000);
-  assert.deepEqual(told.map((text) => text.split(':')[0]), ['web firing', 'web resolved']);
+  assert.deepEqual(
+    told.map((text) => text.split(':')[0]),
+    ['web firing', 'web resolved'],
+  );
 });
 
 test("a job's last call outlives all brokers, and a late job is one alert", async () => {
@@ -263,10 +276,19 @@ test('only the agents get the secrets of a check, and a change need not repeat t
   await put('shop', { every: '1s' });
   await cluster.advance(15_000);
   assert.deepEqual([runs.at(-1)?.url, runs.at(-1)?.headers, told.length], [url, headers, 1]);
-  const seen = [told, cluster.warnings, await query('{check="shop"}'), await call('/api/v1/checks'), await call('/api/v1/alerts')];
+  const seen = [
+    told,
+    cluster.warnings,
+    await query('{check="shop"}'),
+    await call('/api/v1/checks'),
+    await call('/api/v1/alerts'),
+  ];
   assert.doesNotMatch(JSON.stringify(seen), /SECRET/);
 
-  await assert.rejects(put('shop', { url: 'https://other.test', headers: saved.headers }), /not stored for this server/);
+  await assert.rejects(
+    put('shop', { url: 'https://other.test', headers: saved.headers }),
+    /not stored for this server/,
+  );
   await assert.rejects(put('copy', { url: saved.url }), /write the whole URL/);
   await assert.rejects(put('shop', saved), /has changed meanwhile/);
   const asked = vedette.v1.SyncChecksRequest.create({ hostId: 'a' });
@@ -297,12 +319,19 @@ test('a wrong check is refused with its field, and so is any check during an upg
 test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {
   const { cluster, service, put, agent } = await started();
   const count = limits.checks.runsAtOnce + 40;
-  await Promise.all(Array.from({ length: count }, (_, at) => put(`c${at}`, { url: `tcp://db.test:${at + 1}`, every: '10s', timeout: '1m' })));
+  await Promise.all(
+    Array.from({ length: count }, (_, at) =>
+      put(`c${at}`, { url: `tcp://db.test:${at + 1}`, every: '10s', timeout: '1m' }),
+    ),
+  );
   const { runs } = agent('a');
   await cluster.advance(25_000);
   runs.length = 0;
   await cluster.advance(10_000);
-  const perSecond = Array.from({ length: 10 }, (_, second) => runs.filter(({ at }) => Math.floor(at / 1000) % 10 === second).length);
+  const perSecond = Array.from(
+    { length: 10 },
+    (_, second) => runs.filter(({ at }) => Math.floor(at / 1000) % 10 === second).length,
+  );
   assert.ok(runs.length === count && Math.max(...perSecond) < count / 5, perSecond.join());
   service.answers = 'never';
   runs.length = 0;

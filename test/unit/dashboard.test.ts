@@ -48,8 +48,8 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     select: never,
     compare: never,
     readHistory: never,
-syncChecks: never,
-readVotes: never,
+    syncChecks: never,
+    readVotes: never,
     write: never,
     listHosts: never,
     async listBrokers() {

@@ -24,7 +24,12 @@ test('all documented metrics are reported, with their units, kinds and labels, e
   });
   // Only busy units and containers have their disk I/O (programs.test.ts).
   const busy = ['container.disk.io', 'systemd.unit.disk.io'];
-  assert.equal([...namesOf(sample), ...busy].sort(), Object.keys(hostMetrics).filter((name) => !name.startsWith('check.')).sort());
+  assert.equal(
+    [...namesOf(sample), ...busy].sort(),
+    Object.keys(hostMetrics)
+      .filter((name) => !name.startsWith('check.'))
+      .sort(),
+  );
   const seen = new Set<string>();
   for (const { metric, unit, kind, labels } of sample.series) {
     const documented = hostMetrics[metric as keyof typeof hostMetrics];

@@ -83,7 +83,12 @@ const fields = record({
     presetOf(alertReceivers),
     'Receivers by name, with match, after and repeat',
   ),
-  checks: field('checks', checks, presetOf(checks), 'Checks by name, as in /api/v1/checks. Their services are simulated'),
+  checks: field(
+    'checks',
+    checks,
+    presetOf(checks),
+    'Checks by name, as in /api/v1/checks. Their services are simulated',
+  ),
   simulation: field('simulation', simulation, presetOf(simulation), 'Settings that work only in simulated time'),
   forMs: field('for', duration, 30_000),
   steps: field('steps', list(step), [] as readonly Step[]),
@@ -208,7 +213,10 @@ function check(read: Scenario): void {
     if (step.fault === 'redis' && storage !== 'redis')
       throw new FieldError(['steps', at, 'fault'], 'needs `cluster: { storage: redis }`');
     if (step.fault === 'service' && !services.includes(step.check))
-      throw new FieldError(['steps', at, 'check'], `is not a check with a url${didYouMean(step.check, services, 'add it to `checks`')}`);
+      throw new FieldError(
+        ['steps', at, 'check'],
+        `is not a check with a url${didYouMean(step.check, services, 'add it to `checks`')}`,
+      );
     if (step.fault === 'metric' && step.to !== null && step.forMs === null)
       throw new FieldError(['steps', at, 'for'], 'is missing: the time in which the value changes');
     for (const target of targetsOf(step)) {

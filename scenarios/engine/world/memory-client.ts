@@ -161,7 +161,10 @@ export function createMemoryClient(
     readHistory: (request) => call((service) => service.readHistory(request)),
     syncChecks: (request, options) =>
       call(async (service) =>
-        copy(v1.SyncChecksResponse, await service.syncChecks(copy(v1.SyncChecksRequest, request), context(options?.forwarded))),
+        copy(
+          v1.SyncChecksResponse,
+          await service.syncChecks(copy(v1.SyncChecksRequest, request), context(options?.forwarded)),
+        ),
       ),
     readVotes: (request) =>
       call(async (service) => copy(v1.VotesResponse, await service.readVotes(copy(v1.VotesRequest, request)))),

@@ -83,7 +83,8 @@ export function createAgent(ports: AgentPorts): Agent {
         queuedRows: queue.nextSequence - queue.firstSequence,
         droppedRows: queue.droppedRows + lostRows,
       };
-      for (const [name, count] of scrapers.flatMap(({ counts }) => Object.entries(counts))) status[name as Count] += count;
+      for (const [name, count] of scrapers.flatMap(({ counts }) => Object.entries(counts)))
+        status[name as Count] += count;
       return status;
     },
     stop() {

@@ -128,7 +128,11 @@ export function createChecks(ports: ChecksPorts): Checks {
       const stored = find(name);
       const { check, createdMs } = stored;
       if (check.kind !== 'job')
-        throw new VedetteError('FAILED_PRECONDITION', `the check ${name} has a url; only one with heartbeat takes calls`, { field: 'name' });
+        throw new VedetteError(
+          'FAILED_PRECONDITION',
+          `the check ${name} has a url; only one with heartbeat takes calls`,
+          { field: 'name' },
+        );
       const [atMs, lastMs] = [Math.floor(clock.now()), lastPingOf([name, stored])];
       // Each call is an entry in the log, and a script may call in a loop.
       if (lastMs !== null && Math.abs(atMs - lastMs) < Math.min(limits.checks.pingMs, check.heartbeatMs / 10))
@@ -140,7 +144,8 @@ export function createChecks(ports: ChecksPorts): Checks {
       });
       return { name, atMs };
     },
-    availability: (over, signal) => readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),
+    availability: (over, signal) =>
+      readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),
     stop: () => recording.cancel(),
   };
 }

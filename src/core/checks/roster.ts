@@ -121,7 +121,10 @@ export function createRoster(startedAt: Millis): Roster {
       return Object.assign(known, heard);
     forgetSilent(at);
     if (!runners.has(hostId) && runners.size >= runnersMax)
-      throw new VedetteError('RESOURCE_EXHAUSTED', `${runnersMax} agents have --run-checks; a few in each zone are enough`);
+      throw new VedetteError(
+        'RESOURCE_EXHAUSTED',
+        `${runnersMax} agents have --run-checks; a few in each zone are enough`,
+      );
     if (runners.size === 0) settledAt = at + settleMs;
     const place = { hostId, labels, hash: hash32(hostId), zone: zoneOf(labels) };
     const runner: Runner = { ...place, ...heard, joinedAt: at, claims: reports, assigned: null };
@@ -171,7 +174,14 @@ export function createRoster(startedAt: Millis): Roster {
       const votes = hostIds.toSorted().map((hostId): Vote => {
         const runner = runners.get(hostId);
         const report = runner?.reports.get(name);
-        const none = { hostId, zone: runner?.zone ?? '', state: 'unknown', atMs: null, phases: {}, ...NO_FIGURES } as const;
+        const none = {
+          hostId,
+          zone: runner?.zone ?? '',
+          state: 'unknown',
+          atMs: null,
+          phases: {},
+          ...NO_FIGURES,
+        } as const;
         const isQuiet = runner === undefined || at - runner.heardAt >= quietMs;
         if (!isQuiet && report !== undefined && report.version === version && report.outcome !== CHECK_WAITING)
           return { ...none, ...resultOf(report, now - (at - runner.heardAt)) };
@@ -192,7 +202,9 @@ function resultOf(report: vedette.v1.ICheckReport, heardMs: Millis): Pick<Vote, 
     ...{ state: outcome === CHECK_UP ? 'up' : 'down', reason },
     atMs: Math.round(heardMs - (ageMs ?? 0)),
     durationMs: rounded(durationMs ?? 0),
-    phases: Object.fromEntries(PHASES.flatMap((phase) => (phasesMs?.[phase] === undefined ? [] : [[phase, rounded(phasesMs[phase])]]))),
+    phases: Object.fromEntries(
+      PHASES.flatMap((phase) => (phasesMs?.[phase] === undefined ? [] : [[phase, rounded(phasesMs[phase])]])),
+    ),
     // A time that no date can have would break the text of an alert.
     certificateEndMs: certificateEndMs && !Number.isNaN(new Date(certificateEndMs).getTime()) ? certificateEndMs : null,
   };

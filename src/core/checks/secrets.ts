@@ -42,7 +42,10 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
   const given = written['headers'] ?? (written['url'] === undefined ? old?.headers : undefined);
   if (!isObject(given)) return { ...written, url };
   const isSameServer =
-    old !== undefined && typeof url === 'string' && URL.canParse(url) && new URL(url).origin === new URL(old.url).origin;
+    old !== undefined &&
+    typeof url === 'string' &&
+    URL.canParse(url) &&
+    new URL(url).origin === new URL(old.url).origin;
   const headers = Object.entries(given).map(([name, value]: [string, unknown]) => {
     if (value !== HIDDEN) return [name, value];
     if (isSameServer && Object.hasOwn(old.headers, name)) return [name, old.headers[name]];
