@@ -124,6 +124,14 @@ export type Step = CommonFields &
         readonly rule: string;
       }
     | {
+        readonly fault: 'service';
+        /** The check whose service fails */
+        readonly check: string;
+        readonly kind: 'down' | 'unreachable' | 'error' | 'expiring';
+        /** The agents that see it; default: all */
+        readonly target?: string | readonly string[];
+      }
+    | {
         readonly fault: 'redis';
         /** redis or redis:primary; redis is the default */
         readonly target?: string | readonly string[];
@@ -367,6 +375,8 @@ export interface Scenario {
   readonly rules?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Receivers by name, with match, after and repeat */
   readonly receivers?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Checks by name, as in /api/v1/checks. Their services are simulated */
+  readonly checks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** Settings that work only in simulated time */
   readonly simulation?: {
     /** The time at which the brokers start */

@@ -26,11 +26,19 @@ const HEALTHY: MemoryService = { answers: 'yes', status: 200, body: '', certific
 async function started(brokers = 1, holdsFormats = false) {
   /** The messages of alerts, as `RECEIVER STATE: TEXT`. */
   const told: string[] = [];
-  const sendMessage: WorldOptions['sendMessage'] = async ({ url, body }) => {
+  const sendMessage: WorldOptions['sendMessage'] = async ({ url }, { body }) => {
     const { alerts } = JSON.parse(body) as { alerts: { state: string; text: string }[] };
     told.push(...alerts.map(({ state, text }) => `${new URL(url).hostname} ${state}: ${text}`));
   };
-  const cluster = createWorld({ brokers, shards: 1, replicas: brokers, seed: 1, startMs: NOW, sendMessage });
+  const cluster = createWorld({
+    brokers,
+    shards: 1,
+    replicas: brokers,
+    seed: 1,
+    heartbeatMs: 200,
+    startMs: NOW,
+    sendMessage,
+  });
   for (const id of cluster.ids) cluster.start(id, { holdsFormats });
   await cluster.until('the brokers are ready', allReady(cluster));
   const leader = () => cluster.ids.find((id) => cluster.isRunning(id) && leaderSeenBy(id) === id) as BrokerId;
@@ -137,6 +145,7 @@ test('a minority is named, a tie is up, a silent agent has no vote, and a majori
   assert.deepEqual([(await get()).state, hostsOf(await get()), told], ['up', ['a', 'b'], []]);
 
   delete a.sees.answers;
+  await cluster.advance(3_000);
   service.status = 502;
   await cluster.advance(15_000);
   assert.deepEqual(told, ['web firing: Check shop is down: status 502']);
@@ -145,7 +154,7 @@ test('a minority is named, a tie is up, a silent agent has no vote, and a majori
   assert.deepEqual([(await get()).reason, told.length], ['no agent with --run-checks is online', 1]);
   await call('/api/v1/checks/shop', 'DELETE');
   await cluster.advance(10_000);
-  assert.match(told[1] ?? '', /^web resolved: Check shop is down/);
+  assert.match(told[1] ?? '', /^web ended: Check shop is down/);
 });
 
 test('agents that lose the brokers together never leave one to decide, and their queued results are samples, not votes', async () => {
@@ -233,7 +242,7 @@ test('the alert about a certificate outlasts an outage, and ends with a new cert
   await cluster.advance(15_000);
   assert.deepEqual(
     told.map((text) => text.split(':')[0]),
-    ['web firing', 'web resolved'],
+    ['web firing', 'web ended'],
   );
 });
 
@@ -319,11 +328,7 @@ test('a wrong check is refused with its field, and so is any check during an upg
 test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {
   const { cluster, service, put, agent } = await started();
   const count = limits.checks.runsAtOnce + 40;
-  await Promise.all(
-    Array.from({ length: count }, (_, at) =>
-      put(`c${at}`, { url: `tcp://db.test:${at + 1}`, every: '10s', timeout: '1m' }),
-    ),
-  );
+  for (let at = 1; at <= count; at++) await put(`c${at}`, { url: `tcp://db.test:${at}`, every: '10s', timeout: '1m' });
   const { runs } = agent('a');
   await cluster.advance(25_000);
   runs.length = 0;

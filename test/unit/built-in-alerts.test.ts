@@ -97,6 +97,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       others: () => [],
       receivers: () => new Map(),
       outcomes: () => new Map(),
+      verdicts: () => new Map(),
     }),
     rules: () => builtInRules,
     router: () => routerWithoutReceivers(clock),
