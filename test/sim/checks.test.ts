@@ -4,9 +4,11 @@ import { suite } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { createMemoryProbe, type MemoryService } from '../../scenarios/engine/world/memory-probes.ts';
+import { settlePromises } from '../../scenarios/engine/world/promises.ts';
 import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { startCheckRunner } from '../../src/actors/checks/runner.ts';
+import { createRuns } from '../../src/actors/checks/runs.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import type { ProbeInput } from '../../src/core/checks/probe.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -16,6 +18,7 @@ import { vedette } from '../../src/core/proto.ts';
 import { DAY_MS } from '../../src/core/units.ts';
 import { createClockView } from '../../src/streams/clock-view.ts';
 import { createRandom } from '../../src/streams/random.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { allReady, answerOf } from '../support/scenes.ts';
 
 const test = suite('checks');
@@ -326,22 +329,34 @@ test('a wrong check is refused with its field, and so is any check during an upg
 });
 
 test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {
-  const { cluster, service, put, agent } = await started();
-  const count = limits.checks.runsAtOnce + 40;
-  for (let at = 1; at <= count; at++) await put(`c${at}`, { url: `tcp://db.test:${at}`, every: '10s', timeout: '1m' });
-  const { runs } = agent('a');
-  await cluster.advance(25_000);
-  runs.length = 0;
-  await cluster.advance(10_000);
-  const perSecond = Array.from(
-    { length: 10 },
-    (_, second) => runs.filter(({ at }) => Math.floor(at / 1000) % 10 === second).length,
-  );
-  assert.ok(runs.length === count && Math.max(...perSecond) < count / 5, perSecond.join());
+  const clock = createVirtualClock({ startMs: NOW });
+  const service = { ...HEALTHY };
+  const probe = createMemoryProbe(clock, () => {
+    begun++;
+    return service;
+  });
+  let begun = 0;
+  async function startedEachSecond(seconds: number): Promise<number[]> {
+    const counts: number[] = [];
+    while (counts.length < seconds) {
+      begun = 0;
+      for (let step = 0; step < 10; step++) {
+        clock.advance(100);
+        await settlePromises();
+      }
+      counts.push(begun);
+    }
+    return counts;
+  }
+  const sum = (counts: number[]) => counts.reduce((a, b) => a + b);
+  const runs = createRuns({ clock, probe, record() {}, changed() {} });
+  const definition = JSON.stringify({ url: 'tcp://db.test:1', every: '10s', timeout: '1m' });
+  runs.assign(Array.from({ length: 500 }, (_, at) => ({ name: `c${at}`, version: 1, definition })));
+  assert.ok(Math.max(...(await startedEachSecond(25))) < 125);
+  const counts = await startedEachSecond(10);
+  assert.ok(sum(counts) === 500 && Math.max(...counts) < 75, counts.join());
   service.answers = 'never';
-  runs.length = 0;
-  await cluster.advance(30_000);
-  assert.equal(runs.length, limits.checks.runsAtOnce);
+  assert.equal(sum(await startedEachSecond(30)), limits.checks.runsAtOnce);
 });
 
 test.run();

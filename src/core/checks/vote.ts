@@ -40,8 +40,7 @@ export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
     durationMs: durations[Math.floor((durations.length - 1) / 2)] ?? null,
     certificateEndMs: ends.length === 0 ? null : Math.min(...ends),
   };
-  if (down.length > up.length + awaited)
-    return { state: 'down', reason: [...new Set(down.map(({ reason }) => reason))].join('; '), ...figures };
+  if (down.length > up.length + awaited) return { state: 'down', reason: reasonsOf(down), ...figures };
   if (up.length > 0 && up.length >= down.length + awaited)
     return { state: 'up', reason: down.map((vote) => `fails from ${placed(vote)}`).join('; '), ...figures };
   const reason =
@@ -49,6 +48,12 @@ export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
       ? `no result from ${agents.map(placed).join('; ')}`
       : `waiting for ${awaited === 1 ? 'the result of one agent' : `the results of ${awaited} agents`}`;
   return { state: 'unknown', reason, ...figures };
+}
+
+/** The most frequent one comes first. */
+function reasonsOf(votes: readonly Vote[]): string {
+  const count = (reason: string) => votes.filter((vote) => vote.reason === reason).length;
+  return [...new Set(votes.map(({ reason }) => reason))].sort((a, b) => count(b) - count(a)).join('; ');
 }
 
 const placed = ({ hostId, zone, reason }: Vote): string => `${hostId}${zone === '' ? '' : ` (${zone})`}: ${reason}`;
