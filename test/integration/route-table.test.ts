@@ -180,7 +180,7 @@ async function keepViews({ call }: Client): Promise<void> {
   await call('DELETE /api/v1/annotations/{id}', { params: { id } });
 }
 
-async function manageChecks({ server, call }: Client): Promise<void> {
+async function manageChecks({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/?key=secret`;
   const check: Required<Omit<Json<'NewCheck'>, 'heartbeat'>> = {
@@ -189,7 +189,7 @@ async function manageChecks({ server, call }: Client): Promise<void> {
   };
   await call('PUT /api/v1/checks/{name}', { params, body: check });
   const isUp = async () => (await call('GET /api/v1/checks/{name}', { params })).state === 'up';
-  if (server === 'broker') await until('the agent of "vedette up" has run the check', isUp, 30_000);
+  await until('the agent of "vedette up" has run the check', isUp, 30_000);
   await call('GET /api/v1/checks');
   await call('GET /api/v1/availability', { query: { over: 'month' } });
   await call('PUT /api/v1/checks/{name}', { params, body: { heartbeat: '1h' } });
