@@ -171,11 +171,15 @@ export const hostMetrics = {
   'process.memory.usage': gauge('By', 0),
   /** Series that the agent leaves out of its rows. Its log says why. */
   'vedette.agent.series.omitted': gauge('{series}', 0),
-  // Agents report these with the label `check` (core/checks/samples.ts), and the leader stores the last (actors/checks/availability.ts).
+  /** With `--run-checks`: the result of each run of a check. Label: `check`. */
   'check.up': flag,
+  /** The time of a run, also of a failed one. Label: `check`. */
   'check.duration': gauge('s', 4),
+  /** Labels: `check`, and `phase`: `dns`, `connect`, `tls`, `wait` or `transfer`. */
   'check.phase.duration': gauge('s', 4),
+  /** The time until the certificate expires, also an invalid one. Label: `check`. */
   'check.certificate.remaining': gauge('s', 0),
+  /** The result of the agents' vote. The brokers store it, and it belongs to no host. Label: `check`. */
   'check.available': flag,
 } as const satisfies Record<string, MetricDefinition>;
 

@@ -5,6 +5,7 @@ export const checks = {
   /** The checks of a cluster, and the characters of one as JSON. More are refused. */
   max: 1_000,
   lengthMax: 32 * KIB,
+  /** The longest `every`, `timeout` and `heartbeat` of a check. */
   everyMaxMs: 24 * 60 * 60 * 1000,
   timeoutMaxMs: 60_000,
   heartbeatMaxMs: 400 * 24 * 60 * 60 * 1000,
