@@ -75,11 +75,12 @@ function promqlLines({ result, title, steps }: PromqlAnswer, width: number, pain
   if (data.resultType !== 'vector' && data.resultType !== 'matrix') return [printable(data.result[1]), ...notes];
   const head = printable(title.replace(/\s+/g, ' '));
   if (data.result.length === 0) return [`${head}: no series`, ...notes];
+  const isRanked = /\b(?:sort\w*|topk|bottomk)\b/i.test(title);
   const surplus = data.result.length - SERIES_MAX;
   if (surplus > 0)
     notes.push(paint('yellow', `${countText(surplus, 'more series', 'more series')}; --json prints all`));
   if (data.resultType === 'vector') {
-    const shown = data.result.slice(0, SERIES_MAX);
+    const shown = (isRanked ? data.result : byLabels(data.result)).slice(0, SERIES_MAX);
     const names = labelNames(shown);
     const rows = shown.map(({ metric, value }) => [
       ...names.map((name) => cell(labelIn(metric, name))),
@@ -88,7 +89,7 @@ function promqlLines({ result, title, steps }: PromqlAnswer, width: number, pain
     const titles = names.map((name) => (name === '__name__' ? 'metric' : printable(name)));
     return [paint('bold', head), '', table([...titles, 'value'], rows).trimEnd(), ...notes];
   }
-  const shown = data.result.slice(0, SERIES_MAX);
+  const shown = byLabels(data.result).slice(0, SERIES_MAX);
   const all = labelNames(shown);
   const differing = all.filter((name) => new Set(shown.map(({ metric }) => labelIn(metric, name))).size > 1);
   const columns = shown.map(({ metric, values }) => ({
@@ -105,6 +106,13 @@ function labelNames(series: readonly { readonly metric: Labels }[]): string[] {
   const names = new Set(series.flatMap(({ metric }) => Object.keys(metric)));
   const first = ['__name__', 'instance'].filter((name) => names.delete(name));
   return [...first, ...[...names].sort()];
+}
+
+function byLabels<Series extends { readonly metric: Labels }>(series: readonly Series[]): Series[] {
+  const names = labelNames(series);
+  const collator = new Intl.Collator('en', { numeric: true });
+  const keyed = series.map((one) => [names.map((name) => labelIn(one.metric, name)).join(' '), one] as const);
+  return keyed.sort(([a], [b]) => collator.compare(a, b)).map(([, one]) => one);
 }
 
 const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));

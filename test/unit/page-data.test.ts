@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { day } from '../../web/src/parts/format.ts';
 import { buckets } from '../../web/src/store/buckets.ts';
 import { timeMarks } from '../../web/src/charts/time-axis.ts';
-import { onSteps } from '../../web/src/pages/compare/steps.ts';
+import { onSteps } from '../../web/src/store/steps.ts';
 import { searchHosts } from '../../web/src/store/host-search.ts';
 import { sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
 import { leaderless } from '../../web/src/pages/host/leaderless.ts';

@@ -10,9 +10,9 @@ import { hostName } from '../../store/host.ts';
 import { mainQuery } from '../../store/main-queries.ts';
 import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
 import { isByMinutes } from '../../store/moment.ts';
+import { onSteps } from '../../store/steps.ts';
 import type { PastRange } from '../host/past.ts';
 import { useStepped } from '../host/stepped.ts';
-import { onSteps } from './steps.ts';
 
 const COLOURS = 6;
 const PATTERNS = ['solid', 'dashed', 'dotted'] as const;

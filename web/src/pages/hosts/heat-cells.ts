@@ -8,6 +8,7 @@ import type { Host } from '../../store/host.ts';
 import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
 import { usePastAnswer } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
+import { onSteps } from '../../store/steps.ts';
 import { type AggregateResult, serverNow, subscribe } from '../../stream/connection.ts';
 
 /** The windows that users can choose. `step` is the width of a column, in seconds. */
@@ -172,7 +173,18 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
         const steps = values?.get(hostId);
         const line = Array.from({ length: count }, (_, at) => steps?.get(start + at * step) ?? null);
         for (const value of line) highest = Math.max(highest, value ?? 0);
-        return [hostId, line] as const;
+        if (!line.includes(null)) return [hostId, line] as const;
+        // The time between two scrapes of an exporter is no gap.
+        const filled = [...line.keys()].filter((at) => line[at] !== null);
+        return [
+          hostId,
+          onSteps(
+            filled,
+            line.filter((value) => value !== null),
+            count,
+            'held',
+          ),
+        ] as const;
       }),
     );
     const scale = metricScale(metric, series(), fn === 'rate');
