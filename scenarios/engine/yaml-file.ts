@@ -34,7 +34,8 @@ function expectsText(schema: Schema | undefined, names: readonly string[], value
 export function readYaml<T>(text: string, file: string, read: Codec<T>['read'], schema?: Schema): T {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, logLevel: 'error', prettyErrors: false });
-  const mistake = document.errors.map(mistakeOf)[0] ?? findUnquoted(document, visit);
+  const [broken] = document.errors;
+  const mistake = broken === undefined ? findUnquoted(document, visit) : mistakeOf(broken, text);
   if (mistake !== null)
     throw invalidArgument('file', `${file}: line ${lines.linePos(mistake.offset).line}: ${mistake.message}`);
   if (document.contents === null) throw invalidArgument('file', `${file}: this file is empty`);

@@ -1,3 +1,4 @@
+// watchdog: 120s
 // needs: zsh fish
 // Files as people save them, commands as people type them, and the completion in real shells.
 import { strict as assert } from 'node:assert';
@@ -94,6 +95,10 @@ test('a file that cannot be read is refused in one line with the cause', async (
   assert.equal(config(Buffer.from('# Büro\nhost-id: a\n', 'latin1')).text('host-id'), 'a');
   assert.match(await refusal(() => config(Buffer.from('host-id: büro\n', 'latin1'))), /host-id is not UTF-8/);
   assert.match(await refusal(() => config(Buffer.from([0x1f, 0x8b, 8, 0, 0]))), /not a text file/);
+  assert.match(await refusal(() => config('```yaml\nhost-id: a\n```\n')), /line 1: .*Markdown/);
+  assert.match(await refusal(() => config('host-id:\u00a0a\ndata: b\n')), /line 1: .*non-breaking space/);
+  assert.match(await refusal(() => config('data: b\nhost-id：a\n')), /line 2: .*full-width colon/);
+  assert.match(await refusal(() => config('label:\n  site:\n')), /label: site has no value/);
   assert.match(await refusal(() => agent(['--config', folder])), /--config: .* is a directory/);
   assert.match(await refusal(() => agent(['--config', '/dev/zero'])), /larger than 64 MiB/);
   assert.match(await refusal(() => loadScenario(saved(Buffer.from('\nname: ü', 'latin1')))), /:2: this is not UTF-8/);

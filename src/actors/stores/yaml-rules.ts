@@ -48,7 +48,18 @@ const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   MULTIPLE_DOCS: 'a second document begins here; this file may have only one',
 };
 
-export function mistakeOf({ code, message, pos: [offset] }: YAMLError): YamlMistake {
+/** These come with text that was copied from a web page, or typed with another keyboard. They are hard to see. */
+const COPIED: readonly (readonly [start: RegExp, message: string])[] = [
+  [/^\s*```/, 'remove the lines with ```, which belong to Markdown'],
+  [/^[^:\n]*:?\u00a0/, 'this line has a non-breaking space (U+00A0); use a plain one'],
+  [/^[^:\n]*\uff1a/, 'this line has a full-width colon (U+FF1A); use a plain one, and a space'],
+];
+
+/** @param text the whole file. */
+export function mistakeOf({ code, message, pos: [offset] }: YAMLError, text: string): YamlMistake {
+  const [line = ''] = text.slice(text.lastIndexOf('\n', offset - 1) + 1).split('\n', 1);
+  const copied = COPIED.find(([start]) => start.test(line));
+  if (copied !== undefined) return { offset, message: copied[1] };
   const isHeader = message.startsWith('Block scalar header');
   return { offset, message: isHeader ? needsQuotes('| or >') : (MESSAGES[code] ?? message.replace(/\b: .*/s, '')) };
 }

@@ -113,7 +113,7 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
       } catch (error) {
         return { line: 1, message: describeError(error).split('\n')[0] ?? '' };
       }
-    const problem = { line: lineAt(failed.error.pos[0]), message: mistakeOf(failed.error).message };
+    const problem = { line: lineAt(failed.error.pos[0]), message: mistakeOf(failed.error, text).message };
     // A quote that was forgotten takes the next one as its end. Then the error that the repair was for is the real one.
     const isFurther = first === null || problem.line > first.line;
     const repaired = repairs < REPAIRS_MAX ? indented(text, failed.document, failed.error) : null;

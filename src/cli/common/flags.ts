@@ -265,6 +265,9 @@ function textOf(value: unknown, where: string): string {
     return Object.entries(value)
       .map(([key, item]) => `${key}=${quotedIfAmbiguous(String(item))}`)
       .join(',');
+  const empty = isObject(value) ? Object.keys(value).find((key) => value[key] === null) : undefined;
+  if (empty !== undefined && /^[\w.-]+$/.test(empty))
+    throw invalidArgument('config', `${where}: ${empty} has no value; write an empty text as "", and null as "null"`);
   throw invalidArgument('config', `${where} must be a value, a list or a map`);
 }
 

@@ -26,7 +26,8 @@ export function readYaml(text: string, isTyped: IsTyped = () => false): unknown 
   if (values.size === lines.length) return Object.fromEntries(values);
   const { parseDocument, visit } = createRequire(import.meta.url)('yaml') as typeof Yaml;
   const document = parseDocument(text, { prettyErrors: false, logLevel: 'error' });
-  const mistake = document.errors.map(mistakeOf)[0] ?? findUnquoted(document, visit);
+  const [broken] = document.errors;
+  const mistake = broken === undefined ? findUnquoted(document, visit) : mistakeOf(broken, text);
   if (mistake !== null)
     throw invalidArgument('config', `line ${text.slice(0, mistake.offset).split('\n').length}: ${mistake.message}`);
   keepTexts(document, visit, isTyped);
