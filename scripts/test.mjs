@@ -29,6 +29,11 @@ const NEEDS = {
     debian: 'prometheus-alertmanager',
     variable: 'VEDETTE_ALERTMANAGER',
   },
+  'blackbox-exporter': {
+    programs: ['prometheus-blackbox-exporter', 'blackbox_exporter'],
+    debian: 'prometheus-blackbox-exporter',
+    variable: 'VEDETTE_BLACKBOX_EXPORTER',
+  },
   'victoria-metrics': {
     programs: ['victoria-metrics'],
     debian: 'victoria-metrics',

@@ -21,6 +21,7 @@ const COMMANDS: Readonly<Record<string, (firstWord?: string) => Promise<Command>
   top: async () => (await import('./top.ts')).topCommand,
   why: async () => (await import('./why.ts')).whyCommand,
   alerts: async () => (await import('./alerts/alerts.ts')).alertsCommand,
+  checks: async () => (await import('./checks/checks.ts')).checksCommand,
   dashboards: async () => (await import('./dashboards/dashboards.ts')).dashboardsCommand,
   annotate: async () => (await import('./dashboards/annotations.ts')).annotateCommand,
   annotations: async () => (await import('./dashboards/annotations.ts')).annotationsCommand,

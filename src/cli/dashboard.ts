@@ -78,6 +78,7 @@ const PAGES = [
   /^\/top$/,
   /^\/explore$/,
   /^\/alerts$/,
+  /^\/checks$/,
   /^\/cluster$/,
   /^\/inspector$/,
 ];

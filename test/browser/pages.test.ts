@@ -11,6 +11,7 @@ import { openForwarder } from '../../bench/support/forwarder.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { launchBrowser, query, watchProblems } from '../support/browser.ts';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { startSite } from '../support/probe-servers.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -22,7 +23,7 @@ interface Context {
   browser: Browser;
   page: Page;
   /** Starts an agent that reports as `host`. */
-  report: (host: string) => ChildProcess;
+  report: (host: string, ...flags: string[]) => ChildProcess;
   agents: Map<string, ChildProcess>;
   processes: ChildProcess[];
   /** Errors in the console of the browser. */
@@ -50,9 +51,9 @@ test.before(async (context) => {
   start('broker', '--id', 'b1', '--grpc', grpc, '--http', http, '--data', tempDirectory('broker'), ...shape);
   start('dashboard', '--brokers', grpc, '--listen', dashboard);
   context.agents = new Map();
-  context.report = (host) => {
+  context.report = (host, ...flags) => {
     const data = tempDirectory(host);
-    const child = start('agent', '--brokers', grpc, '--host-id', host, '--data', data);
+    const child = start('agent', '--brokers', grpc, '--host-id', host, '--data', data, ...flags);
     context.agents.set(host, child);
     return child;
   };
@@ -581,9 +582,55 @@ test('when one part of a stack is hidden, the others close the gap', async ({ pa
   await until('the hidden part is back', async () => (await lowest()) === used);
 });
 
+test('a check is added from an address, changed and deleted, and a job gets its command', async (context) => {
+  const { page, url, report } = context;
+  const agent = report('checker', '--run-checks');
+  const port = await startSite();
+  await page.goto(`${url}/checks`);
+  await page.getByText('Nothing is checked yet').waitFor();
+  await page.getByLabel('URL to check').fill(`ops:secret@127.0.0.1:${port}/echo`);
+  await page.keyboard.press('Enter');
+  const site = page.locator(`[data-check="127.0.0.1-${port}"]`);
+  await site.getByRole('img', { name: 'up', exact: true }).first().waitFor();
+  await site.getByRole('link', { name: 'checker' }).waitFor();
+  assert.not.match(await page.content(), 'ops:secret');
+
+  async function expect(field: string, value: string, shown: string): Promise<void> {
+    await site.getByRole('button', { name: 'Edit' }).click();
+    await page.getByLabel('Expected status').fill('');
+    await page.getByLabel(field).fill(value);
+    await page.getByRole('button', { name: 'Save check' }).click();
+    await site.getByText(shown).first().waitFor();
+  }
+  await expect('Expected status', '204', 'down: status 200');
+  // The site still gets the password that the page never saw.
+  await expect('Expected text', btoa('ops:secret'), 'expects “');
+  await site.getByRole('img', { name: 'up', exact: true }).first().waitFor();
+  page.once('dialog', (question) => void question.accept().catch(() => {}));
+  await site.getByRole('button', { name: 'Delete' }).click();
+  await site.waitFor({ state: 'detached' });
+  agent.kill('SIGKILL');
+
+  await page.getByRole('button', { name: 'Watch a job' }).click();
+  await page.getByLabel('Name').fill('backup');
+  await page.getByRole('button', { name: 'Save check' }).click();
+  const command = await page.locator('[data-check="backup"] code').innerText();
+  assert.ok((await fetch(command.split(' ').at(-1) ?? '', { method: 'POST' })).ok);
+  await page.locator('[data-check="backup"][data-state="up"]').waitFor();
+});
+
 test('all pages fit on the screen of a phone, in both themes', async ({ page, url }) => {
   await page.setViewportSize({ width: 420, height: 860 });
-  for (const path of ['/', '/?as=table', '/?as=heat', '/hosts/web-2', '/hosts/nobody', '/alerts', '/cluster']) {
+  for (const path of [
+    '/',
+    '/?as=table',
+    '/?as=heat',
+    '/hosts/web-2',
+    '/hosts/nobody',
+    '/alerts',
+    '/checks',
+    '/cluster',
+  ]) {
     await page.goto(`${url}${path}`);
     await page.locator('main :is(.card, .notice)').first().waitFor();
     assert.is(await page.evaluate(() => document.documentElement.scrollWidth), 420, path);

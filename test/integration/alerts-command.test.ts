@@ -1,5 +1,5 @@
 // watchdog: 120s
-// Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`.
+// Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`; and `vedette checks`.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -238,6 +238,33 @@ test('`alerts notify-test` tries every receiver, and exits with 1 if one fails',
 test('the error for an e-mail address shows the URL to use instead', async () => {
   const { error } = await put('receivers/mail', { url: 'ops@example.com' });
   assert.match(error?.message ?? '', 'smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=ops@example.com');
+});
+
+async function checks(...args: string[]): Promise<{ code: number | null; output: string }> {
+  const { closed, output } = startVedette('checks', ...args, '--brokers', grpc);
+  return { code: await closed, output: output() };
+}
+
+test('`checks` adds, applies, lists and deletes checks, and prints no secret', async () => {
+  const headers = ['--header', 'Accept: a, b', '--header', 'X-Key: secret'];
+  const added = await checks('add', 'ops:secret@127.0.0.1:1/', '--status', '200,401', ...headers, '--json');
+  const check = JSON.parse(added.output) as Json<'Check'>;
+  assert.equal(
+    [check.name, check.url, check.expect, check.headers],
+    ['127.0.0.1-1', 'http://…@127.0.0.1:1/', { status: [200, 401] }, { Accept: '…', 'X-Key': '…' }],
+  );
+  const file = join(directory, 'checks.yml');
+  writeFileSync(file, 'checks:\n  backup: { heartbeat: 25h }\n  db: tcp://127.0.0.1:1\n');
+  assert.match((await checks('add', 'backup', '--heartbeat', '25h')).output, '/api/v1/checks/backup/ping');
+  assert.is((await checks('apply', file)).output, 'backup is stored already\ndb is stored\n');
+  assert.is((await checks('add', 'db', '127.0.0.1:2')).code, 1);
+  assert.is((await checks('delete', 'db')).output, 'db is deleted\n');
+  const { output } = await checks();
+  assert.match(
+    output,
+    /\nunknown +127.0.0.1-1 +http:\/\/…@127.*\nunknown +backup +job, due every 25h.*first call.*\n$/,
+  );
+  assert.not.match(output, 'secret');
 });
 
 test.run();

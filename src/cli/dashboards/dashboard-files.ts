@@ -6,12 +6,11 @@
 // A document of a file may also be one dashboard with its `name`, as the HTTP API returns it.
 import { checkFields } from '../../core/alerts/fields.ts';
 import { checkDashboard, type Dashboard } from '../../core/dashboards/dashboard.ts';
-import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { finish } from '../../core/work.ts';
-import { type Path, readDocuments, type YamlDocument } from '../alerts/yaml-documents.ts';
-import { findFiles } from '../common/find-files.ts';
-import { readTextFile } from '../common/read-file.ts';
+import type { Path, YamlDocument } from '../alerts/yaml-documents.ts';
+import { documentsIn } from '../common/yaml-files.ts';
 
 export interface DashboardFiles {
   readonly dashboards: Map<string, Dashboard>;
@@ -60,17 +59,6 @@ function addDocument({ dashboards, problems }: DashboardFiles, file: string, { c
 /** @throws VedetteError INVALID_ARGUMENT if a path does not exist, or a folder has no such file. */
 export function readDashboardFiles(paths: readonly string[], warn: (message: string) => void): DashboardFiles {
   const files: DashboardFiles = { dashboards: new Map(), problems: [] };
-  for (const path of findFiles(paths, { endings: ['.yml', '.yaml', '.json'], warn })) {
-    let text: string;
-    try {
-      text = readTextFile(path);
-    } catch (error) {
-      files.problems.push(describeError(error));
-      continue;
-    }
-    const documents = readDocuments(text);
-    if (Array.isArray(documents)) for (const document of documents) addDocument(files, path, document);
-    else files.problems.push(`${path}:${documents.line}: ${documents.message}`);
-  }
+  for (const [path, document] of documentsIn(paths, files.problems, warn)) addDocument(files, path, document);
   return files;
 }

@@ -3,6 +3,7 @@ export const sections = [
   { label: 'Hosts', href: '/', key: 'h' },
   { label: 'Top', href: '/top', key: 't' },
   { label: 'Explore', href: '/explore', key: 'e' },
+  { label: 'Checks', href: '/checks', key: 'k' },
   { label: 'Alerts', href: '/alerts', key: 'a' },
   { label: 'Cluster', href: '/cluster', key: 'c' },
   { label: 'Inspector', href: '/inspector', key: 'i' },

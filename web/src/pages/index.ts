@@ -1,4 +1,5 @@
 import { alertsPage } from './alerts/alerts-page.tsx';
+import { checksPage } from './checks/checks-page.ts';
 import { clusterPage } from './cluster/cluster-page.tsx';
 import { comparePage } from './compare/compare-page.ts';
 import { explorePage } from './explore/explore-page.ts';
@@ -15,6 +16,7 @@ export const pages: readonly Page[] = [
   topPage,
   explorePage,
   alertsPage,
+  checksPage,
   clusterPage,
   inspectorPage,
 ];

@@ -3,19 +3,17 @@ import { createResource, createSignal, Match, onMount, Show, Switch } from 'soli
 import { Portal } from 'solid-js/web';
 import { dashboardUrl } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
+import { CopyCommand } from '../../parts/copy-command.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 import { installScript } from './install-script.ts';
 import './add-host.css';
 
-const COPIED_MS = 2_000;
 const isLocal = (address: string) => /^(127\.|localhost|\[::1\])/.test(address);
 
 export function AddHostSteps() {
   const [install] = createResource(() => request('GET /api/v1/install'));
   const [token, setToken] = createSignal('');
   const [problem, setProblem] = createSignal('');
-  const [copied, setCopied] = createSignal(false);
-  let code!: HTMLElement;
 
   async function createToken(): Promise<void> {
     try {
@@ -24,14 +22,6 @@ export function AddHostSteps() {
     } catch (error) {
       setProblem((error as Error).message);
     }
-  }
-
-  async function copy(): Promise<void> {
-    // Only pages with HTTPS, or on this host, may write to the clipboard. Elsewhere, the text is selected.
-    getSelection()?.selectAllChildren(code);
-    await navigator.clipboard?.writeText(code.innerText);
-    setCopied(navigator.clipboard !== undefined);
-    setTimeout(() => setCopied(false), COPIED_MS);
   }
 
   return (
@@ -61,12 +51,7 @@ export function AddHostSteps() {
                   ? 'Run this on each host that you want to watch. It downloads vedette, and installs an agent as a service.'
                   : 'Run this in a checkout of vedette, on the host that you want to watch.'}
               </p>
-              <div class="command">
-                <code ref={code}>{installScript(info(), token(), dashboardUrl)}</code>
-                <button type="button" onClick={() => void copy()}>
-                  {copied() ? 'Copied' : 'Copy'}
-                </button>
-              </div>
+              <CopyCommand text={installScript(info(), token(), dashboardUrl)} />
             </Show>
             <Show when={problem()}>
               <p class="notice" role="alert">

@@ -1,0 +1,97 @@
+// `vedette checks add`.
+import type { Body } from '../../actors/api/table/json.ts';
+import { checkName } from '../../core/alerts/rule.ts';
+import { parseCheck } from '../../core/checks/check.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { labelsFrom } from '../../core/names.ts';
+import { print } from '../alerts/output.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import type { Flags, Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { readTextFile } from '../common/read-file.ts';
+import { completeUrl, nameFor } from './guess.ts';
+
+const FLAGS: Flags = {
+  name: { value: 'NAME', help: 'add: the name of the check; by default, the host of its URL' },
+  every: { value: 'DURATION', help: 'add: the time between two runs; 30s by default' },
+  timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
+  from: { value: 'NAME=VALUE', repeats: true, help: 'add: only agents with this label run it' },
+  status: { value: 'CODE,…', repeats: true, help: 'add: the expected status; 200 to 299 by default' },
+  text: { value: 'TEXT', help: 'add: a text that the body or a DNS record must contain' },
+  header: { value: 'NAME:VALUE', repeats: true, help: 'add: a header to send' },
+  ca: { value: 'FILE', help: 'add: the authority to trust instead of the usual ones, as PEM' },
+  insecure: { help: 'add: up even with an invalid certificate' },
+  heartbeat: { value: 'DURATION', help: 'add: watch a job, which must call at least this often' },
+};
+
+/** VEDETTE_INSECURE and others mean something else to other commands. */
+export const addFlags: Flags = Object.fromEntries(
+  Object.entries(FLAGS).map(([name, flag]) => [name, { ...flag, variable: `VEDETTE_CHECK_${name.toUpperCase()}` }]),
+);
+
+/** Repeated flags arrive joined by commas. A comma that no `Name:` follows belongs to a value. */
+const headersIn = (text: string): Record<string, string> =>
+  Object.fromEntries(
+    text.split(/,(?=[\w-]+:(?!\/\/))/).map((line) => {
+      const [, name, value = ''] = /^([^:]+):(.*)$/s.exec(line) ?? [];
+      if (name === undefined) throw invalidArgument('header', '--header must look like "Authorization: Bearer TOKEN"');
+      return [name.trim(), value];
+    }),
+  );
+
+/** The fields that the flags give. */
+function fieldsOf(values: Values): Record<string, unknown> {
+  const read = <T>(name: string, parse: (text: string) => T): T | undefined => {
+    const text = values.optional(name);
+    return text === undefined ? undefined : parse(text);
+  };
+  const expect = { status: read('status', (text) => text.split(/\s*,\s*/)), text: values.optional('text') };
+  return {
+    ...Object.fromEntries(['every', 'timeout', 'heartbeat'].map((name) => [name, values.optional(name)])),
+    from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
+    expect: (expect.status ?? expect.text) === undefined ? undefined : expect,
+    headers: read('header', headersIn),
+    ca: read('ca', (path) => readTextFile(path, 'ca', { keepsWrongBytes: true })),
+    insecure: values.switch('insecure') || undefined,
+  };
+}
+
+export async function add(values: Values, words: readonly string[]): Promise<number> {
+  const isJob = values.optional('heartbeat') !== undefined;
+  const all = [values.optional('name') ?? [], words].flat();
+  if (words.length === 0 && !isJob)
+    throw invalidArgument('words', 'vedette checks add takes a URL, such as example.com');
+  if (isJob ? all.length !== 1 : all.length > 2)
+    throw invalidArgument('words', 'write vedette checks add [NAME] URL, or for a job: add NAME --heartbeat 25h');
+  const url = isJob ? undefined : completeUrl(all.pop() ?? '');
+  const [given] = all;
+  // The error about a name would quote a URL, and its password.
+  if (given?.includes('/') === true)
+    throw invalidArgument('words', `the name of a check cannot be a URL: write add ${isJob ? 'NAME' : 'NAME URL'}`);
+  if (given !== undefined) checkName(given);
+  const written = { ...fieldsOf(values), url };
+  parseCheck(written);
+
+  const ask = await findBrokers(values);
+  const { checks } = await ask('GET /api/v1/checks');
+  const same = checks.find((check) => (given === undefined ? check.url === url : check.name === given));
+  if (same !== undefined)
+    throw new VedetteError(
+      'ALREADY_EXISTS',
+      given === undefined
+        ? `${same.name} checks this URL already; to add a second check, give it a name`
+        : `there is already a check ${given}; delete it first, or change it with vedette checks apply`,
+    );
+  const taken = checks.map((check) => check.name);
+  const name = given ?? nameFor(url ?? '', taken);
+  const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
+  const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body });
+  const what = isJob ? `a job that calls within ${check.heartbeat}` : `${check.url}, every ${check.every}`;
+  print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
+  if (isJob && !values.switch('json'))
+    hint(
+      `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  curl -fsS -m 30 --retry 3 -X POST http://DASHBOARD/api/v1/checks/${name}/ping`,
+    );
+  return 0;
+}

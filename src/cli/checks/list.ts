@@ -1,0 +1,74 @@
+// `vedette checks list`.
+import type { Json } from '../../actors/api/table/json.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
+import { ageText, DAY_MS } from '../../core/units.ts';
+import { print } from '../alerts/output.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import { shorten } from '../common/figures-text.ts';
+import type { Values } from '../common/flags.ts';
+import type { Style } from '../common/paint.ts';
+import { jsonLine } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { cell, table } from '../common/table.ts';
+
+const ORDER = ['down', 'unknown', 'up'];
+const URL_WIDTH = 48;
+
+const styleOf = ({ state, reason }: Json<'Check'>): Style =>
+  state === 'down' ? 'red' : state === 'unknown' ? 'dim' : reason === '' ? 'green' : 'yellow';
+
+const targetText = ({ url, heartbeat, lastPingMs }: Json<'Check'>): string =>
+  heartbeat === undefined
+    ? shorten(url, URL_WIDTH)
+    : `job, due every ${heartbeat}${lastPingMs === null ? '' : `, called ${ageText(Date.now() - lastPingMs)} ago`}`;
+
+function certificateText(endMs: number | null): string {
+  if (endMs === null) return '–';
+  const left = endMs - Date.now();
+  return left <= 0 ? 'expired' : `${left < 2 * DAY_MS ? ageText(left) : `${Math.floor(left / DAY_MS)} d`} left`;
+}
+
+/** Rounds down, so that only a perfect range shows 100 %. If only a part of the range is known, it says how much. */
+function availabilityText(answer: Json<'Availability'> | null, name: string): string {
+  const { up = null, known = 0 } = answer?.checks.find((check) => check.name === name) ?? {};
+  if (answer === null || up === null) return '–';
+  const part = known < 0.99 ? ` of ${ageText(known * (Date.now() - answer.startMs))}` : '';
+  return `${Math.floor(up * 10_000 + 1e-6) / 100} %${part}`;
+}
+
+export async function list(values: Values, words: readonly string[]): Promise<number> {
+  if (words.length > 0) throw invalidArgument('words', 'vedette checks list takes no name');
+  const ask = await findBrokers(values);
+  const answer = await ask('GET /api/v1/checks');
+  const warnings = new Set([answer.incompleteReason]);
+
+  /** The states are worth printing even if the history cannot be read. */
+  async function availability(over: 'day' | 'month'): Promise<Json<'Availability'> | null> {
+    try {
+      const shares = await ask('GET /api/v1/availability', { query: { over } });
+      if (!shares.complete) warnings.add(`the availability is incomplete: ${shares.incompleteReason}`);
+      return shares;
+    } catch (error) {
+      warnings.add(`the availability cannot be read: ${describeError(error)}`);
+      return null;
+    }
+  }
+
+  if (values.switch('json')) print(jsonLine(answer));
+  else if (answer.checks.length === 0) print('There are no checks. Add one with: vedette checks add example.com\n');
+  else {
+    const ranges = await Promise.all([availability('day'), availability('month')]);
+    const rows = answer.checks
+      .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || (a.name < b.name ? -1 : 1))
+      .map((check) => [
+        ...[cell(check.state, styleOf(check)), cell(check.name), cell(targetText(check), 'dim')],
+        cell(check.durationMs === null ? '–' : `${check.durationMs.toFixed(check.durationMs < 10 ? 1 : 0)} ms`),
+        cell(certificateText(check.certificateEndMs)),
+        ...ranges.map((range) => cell(availabilityText(range, check.name))),
+        cell(check.reason || '–'),
+      ]);
+    print(table(['state', 'name', 'url', 'response', 'certificate', '24 hours', '30 days', 'reason'], rows));
+  }
+  for (const warning of warnings) if (warning) hint(`warning: ${warning}`);
+  return 0;
+}

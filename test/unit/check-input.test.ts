@@ -1,0 +1,70 @@
+// What people type or write to get a check, on the page and with `vedette checks`.
+import { strict as assert } from 'node:assert';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import { readCheckFiles } from '../../src/cli/checks/check-files.ts';
+import * as command from '../../src/cli/checks/guess.ts';
+import { checkName } from '../../src/core/alerts/rule.ts';
+import * as page from '../../web/src/pages/checks/guess.ts';
+import { fc } from '../support/fast-check.ts';
+import { tempDirectory } from '../support/temp.ts';
+
+test('an address gets a scheme and a name', () => {
+  for (const [typed, url, name] of [
+    [' example.com ', 'https://example.com', 'example.com'],
+    ['www.Example.com/a?to=http://b', 'https://www.Example.com/a?to=http://b', 'example.com'],
+    ['bücher.example', 'https://bücher.example', 'xn--bcher-kva.example'],
+    ['printer', 'http://printer', 'printer'],
+    ['10.0.0.1', 'http://10.0.0.1', '10.0.0.1'],
+    ['db:5432', 'tcp://db:5432', 'db-5432'],
+    ['[::1]:8080', 'http://[::1]:8080', '1-8080'],
+    ['app:9000/health', 'http://app:9000/health', 'app-9000'],
+    ['ops:secret@app:8443', 'https://ops:secret@app:8443', 'app-8443'],
+    ['tls://taken.example', 'tls://taken.example', 'taken.example-2'],
+    ['dns://10.0.0.53/example.com?type=MX', 'dns://10.0.0.53/example.com?type=MX', 'dns-example.com'],
+  ] as const)
+    for (const { completeUrl, nameFor } of [command, page])
+      assert.deepEqual([completeUrl(typed), nameFor(url, ['taken.example'])], [url, name]);
+});
+
+test('the page and the command make the same of any text, and the name is valid', () => {
+  const parts = fc.constantFrom(...'a www . : / @ ? [ ] _ ü 1 80 443 3000 dns:// .local'.split(' '), 'x'.repeat(70));
+  fc.assert(
+    fc.property(fc.array(parts), (some) => {
+      const url = command.completeUrl(some.join(''));
+      assert.equal(page.completeUrl(some.join('')), url);
+      assert.equal(checkName(page.nameFor(url, ['check'])), command.nameFor(url, ['check']));
+    }),
+    { numRuns: 1_000 },
+  );
+});
+
+test('a file keeps texts as they are written, and each mistake has its line', () => {
+  const path = join(tempDirectory('checks'), 'checks.yml');
+  const lines = [
+    '\ufeffchecks:',
+    '  home: https://example.com',
+    '  nas: { url: "https://nas", insecure: true, expect: { status: 200, text: 1.10 } }',
+    '  shop:',
+    '    url: https://ops:secret@example.com',
+    '    expect:',
+    '      status: fine',
+    '  bare: ops:secret@example.com',
+    '---',
+    'checks: { home: "tls://example.com" }',
+  ];
+  writeFileSync(path, lines.join('\r\n'), 'utf16le');
+  const { checks, problems } = readCheckFiles([path], assert.fail);
+  assert.deepEqual(Object.fromEntries(checks), {
+    home: { url: 'https://example.com' },
+    nas: { url: 'https://nas', insecure: true, expect: { status: '200', text: '1.10' } },
+  });
+  assert.deepEqual(
+    problems.map((problem) => problem.slice(path.length).split(' ', 4).join(' ')),
+    [':7: shop: expect.status is', ':8: bare: url must', ':10: home: an earlier'],
+  );
+  assert.doesNotMatch(problems.join(), /secret/);
+});
+
+test.run();

@@ -1,0 +1,32 @@
+// The charts of one check. They are loaded on demand, because panels bring the parser of PromQL.
+import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { Panel } from '../../panels/panel.tsx';
+
+export function CheckCharts(props: { name: string; every: string }) {
+  const view = createPageView();
+  function series(metric: string): string {
+    const selector = `${metric}{check=${JSON.stringify(props.name)}}`;
+    // PromQL looks back five minutes, which would leave gaps between rare runs.
+    return /^(?:[5-9]m|\d\d+m|\d+[hd])$/.test(props.every) ? `last_over_time(${selector}[${props.every}])` : selector;
+  }
+  return (
+    <>
+      <div class="controls">
+        <TimeControls view={view} />
+      </div>
+      <div class="check-charts">
+        <Panel
+          title="Response time"
+          view={view}
+          queries={[{ promql: series('check_duration_seconds'), name: '{{instance}}' }]}
+        />
+        <Panel
+          title="Mean time of each phase"
+          kind="stack"
+          view={view}
+          queries={[{ promql: `avg by (phase) (${series('check_phase_duration_seconds')})`, name: '{{phase}}' }]}
+        />
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,122 @@
+// What an opened check shows: for a service, the result of each agent and charts; for a job, the command that it must run.
+import { Index, lazy, onMount, Show } from 'solid-js';
+import { dashboardUrl, hostPath, link } from '../../frame/address.ts';
+import { CopyCommand } from '../../parts/copy-command.tsx';
+import { labelsText } from '../../parts/form-dialog.tsx';
+import { duration, spanText } from '../../parts/format.ts';
+import { onlyAdmin, ownToken } from '../../store/session.ts';
+import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
+import type { Check } from './checks-data.ts';
+
+const CheckCharts = lazy(async () => ({ default: (await import('./check-charts.tsx')).CheckCharts }));
+
+const PHASES = [
+  ['dns', 'DNS'],
+  ['connect', 'Connect'],
+  ['tls', 'TLS'],
+  ['wait', 'Wait'],
+  ['transfer', 'Transfer'],
+] as const;
+
+function settingsText({ every = '', timeout = '', from, expect = {}, headers = {}, ca, insecure }: Check): string {
+  return [
+    `Every ${spanText(every)}, with a timeout of ${timeout.endsWith('ms') ? timeout : spanText(timeout)}`,
+    labelsText(from) && `from agents with ${labelsText(from)}`,
+    expect.status && `expects status ${[expect.status].flat().join(' or ')}`,
+    expect.text && `expects “${expect.text}”`,
+    Object.keys(headers).length > 0 && `sends ${Object.keys(headers).join(', ')}`,
+    ca && 'trusts its own authority',
+    insecure && 'accepts an invalid certificate',
+  ]
+    .filter(Boolean)
+    .join(' · ');
+}
+
+function Agents(props: { agents: Check['agents'] }) {
+  const phases = () => PHASES.filter(([phase]) => props.agents.some((agent) => phase in agent.phases));
+  return (
+    <div class="check-agents">
+      <table>
+        <thead>
+          <tr>
+            <th>Agent</th>
+            <th>Result</th>
+            <Index each={phases()}>{(phase) => <th class="number wide-only">{phase()[1]}</th>}</Index>
+            <th class="number">Total</th>
+            <th class="number wide-only">Certificate</th>
+            <th class="number wide-only">Last run</th>
+          </tr>
+        </thead>
+        <tbody>
+          <Index each={props.agents}>
+            {(agent) => (
+              <tr>
+                <td>
+                  <a href={link(hostPath(agent().hostId))}>{agent().hostId}</a>{' '}
+                  <span class="muted">{agent().zone}</span>
+                </td>
+                <td>
+                  <StateMark group={agent().state} /> {agent().reason || agent().state}
+                </td>
+                <Index each={phases()}>
+                  {(phase) => <td class="number wide-only">{timeText(agent().phases[phase()[0]])}</td>}
+                </Index>
+                <td class="number">{timeText(agent().durationMs)}</td>
+                <td class="number wide-only">
+                  <CertificateLeft endMs={agent().certificateEndMs} />
+                </td>
+                <td class="number wide-only">
+                  {agent().atMs === null ? '–' : `${duration(now() - (agent().atMs ?? 0))} ago`}
+                </td>
+              </tr>
+            )}
+          </Index>
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function JobCommand(props: { name: string }) {
+  const login = () => (ownToken() === null ? '' : ' -H "Authorization: Bearer $VEDETTE_TOKEN"');
+  return (
+    <div>
+      <CopyCommand
+        text={`curl -fsS -m 30 --retry 3 -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`}
+      />
+      <Show when={ownToken() !== null}>
+        <p class="muted small">
+          A token of the role <b>agent</b> is enough. If the dashboard has a certificate of the cluster's own authority,
+          add <code>--cacert ca.crt</code>.
+        </p>
+      </Show>
+    </div>
+  );
+}
+
+export function CheckDetails(props: { check: Check; onEdit: () => void; onDelete: () => void }) {
+  let place!: HTMLDivElement;
+  onMount(() => place.parentElement?.scrollIntoView({ block: 'nearest' }));
+  const isJob = () => props.check.heartbeat !== undefined;
+  return (
+    <div class="check-details" ref={place}>
+      <div class="check-settings">
+        <p class="muted">
+          {isJob() ? 'Let the job run this command each time that it has succeeded.' : settingsText(props.check)}
+        </p>
+        <button type="button" {...onlyAdmin()} onClick={() => props.onEdit()}>
+          Edit
+        </button>
+        <button type="button" {...onlyAdmin()} onClick={() => props.onDelete()}>
+          Delete
+        </button>
+      </div>
+      <Show when={!isJob()} fallback={<JobCommand name={props.check.name} />}>
+        <Show when={props.check.agents.length > 0}>
+          <Agents agents={props.check.agents} />
+        </Show>
+        <CheckCharts name={props.check.name} every={props.check.every ?? ''} />
+      </Show>
+    </div>
+  );
+}

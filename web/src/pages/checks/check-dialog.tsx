@@ -1,0 +1,151 @@
+// The dialog with all fields of a check, for a service or a job.
+import { Show } from 'solid-js';
+import { createStore } from 'solid-js/store';
+import { type Json, request } from '../../parts/api.ts';
+import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
+import type { Check } from './checks-data.ts';
+import { completeUrl, nameFor } from './guess.ts';
+
+/** It has a version if the check exists. */
+export type Draft = Partial<Check> & { readonly name: string };
+
+/** @throws Error that does not quote the line, which may be a secret. */
+function headersIn(text: string): Record<string, string> {
+  const pairs = text.split('\n').flatMap((line, at) => {
+    if (line.trim() === '') return [];
+    const [, name, value = ''] = /^\s*([^:\s]+)\s*:(.*)$/.exec(line) ?? [];
+    if (name === undefined) throw new Error(`Line ${at + 1} of the headers has no name. Write Name: value.`);
+    return [[name, value.trim()] as const];
+  });
+  return Object.fromEntries(pairs);
+}
+
+/** @throws Error */
+const statusIn = (text: string): number[] =>
+  namesIn(text).map((word) => {
+    if (/^\d+$/.test(word)) return Number(word);
+    throw new Error(`The status has “${word}”. Write numbers, such as 200, 401.`);
+  });
+
+function Lines(props: { label: string; hint: string; value: string; onInput: (value: string) => void }) {
+  return (
+    <label>
+      <span>{props.label}</span>
+      <textarea
+        class="check-lines"
+        rows={2}
+        spellcheck={false}
+        placeholder={props.hint}
+        value={props.value}
+        onInput={(event) => props.onInput(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+export function CheckDialog(props: {
+  start: Draft;
+  taken: readonly string[];
+  onSaved: (name: string) => void;
+  onClose: () => void;
+}) {
+  const { version = 0, from = {}, expect = {}, headers = {}, ...start } = props.start;
+  const isJob = start.heartbeat !== undefined;
+  const first = {
+    ...{ name: start.name, url: start.url ?? '', heartbeat: start.heartbeat ?? '', ca: start.ca ?? '' },
+    ...{ every: start.every ?? '', timeout: start.timeout ?? '', from: labelsText(from) },
+    ...{ status: [expect.status ?? []].flat().join(', '), text: expect.text ?? '' },
+    headers: Object.entries(headers)
+      .map(([name, value]) => `${name}: ${value}`)
+      .join('\n'),
+  };
+  const [form, setForm] = createStore({ ...first, insecure: start.insecure === true });
+  const bound = (name: keyof typeof first) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
+  const url = () => completeUrl(form.url);
+  const isOneOf = (...protocols: string[]) => protocols.includes(url().replace(/:.*/s, '').toLowerCase());
+  const isHttp = () => isOneOf('http', 'https');
+  const hasText = () => isOneOf('http', 'https', 'dns');
+  const hasTls = () => isOneOf('http', 'https', 'tls');
+  const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), props.taken));
+
+  /** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
+  const service = (): Json<'NewCheck'> => ({
+    url: url(),
+    ...(form.every.trim() !== '' && { every: form.every.trim() }),
+    ...(form.timeout.trim() !== '' && { timeout: form.timeout.trim() }),
+    from: form.from === first.from ? from : labelsIn(form.from),
+    expect: { ...(isHttp() && { status: statusIn(form.status) }), ...(hasText() && { text: form.text }) },
+    ...(isHttp() && { headers: headersIn(form.headers) }),
+    ...(hasTls() && { ca: form.ca, insecure: form.insecure }),
+  });
+
+  async function save(): Promise<readonly string[]> {
+    const name = form.name.trim() || usualName();
+    if (version === 0 && props.taken.includes(name))
+      throw new Error(`There is already a check ${name}. Choose another name.`);
+    const body = { version, ...(isJob ? { heartbeat: form.heartbeat.trim() } : service()) };
+    await request('PUT /api/v1/checks/{name}', { params: { name }, body });
+    props.onSaved(name);
+    return [];
+  }
+
+  const Name = () => (
+    <Show when={version === 0}>
+      <Field label="Name" hint={isJob ? 'backup' : usualName()} required={isJob} {...bound('name')} />
+    </Show>
+  );
+
+  return (
+    <FormDialog
+      title={version > 0 ? start.name : isJob ? 'Watch a job' : 'New check'}
+      action="Save check"
+      save={save}
+      onClose={props.onClose}
+    >
+      <Show when={isJob}>
+        <div class="pair">
+          <Name />
+          <Field label="Longest time between two calls" hint="25h" required {...bound('heartbeat')} />
+        </div>
+        <p class="muted small">
+          The job calls a URL when it has finished. An alert fires if the call is late, so leave some room: 25h for a
+          daily job.
+        </p>
+      </Show>
+      <Show when={!isJob}>
+        <Field label="URL" hint="https://example.com/health" required {...bound('url')} />
+        <Name />
+        <div class="pair">
+          <Field label="Every" hint="30s" {...bound('every')} />
+          <Field label="Timeout" hint="10s" {...bound('timeout')} />
+        </div>
+        <Field label="Labels of the agents that run it" hint="any; or region=eu" {...bound('from')} />
+        <Show when={hasText()}>
+          <div class="pair">
+            <Show when={isHttp()}>
+              <Field label="Expected status" hint="200 to 299" {...bound('status')} />
+            </Show>
+            <Field label="Expected text" hint="any" {...bound('text')} />
+          </div>
+        </Show>
+        <Show when={isHttp()}>
+          <Lines label="Headers, one in each line" hint="Authorization: Bearer TOKEN" {...bound('headers')} />
+        </Show>
+        <Show when={hasTls()}>
+          <Lines label="Authority to trust, as PEM" hint="those of the agent's host" {...bound('ca')} />
+          <label>
+            <input
+              type="checkbox"
+              checked={form.insecure}
+              onChange={(event) => setForm('insecure', event.currentTarget.checked)}
+            />{' '}
+            Up even with an invalid certificate
+          </label>
+        </Show>
+        <Show when={`${first.url}${first.headers}`.includes('…')}>
+          <p class="muted small">“…” stands for a secret, which stays as it is. To change the URL, write all of it.</p>
+        </Show>
+      </Show>
+    </FormDialog>
+  );
+}

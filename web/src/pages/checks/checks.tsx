@@ -1,0 +1,212 @@
+// The page "Checks": a field that adds a check, and the list of checks. `?check=NAME` opens one.
+import { createMemo, createSignal, For, Show } from 'solid-js';
+import { query, setQuery } from '../../frame/address.ts';
+import { messageOf, request } from '../../parts/api.ts';
+import { labelsText } from '../../parts/form-dialog.tsx';
+import { onlyAdmin } from '../../store/session.ts';
+import { createLongList } from '../alerts/long-list.tsx';
+import { CheckDetails } from './check-details.tsx';
+import { CheckDialog, type Draft } from './check-dialog.tsx';
+import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
+import { type Check, type ChecksData, createChecksData } from './checks-data.ts';
+import './checks.css';
+import { completeUrl, nameFor } from './guess.ts';
+
+const SHOWN = 50;
+/** With more checks, the page has a search. */
+const FEW = 5;
+
+const show = (name: string | null) => setQuery({ check: name }, 'replace');
+
+function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
+  const [typed, setTyped] = createSignal('');
+  const [problem, setProblem] = createSignal('');
+  const [isSaving, setSaving] = createSignal(false);
+  const url = () => (typed().trim() === '' ? '' : completeUrl(typed()));
+  const name = () => (url() === '' ? '' : nameFor(url(), props.data.names()));
+
+  async function add(event: SubmitEvent): Promise<void> {
+    event.preventDefault();
+    if (isSaving()) return;
+    const same = props.data.checks().find((check) => check.url.replace(/\/$/, '') === url().replace(/\/$/, ''));
+    if (same !== undefined) {
+      setProblem(`${same.name} checks this already. To add a second check of it, press “Options”.`);
+      return show(same.name);
+    }
+    setSaving(true);
+    try {
+      // With version 0, a new check never replaces one that has the same name.
+      const call = { params: { name: name() }, body: { url: url(), version: 0 } };
+      await request('PUT /api/v1/checks/{name}', call);
+      setTyped('');
+      show(call.params.name);
+    } catch (error) {
+      setProblem(messageOf(error));
+    }
+    await props.data.load();
+    setSaving(false);
+  }
+
+  return (
+    <form class="add-check" onSubmit={(event) => void add(event)}>
+      <input
+        required
+        aria-label="URL to check"
+        placeholder="example.com, https://…, tcp://db:5432, tls://mail:993 or dns://example.com"
+        inputmode="url"
+        autocomplete="off"
+        autocapitalize="off"
+        spellcheck={false}
+        value={typed()}
+        onInput={(event) => {
+          setTyped(event.currentTarget.value);
+          setProblem('');
+        }}
+      />
+      <button type="submit" class="primary" {...onlyAdmin()}>
+        Add check
+      </button>
+      <button
+        type="button"
+        {...onlyAdmin()}
+        onClick={() => {
+          props.onMore({ url: url(), name: name() });
+          setTyped('');
+          setProblem('');
+        }}
+      >
+        Options
+      </button>
+      <Show
+        when={problem()}
+        fallback={<p class="muted small">{url() === '' ? '' : `Checks ${url()} every 30 s, as ${name()}.`}</p>}
+      >
+        <p class="notice" role="alert">
+          {problem()}
+        </p>
+      </Show>
+    </form>
+  );
+}
+
+export function Checks() {
+  const data = createChecksData();
+  const [draft, setDraft] = createSignal<Draft | null>(null);
+  const [problem, setProblem] = createSignal('');
+  const rankOf = (check: Check) => GROUPS.indexOf(groupOf(check));
+  const checks = createMemo(() =>
+    data.checks().toSorted((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en', { numeric: true })),
+  );
+  const list = createLongList(
+    checks,
+    (check) => [check.name, check.url || 'job', groupOf(check), check.reason, labelsText(check.from)].join(' '),
+    SHOWN,
+  );
+  const opened = createMemo(() => checks().find(({ name }) => name === query('check')));
+  // A check that was just added, or that a link names, comes first if the list would not show it.
+  const shown = createMemo(() => {
+    const [first, some] = [opened(), list.shown()];
+    return first === undefined || some.includes(first) || list.search() !== '' ? some : [first, ...some];
+  });
+  const counted = () =>
+    GROUPS.flatMap((group) => {
+      const total = checks().filter((check) => groupOf(check) === group).length;
+      return total === 0 ? [] : [`${total} ${group}`];
+    }).join(', ');
+
+  async function remove(name: string): Promise<void> {
+    if (!confirm(`Delete the check ${name}?`)) return;
+    setProblem('');
+    await request('DELETE /api/v1/checks/{name}', { params: { name } }).then(
+      () => show(null),
+      (error: unknown) => setProblem(messageOf(error)),
+    );
+    await data.load();
+  }
+
+  return (
+    <>
+      <div class="head">
+        <h1>Checks</h1>
+        <span class="muted">{counted()}</span>
+        <div class="controls">
+          <Show when={checks().length > FEW || list.search() !== ''}>
+            <list.Search label="Find a check" />
+          </Show>
+          <button type="button" {...onlyAdmin()} onClick={() => setDraft({ name: '', heartbeat: '25h' })}>
+            Watch a job
+          </button>
+        </div>
+      </div>
+      <AddForm data={data} onMore={setDraft} />
+      <Show when={problem() || data.problem()}>
+        {(text) => (
+          <p class="notice" role="alert">
+            {text()}
+          </p>
+        )}
+      </Show>
+      <Show
+        when={checks().length > 0}
+        fallback={
+          <div class="card empty">
+            <Show when={data.isLoaded()} fallback={<p class="muted">Asking the brokers …</p>}>
+              <h2>Nothing is checked yet</h2>
+              <p class="muted">
+                Enter the address of a web site above. An alert fires when it is down, or its certificate expires soon.
+              </p>
+              <p class="muted">
+                With “Watch a job”, an alert fires when a backup or a cron job does not finish in time.
+              </p>
+            </Show>
+          </div>
+        }
+      >
+        <div class="card check-list" data-old={data.isOld()}>
+          <div class="check-row muted small wide-only" aria-hidden="true">
+            <span>Check</span>
+            <span class="number">Response</span>
+            <span class="number">Certificate</span>
+            <span>Last 24 hours</span>
+            <span>Last 30 days</span>
+          </div>
+          <For each={shown()} fallback={<p class="empty muted">No check matches.</p>}>
+            {(check) => (
+              <section data-check={check.name} data-state={check.state}>
+                <CheckRow
+                  check={check}
+                  day={data.day()}
+                  month={data.month()}
+                  isOpen={opened() === check}
+                  onToggle={() => show(opened() === check ? null : check.name)}
+                />
+                <Show when={opened() === check}>
+                  <CheckDetails
+                    check={check}
+                    // A copy, because the page keeps reloading the check.
+                    onEdit={() => setDraft({ ...check })}
+                    onDelete={() => void remove(check.name)}
+                  />
+                </Show>
+              </section>
+            )}
+          </For>
+          <list.More />
+        </div>
+      </Show>
+      <Show when={draft()} keyed>
+        {(start) => (
+          <CheckDialog
+            start={start}
+            taken={data.names()}
+            onSaved={show}
+            onClose={() => {
+              setDraft(null);
+              void data.load();
+            }}
+          />
+        )}
+      </Show>
+    </>
+  );
+}
