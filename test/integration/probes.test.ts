@@ -257,7 +257,7 @@ test('a DNS check asks for a type of record, at any server', async () => {
     ['dns://six.test?type=A', '', 'no A record'],
     ['dns://shop.test?type=mx', '10 mail.shop.test.', 'up'],
     [`${at}/shop.test?type=TXT`, 'v=spf1 -all', 'up'],
-    [`${at}/shop.test?type=NS`, 'ns.shop.test', 'up'],
+    [`${at}/shop.test.?CLASS=IN;TYPE=NS`, 'ns.shop.test', 'up'],
     [`${at}/shop.test?type=SRV`, '443 www.shop.test', 'up'],
     [`${at}/shop.test?type=SOA`, 'admin.shop.test 7', 'up'],
     [`${at}/shop.test?type=CNAME`, '', 'no CNAME record'],

@@ -48,7 +48,14 @@ export function parseTarget(text: string): Target {
   return { protocol, ...endpoint };
 }
 
-function dnsTarget({ pathname, port, searchParams }: URL, endpoint: Endpoint): Target {
+function dnsTarget({ pathname, port, search }: URL, endpoint: Endpoint): Target {
+  // RFC 4501 also writes `?TYPE=MX;CLASS=IN`.
+  const searchParams = new URLSearchParams(
+    search
+      .toLowerCase()
+      .replaceAll(';', '&')
+      .replace(/\bclass=in\b/, ''),
+  );
   const asked = (searchParams.get('type') ?? 'A').toUpperCase();
   const type = DNS_TYPES.find((each) => each === asked);
   if (type === undefined || [...searchParams.keys()].some((name) => name !== 'type'))

@@ -45,7 +45,7 @@ function hasText(record: string, text: string, type: DnsTarget['type']): boolean
 export async function probeDns(run: Run, network: Network, target: DnsTarget, input: ProbeInput): Promise<void> {
   run.enter('dns');
   // A bare name asks what a program on the agent's host would get.
-  const isBare = target.server === null && !new URL(input.url).searchParams.has('type');
+  const isBare = target.server === null && new URL(input.url).search === '';
   const records = await (isBare ? network.names.addressesOf(target.name, run.signal) : ask(run, network, target));
   if (!records.some((record) => hasText(record, input.expect.text, target.type)))
     throw new Down('expected text not found');
