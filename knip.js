@@ -2,6 +2,7 @@
 
 const ships = [
   'src/cli/main.ts',
+  'src/client/{node,browser}.ts',
   'src/actors/compute/worker.ts',
   'src/actors/inspector/drawing-worker.ts',
   'src/actors/history/engine/main.ts',

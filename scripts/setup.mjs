@@ -172,7 +172,11 @@ function program() {
   const messages = fs.readFileSync(join(root, 'gen/proto.js'), 'utf8');
   const short = messages.replace(/^\s*\/\*\*[\s\S]*?\*\/\n/gm, '').replace(/^ +/gm, '');
   fs.writeFileSync(join(root, 'dist/gen/proto.js'), short);
-  return outcome(run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.build.json']));
+  return compile('tsconfig.build.json');
+}
+
+function compile(config) {
+  return outcome(run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', config]));
 }
 
 function pages() {
@@ -254,9 +258,9 @@ function readOrEmpty(path) {
 }
 
 checkNode();
-const unknown = forced.find((name) => ['generate', 'native', 'program', 'pages'].indexOf(name) < 0);
+const unknown = forced.find((name) => ['generate', 'native', 'program', 'types', 'pages'].indexOf(name) < 0);
 if (unknown !== undefined) {
-  say('setup: unknown step ' + unknown + '; the steps are: generate native program pages');
+  say('setup: unknown step ' + unknown + '; the steps are: generate native program types pages');
   process.exit(2);
 }
 withLock(() => {
@@ -266,6 +270,10 @@ withLock(() => {
   nativeStep();
   const sources = ['src', 'scenarios/engine', 'bench', 'test/fuzz', 'proto', 'tsconfig.json', 'tsconfig.build.json'];
   step('program', 'compiling', sources.concat(tools), ['dist/src/cli/main.js'], program);
-  const web = ['web', 'proto/vedette/v1/monitor.proto'];
+  const client = ['src/client', 'src/actors/api/table', 'tsconfig.client.json'].concat(tools);
+  step('types', "writing the client's types", client, ['dist/src/client/node.d.ts'], () =>
+    compile('tsconfig.client.json'),
+  );
+  const web = ['web', 'src/client', 'src/core/protocols/wire-reader.ts'];
   step('pages', 'building the pages', web.concat(tools), ['dist/web/index.html'], pages);
 });

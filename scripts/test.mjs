@@ -19,6 +19,7 @@ const NEEDS = {
     debian: 'chromium',
     variable: 'VEDETTE_CHROMIUM',
   },
+  nginx: { programs: ['nginx'], debian: 'nginx', variable: 'VEDETTE_NGINX' },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
   fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },
@@ -41,8 +42,9 @@ const NEEDS = {
   },
 };
 
+/** nginx is in /usr/sbin, which only root has in PATH. */
 function findOnPath(programs) {
-  for (const directory of (process.env.PATH || '').split(delimiter)) {
+  for (const directory of (process.env.PATH || '').split(delimiter).concat('/usr/sbin')) {
     for (const program of programs) {
       try {
         accessSync(join(directory, program), constants.X_OK);

@@ -2,8 +2,8 @@
 //
 //   1  src/machines and src/core do no I/O; machines do not invoke, spawn or send to actors
 //   4  only src/cli and scenarios/engine/live create transports, and only transports import packages for networks and servers
-//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the types of the HTTP API;
-//      the folders of src/actors have an order, too
+//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the client and the types of
+//      the HTTP API; the client imports no code of the server; the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
 // It also checks that pages make their links and requests in the one way that works under a base path.
@@ -34,6 +34,10 @@ const BEHIND_READER = /^src\/actors\/(?:history|redis|compute|shard\/window|read
 const WINDOW = /[sS]hard\??\.window\b|\bwindow\??\.(?:read|series|schemas|newest|hosts)\b/;
 /** The pages may import this file with `import type`, which leaves nothing in their bundle. */
 const API_TYPES = 'src/actors/api/table/json.ts';
+/** The client also runs in browsers. Only its entry for Node.js may import more than this. */
+const CLIENT = 'src/client/';
+const CLIENT_FOR_NODE = 'src/client/node.ts';
+const CLIENT_IMPORTS = ['rxjs', 'src/core/protocols/wire-reader.ts'];
 /** Folders without I/O, with the packages that they may import. */
 const PURE_PACKAGES = { 'src/core': ['@prometheus-io/lezer-promql', 're2js'], 'src/machines': ['xstate'] };
 /** Only these files may import the generated messages. */
@@ -116,6 +120,9 @@ function checkPackage(file, line, target) {
   const pure = PURE_PACKAGES[folderOf(file)];
   if (file.startsWith('web/') && /^zod\b/.test(target)) {
     complain(file, line, `law 6: web must not import ${target}`);
+  } else if (file.startsWith(CLIENT)) {
+    if (file !== CLIENT_FOR_NODE && !CLIENT_IMPORTS.includes(target))
+      complain(file, line, `law 6: the client runs in browsers, and must not import ${target}`);
   } else if (target.startsWith('protobufjs')) {
     if (file.startsWith('src/') && !PROTO_FILES.test(file))
       complain(file, line, `law 1: only src/core/proto*.ts may import ${target}`);
@@ -127,8 +134,11 @@ function checkPackage(file, line, target) {
 }
 
 function checkFile(file, line, target, isTypes) {
-  if (file.startsWith('web/') && !target.startsWith('web/') && !(isTypes && target === API_TYPES))
-    complain(file, line, `law 6: web must not import ${target}; only "import type" from ${API_TYPES} is allowed`);
+  const isShared = (isTypes && target === API_TYPES) || (target.startsWith(CLIENT) && target !== CLIENT_FOR_NODE);
+  if (file.startsWith('web/') && !target.startsWith('web/') && !isShared)
+    complain(file, line, `law 6: web must not import ${target}; only the client, and "import type" from ${API_TYPES}`);
+  if (file.startsWith(CLIENT) && !isShared && !CLIENT_IMPORTS.includes(target))
+    complain(file, line, `law 6: the client must not import ${target}`);
   const folder = folderOf(file);
   if (folder === undefined) return;
   const targetFolder = folderOf(target);

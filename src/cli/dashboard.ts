@@ -12,6 +12,7 @@ import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
 import { openProgramArchives } from '../actors/stores/program-archive.ts';
 import { packageRoot } from '../actors/stores/package-root.ts';
 import { createGate } from '../actors/transports/access.ts';
+import { parseBasePath } from '../actors/transports/base-path.ts';
 import { webTransportRoute } from '../actors/transports/webtransport-route.ts';
 import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { startHttpServer } from '../actors/transports/http-server.ts';
@@ -31,6 +32,7 @@ import { checkFree } from './common/check-free.ts';
 import { credentialFlags, credentialsOf } from './common/connect.ts';
 import { createFetchJson } from './common/fetch-json.ts';
 import {
+  basePathFlag,
   checkFlag,
   type Command,
   parseQuicPort,
@@ -49,6 +51,7 @@ import {
   supervisorChannel,
 } from './common/process.ts';
 import { withOpenApi } from '../actors/api/served-routes.ts';
+import { routeKeys, splitKey } from '../actors/api/table/routes.ts';
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
@@ -63,6 +66,7 @@ export const dashboardCommand: Command = {
     insecure: insecureFlag,
     listen: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address for browsers' },
     'public-host': publicHostFlag,
+    'base-path': basePathFlag,
     quic: quicFlag,
     check: checkFlag,
     'log-format': logFormatFlag,
@@ -85,10 +89,16 @@ const PAGES = [
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 
+const isOwnSegment = (segment: string): boolean =>
+  segment === 'assets' ||
+  PAGES.some((page) => page.test(`/${segment}`)) ||
+  routeKeys.some((key) => splitKey(key)[1].split('/')[1] === segment);
+
 async function runDashboard(values: Values): Promise<number> {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
   const address = parseAddress(values.text('listen'), 'listen');
   const publicHosts = parseHostNames(values.optional('public-host') ?? '', 'public-host');
+  const basePath = parseBasePath(values.optional('base-path') ?? '', isOwnSegment);
   checkExposure(values, { listen: address });
   const quicPort = parseQuicPort(values.text('quic'));
   const credentials = credentialsOf(values, 'dashboard');
@@ -133,11 +143,11 @@ async function runDashboard(values: Values): Promise<number> {
     say,
     warn,
   });
-  const files = openStaticFiles(fileURLToPath(new URL('dist/web', packageRoot)), PAGES);
+  const files = openStaticFiles(fileURLToPath(new URL('dist/web', packageRoot)), PAGES, basePath);
   const faults = createFaults(supervisor);
   const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, clock, warn });
   const gate = createGate({ tokens, needsTokens: certificates !== null, warn });
-  const login = loginRoutes({ check: gate.check, isEncrypted: certificates !== null });
+  const login = loginRoutes({ check: gate.check, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({
     host: splitAddress(address).host,
     port: quicPort,
@@ -146,16 +156,18 @@ async function runDashboard(values: Values): Promise<number> {
     clock,
     warn,
   });
+  const routes = [
+    ...dashboard.routes,
+    ...faults.routes,
+    ...protocolRoutes(samples),
+    ...installRoutes({ pool: dashboard.pool, archives: openProgramArchives(), certificates }),
+    webTransportRoute(sessions),
+    ...login,
+  ];
   const http = await startHttpServer({
     address,
-    routes: withOpenApi('dashboard', programVersion(), [
-      ...dashboard.routes,
-      ...faults.routes,
-      ...protocolRoutes(samples),
-      ...installRoutes({ pool: dashboard.pool, archives: openProgramArchives(), certificates }),
-      webTransportRoute(sessions),
-      ...login,
-    ]),
+    routes: withOpenApi('dashboard', programVersion(), routes, basePath),
+    basePath,
     files,
     publicHosts,
     certificates,
@@ -163,7 +175,7 @@ async function runDashboard(values: Values): Promise<number> {
   });
   const sockets = startWsServer(http, STREAM_PATH, gate);
   const subscription = merge(sockets.connections, sessions.connections).subscribe(connections);
-  announce(`dashboard ready at ${certificates === null ? 'http' : 'https'}://${address}/`);
+  announce(`dashboard ready at ${certificates === null ? 'http' : 'https'}://${address}${basePath}/`);
 
   say(`the dashboard is stopping: ${await stopSignal()}`);
   // Processes that were paused from the Cluster page would not notice that their supervisor is gone.

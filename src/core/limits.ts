@@ -228,6 +228,11 @@ export const limits = {
     /** The shortest and longest interval between results of a subscription to aggregates or a top k. */
     liveEveryMinMs: 250,
     liveEveryMaxMs: 60 * 60 * 1000,
+    /** The answer to a pull ends after this size of packed values, or after this time. It then says that there is more. */
+    pullBytes: 256 * KIB,
+    pullMs: 10_000,
+    /** A pull ends with what it has if its broker is silent for this time. */
+    pullSilenceMs: 3_000,
     /** A connection is closed after this many malformed messages. */
     malformedMessagesMax: 10,
     /** The maximum `window` of a subscription, that is, of data messages without an `ack`. */

@@ -21,6 +21,9 @@ import { createSchemaCache, schemaOf } from '../../src/actors/shard/schemas.ts';
 import { checkSubscribeRequest } from '../../src/actors/subscriptions/request.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/actors/transports/grpc/peer-codec.ts';
 import type { Directory } from '../../src/actors/shard/directory.ts';
+import { createDecoder } from '../../src/client/decode.ts';
+import { createRepeats } from '../../src/client/repeats.ts';
+import { samplesOf } from '../../src/client/rows.ts';
 import { failureOf } from '../../src/core/alerts/messages/answers.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
@@ -296,6 +299,26 @@ export const networkParsers: readonly Parser[] = [
       throw new Error('no error is allowed, because it would end the broker', { cause: error });
     }
   }),
+  ofBytes(
+    'data messages in the client',
+    [
+      vedette.v1.SubscribeResponse.encode({
+        cursor: 'c',
+        schemas: [{ schemaId: 1, hostId: 'a', series: [{ metric: 'm', labels: { a: 'b' } }] }],
+        frames: [{ schemaId: 1, timestampsMs: [1, 2], packed: new Uint8Array(16) }],
+        events: [{ kind: 'host', atMs: 1 }],
+      }).finish(),
+    ],
+    (body) => {
+      try {
+        return samplesOf(createDecoder(createRepeats())(body, false));
+      } catch (error) {
+        // The client has no VedetteError. It drops the connection after this one.
+        if (error instanceof MalformedMessage) return null;
+        throw error;
+      }
+    },
+  ),
   ofText(
     'messages of browsers',
     [

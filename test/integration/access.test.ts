@@ -156,7 +156,7 @@ test('requests through a proxy do not count as coming from this host', async () 
       assert.is((await ask(address, withHeaders(status, headers))).status, 200);
       const refused = await ask(address, withHeaders(removal, headers));
       assert.is(refused.status, 403);
-      assert.match(refused.message, /came through a proxy, for /);
+      assert.match(refused.message, /came through a proxy, for .*--certs, and log in as an admin/);
       const batch = { method: 'POST', path: '/api/v1/query/batch', headers: json, body: { requests: [] } };
       assert.is((await ask(address, withHeaders(batch, headers))).status, 200, 'a query changes nothing');
     }
@@ -178,10 +178,7 @@ testOutside('another host can read, but cannot change anything at the broker or 
     for (const change of [removal, snapshot]) {
       const refused = await ask(address, change);
       assert.is(refused.status, 403);
-      assert.match(
-        refused.message,
-        `this request came from ${outsideAddress}; run "vedette cluster" on a broker's host`,
-      );
+      assert.match(refused.message, `this request came from ${outsideAddress}; run "vedette" on a broker's host`);
     }
   }
   const outside = await fromOutside(base + 1);
@@ -195,7 +192,7 @@ testOutside('another host can read, but cannot change anything at the broker or 
   ]) {
     const { code, said } = await cluster(...words, '--brokers', outside);
     assert.is(code, 2, said);
-    assert.match(said, `this request came from ${outsideAddress}; run "vedette cluster" on a broker's host`);
+    assert.match(said, `this request came from ${outsideAddress}; run "vedette" on a broker's host`);
   }
 });
 

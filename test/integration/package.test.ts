@@ -1,6 +1,7 @@
 // The package that `npm pack` makes is complete: the program runs from it.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,7 +12,7 @@ const home = join(directory, 'node_modules/vedette');
 
 function run(command: string, args: readonly string[], cwd: string): string {
   const { status, stdout, stderr } = spawnSync(command, args, { cwd, encoding: 'utf8' });
-  assert.is(status, 0, `${command} ${args.join(' ')}: ${stderr}`);
+  assert.is(status, 0, `${command} ${args.join(' ')}: ${stdout}${stderr}`);
   return stdout;
 }
 
@@ -36,6 +37,33 @@ test('the packed program has the pages, the messages and the scenarios', () => {
     directory,
   );
   assert.match(output, /leader/);
+});
+
+test('the client can be imported, and its types find mistakes', () => {
+  const program = `
+    import { connect, type Json, samplesOf } from 'vedette/client';
+    import type { Duration } from 'vedette/scenarios/scenario.js';
+    const vedette = connect('http://127.0.0.1:1');
+    export const window: Duration = '5m';
+    export const host: Json<'Host'> = await vedette.request('GET /api/v1/hosts/{id}', { params: { id: 'a' } });
+    vedette.subscribe().subscribe((update) => samplesOf(update)[0]?.value.toFixed());
+    // @ts-expect-error A row has no such field.
+    (await vedette.topK({ metric: 'a' })).rows[0]?.name;
+    // @ts-expect-error There is no such route.
+    await vedette.request('GET /api/v1/nothing');`;
+  writeFileSync(join(directory, 'program.mts'), program);
+  const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022'];
+  run(process.execPath, [resolve('node_modules/typescript/bin/tsc'), ...flags, 'program.mts'], directory);
+  const script = "import { connect } from 'vedette/client'; console.log(typeof connect('http://127.0.0.1:1').topK)";
+  assert.is(run(process.execPath, ['--input-type=module', '-e', script], directory), 'function\n');
+});
+
+test('every packed file can be imported by its path, as in a package without "exports"', () => {
+  const require = createRequire(join(directory, 'program.js'));
+  const files = run('find', ['.', '-type', 'f', '-printf', '%P\n'], home).trim().split('\n');
+  for (const file of files) assert.is(require.resolve(`vedette/${file}`), join(home, file));
+  for (const file of ['package.json', 'scenarios/schema.json', 'dist/gen/proto.js', 'dist/src/cli/main.js'])
+    assert.is(require.resolve(`vedette/${file.replace(/\.\w+$/, '')}`), join(home, file));
 });
 
 test.run();

@@ -237,6 +237,7 @@ test('the routes for members, faults and logging in answer as the table says', a
   await dashboard.call('PUT /api/v1/faults/{id}', { params: { id: 'broker-1' }, body: { fault: 'heal' } });
   await dashboard.form('POST /login', { token: '' });
   await dashboard.form('POST /logout', {});
+  await dashboard.call('POST /api/v1/pull', { body: { op: 'subscribe', id: 's', backfillMs: 5_000 } });
   for (const { server, call } of [broker, dashboard]) {
     const grpc = cluster.brokers[server === 'broker' ? 1 : 2] ?? '';
     await call('POST /api/v1/cluster/nodes', { body: { id: `new-${server}`, grpc } });

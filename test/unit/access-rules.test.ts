@@ -8,6 +8,7 @@ import type { HttpReply, Route } from '../../src/actors/api/http-route.ts';
 import type { MonitorService } from '../../src/actors/api/monitor-service.ts';
 import { OPERATIONS } from '../../src/actors/dashboard/browser-messages.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
+import { parseBasePath } from '../../src/actors/transports/base-path.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../../src/actors/transports/grpc/grpc-server.ts';
 import { startHttpServer } from '../../src/actors/transports/http-server.ts';
@@ -66,6 +67,28 @@ test('after logging in, a browser stays on this server', async () => {
   assert.is(await redirectFor('/hosts/web%2F1?range=1h'), '/hosts/web%2F1?range=1h#');
   for (const elsewhere of ['//evil.example', '/\\evil.example', '/\t/evil.example', '/.//evil.example', 'x:'])
     assert.is(await redirectFor(elsewhere), '/#', JSON.stringify(elsewhere));
+});
+
+test('under a base path, a login stays under it, and says so if the browser would drop its cookie', async () => {
+  const [logIn] = loginRoutes({ check: async () => ({ role: 'viewer' }), isEncrypted: true, basePath: '/v' });
+  const redirectFor = async (next: string, origin: string) => {
+    const request = { params: {}, query: new URLSearchParams({ next }), body: new URLSearchParams('token=x') };
+    const answer = await logIn?.handle({ ...request, headers: { origin } });
+    return (answer as HttpReply).headers?.['Location'];
+  };
+  assert.is(await redirectFor('/v/top', 'http://localhost:8000'), '/v/top#');
+  assert.is(await redirectFor('/v/../wiki', 'https://example.com'), '/v/#');
+  assert.is(await redirectFor('/v/', 'http://example.com'), '/v/login?next=%2Fv%2F#plain');
+});
+
+test('a base path may be written with or without slashes, but not as a URL, or as a path of the dashboard', () => {
+  assert.equal(
+    ['', '/', 'a', '/a/b/'].map((text) => parseBasePath(text)),
+    ['', '', '/a', '/a/b'],
+  );
+  for (const text of ['https://example.com/a', '/a b', '/../a', '/a"'])
+    assert.throws(() => parseBasePath(text), /--base-path .* for example \/vedette/);
+  assert.throws(() => parseBasePath('/api/x', (segment) => segment === 'api'), /has its own \/api/);
 });
 
 test.run();

@@ -305,6 +305,31 @@ test('the metrics include the process, the viewers and the known brokers', async
   assert.equal(await figures(), [...own, ...viewers(0, 0)]);
 });
 
+test('a pull ends with what it has when it is large, or its broker fails or is silent, and leaves no stream open', async () => {
+  const { board, clock, upstreams, last } = dashboard();
+  const route = board.routes.find(({ path }) => path === '/api/v1/pull');
+  async function pull(then: (upstream: Upstream) => void) {
+    const body = { op: 'subscribe', id: 's', cursor: 'c1' };
+    const answer = route?.handle({ params: {}, query: new URLSearchParams(), headers: {}, body });
+    last().inbox.next(response({ cursor: 'now' }));
+    await settled();
+    assert.equal([last().request.cursor, last().request.untilCursor], ['c1', 'now']);
+    last().inbox.next(rows('c2'));
+    then(last());
+    const { messages, more } = (await answer) as { messages: { cursor: string }[]; more: boolean };
+    return [messages.map(({ cursor }) => cursor), more];
+  }
+  const frames = [{ schemaId: 1, packed: new Uint8Array(limits.dashboard.pullBytes) }];
+  const large = response({ cursor: 'c3', schemas: [{ schemaId: 1 }], frames });
+  assert.equal(await pull(({ inbox }) => [large, rows('c4')].forEach((each) => inbox.next(each))), [
+    ['c2', 'c3'],
+    true,
+  ]);
+  assert.equal(await pull(({ inbox }) => inbox.error(unavailable('gone'))), [['c2'], false]);
+  assert.equal(await pull(() => clock.advance(limits.dashboard.pullSilenceMs)), [['c2'], false]);
+  assert.ok(upstreams.every(({ closed }) => closed));
+});
+
 test('the response to a ping has the time', () => {
   const { browser, clock } = dashboard();
   const { say, messages } = browser();

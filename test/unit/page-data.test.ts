@@ -15,7 +15,7 @@ import type { Host } from '../../web/src/store/host.ts';
 import { breakAtGaps, gapsIn } from '../../web/src/store/gaps.ts';
 import { createHostRows } from '../../web/src/store/host-rows.ts';
 import { gauge, rate, sum, withinSteps, withValues } from '../../web/src/store/points.ts';
-import { createRepeats } from '../../web/src/stream/repeats.ts';
+import { createRepeats } from '../../src/client/repeats.ts';
 import type { Rows } from '../../web/src/stream/rows.ts';
 
 const test = suite('page data');

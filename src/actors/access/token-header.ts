@@ -6,15 +6,19 @@ export type Headers = Readonly<Record<string, string | string[] | undefined>>;
 const COOKIE_PATTERN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([^;]+)`);
 const LIFETIME_S = 90 * 24 * 60 * 60;
 
-/** The names of the headers must be in lower case. */
-export const bearerIn = ({ authorization }: Headers): string | undefined =>
-  /^bearer +(\S+)$/i.exec(authorization?.toString() ?? '')?.[1];
+/** The names of the headers must be in lower case. A browser cannot add headers to a WebSocket, so it offers the token as a subprotocol. */
+export const bearerIn = ({ authorization, 'sec-websocket-protocol': offered }: Headers): string | undefined =>
+  /^bearer +(\S+)$/i.exec(authorization?.toString() ?? '')?.[1] ??
+  /(?:^|[ ,])vedette\.token\.([^ ,]+)/.exec(offered?.toString() ?? '')?.[1];
 
 export const tokenIn = (headers: Headers): string | undefined =>
   bearerIn(headers) ?? COOKIE_PATTERN.exec(headers['cookie']?.toString() ?? '')?.[1];
 
-/** The value of Set-Cookie for a browser that logs in. A null token logs the browser out. */
-export function sessionCookie(token: string | null, isEncrypted: boolean): string {
+/**
+ * The value of Set-Cookie for a browser that logs in. A null token logs the browser out. With a base path, the browser does not send the
+ * token to other paths of the same host.
+ */
+export function sessionCookie(token: string | null, isEncrypted: boolean, basePath: string): string {
   const life = token === null ? 0 : LIFETIME_S;
-  return `${SESSION_COOKIE}=${token ?? ''}; Path=/; Max-Age=${life}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`;
+  return `${SESSION_COOKIE}=${token ?? ''}; Path=${basePath || '/'}; Max-Age=${life}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`;
 }

@@ -71,6 +71,8 @@ export interface Caller {
   readonly tokenName?: string;
   /** The token itself, to pass it on. */
   readonly tokenText: string | null;
+  /** Set for a guest that came through a proxy. */
+  readonly isProxied?: true;
 }
 
 /** The caller for calls that do not come over the network. */
@@ -80,17 +82,18 @@ export const localCaller: Caller = { role: 'local', name: 'this process', hosts:
 const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', join: 'admin' };
 
 /** @throws VedetteError PERMISSION_DENIED if the caller may not do this. */
-export function checkRole({ role, name, tokenId }: Caller, access: Access): void {
+export function checkRole({ role, name, tokenId, isProxied }: Caller, access: Access): void {
   if (mayCall(role, access)) return;
   const needed = `this needs a token with the role ${ROLE_FOR[access] ?? access}`;
   if (access === 'broker') throw new VedetteError('PERMISSION_DENIED', "this needs a broker's certificate");
   if (role === 'dashboard' && tokenId === null)
     throw new VedetteError('PERMISSION_DENIED', `${needed}; a dashboard's certificate is not enough`);
+  if (tokenId !== null) throw new VedetteError('PERMISSION_DENIED', `${needed}, and ${tokenId} has the role ${role}`);
   throw new VedetteError(
     'PERMISSION_DENIED',
-    tokenId === null
-      ? `changes are accepted only from the server's own host, and this request came ${name}; ` +
-          'run "vedette cluster" on a broker\'s host, and name that broker with --brokers'
-      : `${needed}, and ${tokenId} has the role ${role}`,
+    `changes are accepted only from the server's own host, and this request came ${name}; ` +
+      (isProxied
+        ? 'start the brokers and the dashboard with --certs, and log in as an admin (docs/proxy.md). Or make the change on that host'
+        : 'run "vedette" on a broker\'s host, and name that broker with --brokers'),
   );
 }

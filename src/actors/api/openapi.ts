@@ -34,7 +34,7 @@ const ERRORS = {
 };
 const ERRORS_OF = { prometheus: 'PrometheusError', otlp: 'OtlpError' } as const;
 
-export function openApiOf(server: Server, version: string): Node {
+export function openApiOf(server: Server, version: string, basePath = ''): Node {
   const paths: Record<string, Record<string, Node>> = {};
   for (const [tag, entries] of Object.entries(features))
     for (const key of (Object.keys(entries) as RouteKey[]).filter((each) => isServedBy(server, each))) {
@@ -50,7 +50,7 @@ export function openApiOf(server: Server, version: string): Node {
       description: 'A cluster without certificates needs no tokens, and accepts changes only from its own hosts.',
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
-    servers: [{ url: '/' }],
+    servers: [{ url: basePath || '/' }],
     tags: Object.keys(features).map((name) => ({ name })),
     paths,
     components: {

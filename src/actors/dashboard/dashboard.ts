@@ -22,6 +22,7 @@ import { askAllProcesses } from './machines.ts';
 import { createLiveQueries } from './live-queries.ts';
 import { createSharedStreams } from './shared-streams.ts';
 import { processRoutes } from './process-routes.ts';
+import { pullRoutes } from './pull.ts';
 
 export interface DashboardPorts {
   /** gRPC addresses of brokers, at least one. */
@@ -91,6 +92,7 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   return {
     routes: [
       ...hostRoutes(pool),
+      ...pullRoutes({ pool, queries, clock }),
       ...queryRoutes(pool, clock),
       ...clusterRoutes(pool, clock, ports.fetchJson),
       ...linkRoutes(pool, ports.fetchJson),

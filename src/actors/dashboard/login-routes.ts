@@ -12,11 +12,14 @@ export interface LoginPorts {
   readonly check: (written: string, from: string) => Promise<Pick<Token, 'role'>>;
   /** True if the dashboard uses HTTPS. */
   readonly isEncrypted: boolean;
+  readonly basePath?: string;
 }
 
 const SEE_OTHER = 303;
+/** Browsers treat the loopback as if it were encrypted. */
+const PLAIN_ORIGIN = /^http:\/\/(?!(?:(?:.+\.)?localhost|127\.[\d.]+|\[::1\])(?::\d+)?$)/;
 
-export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
+export function loginRoutes({ check, isEncrypted, basePath = '' }: LoginPorts): Route[] {
   const goTo = (place: string, cookie?: string): Reply =>
     reply({
       status: SEE_OTHER,
@@ -26,9 +29,11 @@ export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
     });
 
   return [
-    route('POST /login', async ({ body, query, caller = localCaller }) => {
+    route('POST /login', async ({ body, query, headers, caller = localCaller }) => {
       const written = body instanceof URLSearchParams ? (body.get('token') ?? '').trim() : '';
-      const backToLogin = (problem: string) => goTo(`/login?${query.toString()}#${problem}`);
+      const backToLogin = (problem: string) => goTo(`${basePath}/login?${query.toString()}#${problem}`);
+      // Behind a proxy without HTTPS, the browser would drop the cookie, and show the login page again without a reason.
+      if (isEncrypted && PLAIN_ORIGIN.test(String(headers['origin']))) return backToLogin('plain');
       try {
         const { role } = await check(written, caller.name);
         if (!mayCall(role, 'viewer')) return backToLogin('agent');
@@ -38,9 +43,9 @@ export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
         throw error;
       }
       // Without a fragment here, browsers keep that of the login page, which names the problem of an earlier attempt.
-      return goTo(`${ownPath(query.get('next'))}#`, sessionCookie(written, isEncrypted));
+      return goTo(`${ownPath(query.get('next'), basePath)}#`, sessionCookie(written, isEncrypted, basePath));
     }),
-    route('POST /logout', () => goTo('/login', sessionCookie(null, isEncrypted))),
+    route('POST /logout', () => goTo(`${basePath}/login`, sessionCookie(null, isEncrypted, basePath))),
     route('GET /api/v1/session', ({ caller = localCaller }) => ({
       token: caller.tokenId === null ? null : { id: caller.tokenId, role: caller.role },
     })),
@@ -50,11 +55,12 @@ export function loginRoutes({ check, isEncrypted }: LoginPorts): Route[] {
 const OWN_ORIGIN = 'http://own.invalid';
 
 /**
- * Returns the path if it stays on this server, and `/` otherwise. `//evil.example` would lead elsewhere, and can be disguised: browsers
+ * Returns the path if it stays on this dashboard, and its first page otherwise. `//evil.example` would lead elsewhere, and can be disguised: browsers
  * take `\` for `/`, ignore tabs, and remove dots. So the path is parsed as a browser would parse it.
  */
-function ownPath(written: string | null): string {
-  if (written === null || !URL.canParse(written, OWN_ORIGIN)) return '/';
+function ownPath(written: string | null, basePath: string): string {
+  const home = `${basePath}/`;
+  if (written === null || !URL.canParse(written, OWN_ORIGIN)) return home;
   const { origin, pathname, search } = new URL(written, OWN_ORIGIN);
-  return origin === OWN_ORIGIN && !pathname.startsWith('//') ? pathname + search : '/';
+  return origin === OWN_ORIGIN && pathname.startsWith(home) && !pathname.startsWith('//') ? pathname + search : home;
 }

@@ -19,6 +19,8 @@ export interface Push {
   readonly size: number;
   /** Null if there is nothing to send to the browser: the message only has a newer cursor. */
   body(format: Format): Uint8Array | null;
+  /** The fields of the JSON message in the answer to a pull. Its columns also have their `kind`. */
+  pulled(): object;
   /** The rows of the message, if it has at most one for each host and schema. Null if it has more, partial ones, or anything else. */
   liveRows(): readonly LiveRow[] | null;
 }
@@ -119,6 +121,10 @@ class EncodedPush implements Push {
       : (this.#binary ??= toBinary(this.cursor, this.#content));
   }
 
+  pulled(): object {
+    return jsonFields(this.cursor, this.#content, true);
+  }
+
   liveRows(): readonly LiveRow[] | null {
     if (this.#liveRows === undefined) this.#liveRows = toLiveRows(this.#content);
     return this.#liveRows;
@@ -143,26 +149,30 @@ function toBinary(cursor: string, { schemas, rows, events, conflatedRows, retire
   return vedette.v1.SubscribeResponse.encode({ ...response, retiredSchemaIds: [...retired] }).finish();
 }
 
-function toJson(cursor: string, { rows, events, conflatedRows }: Content): Uint8Array {
-  const message = {
+function jsonFields(cursor: string, { rows, events, conflatedRows }: Content, hasKinds: boolean): object {
+  return {
     cursor,
-    frames: rows.map(jsonFrame),
+    frames: rows.map((row) => jsonFrame(row, hasKinds)),
     events: events.map(({ kind, subject, state, message, atMs }) => ({ kind, subject, state, message, atMs })),
     conflatedRows,
   };
+}
+
+function toJson(cursor: string, content: Content): Uint8Array {
   // Drop the opening brace, which is part of the head.
-  return Buffer.from(JSON.stringify(message).slice(1));
+  return Buffer.from(JSON.stringify(jsonFields(cursor, content, false)).slice(1));
 }
 
 /** NaN (no sample) becomes null, as JSON.stringify does by itself. */
-function jsonFrame({ frame, schema }: Row): object {
+function jsonFrame({ frame, schema }: Row, hasKinds: boolean): object {
   const timestamps = frame.timestampsMs ?? [];
   const packed = frame.packed ?? new Uint8Array(0);
   const view = new DataView(packed.buffer, packed.byteOffset, packed.byteLength);
-  const columns = (schema.series ?? []).map(({ metric, labels, unit }, s) => ({
+  const columns = (schema.series ?? []).map(({ metric, labels, unit, kind }, s) => ({
     metric,
     labels: labels ?? {},
     unit,
+    kind: hasKinds ? (kind === vedette.v1.MetricKind.COUNTER ? 'counter' : 'gauge') : undefined,
     values: timestamps.map((_, r) => view.getFloat64((s * timestamps.length + r) * 8, true)),
   }));
   const hostId = frame.hostId || schema.hostId;

@@ -31,6 +31,12 @@ export type StreamParams = Pick<SubscribeMessage, 'hosts' | 'metrics' | 'deliver
 /** The start of a viewer's rows: after a cursor, or this long ago. */
 export type StreamStart = Pick<vedette.v1.ISubscribeRequest, 'cursor' | 'backfillMs'>;
 
+export function subscribeRequestOf(params: StreamParams): vedette.v1.ISubscribeRequest {
+  const { hosts, metrics, delivery, maxRateHz, events } = params;
+  const { EVERY, LATEST } = vedette.v1.Delivery;
+  return { hostIds: hosts, metrics, maxRateHz, events, delivery: delivery === 'every' ? EVERY : LATEST };
+}
+
 export interface SharedStreams {
   read(params: StreamParams, from: StreamStart): Source<Push>;
   /** The number of shared streams. */
@@ -185,16 +191,7 @@ export class SharedStream {
 
   /** Opens another stream from a broker with the same request. */
   subscribe(range: vedette.v1.ISubscribeRequest): Source<vedette.v1.SubscribeResponse> {
-    const { hosts, metrics, delivery, maxRateHz, events } = this.#ports.params;
-    const { EVERY, LATEST } = vedette.v1.Delivery;
-    return this.#ports.pool.subscribe({
-      hostIds: hosts,
-      metrics,
-      maxRateHz,
-      events,
-      delivery: delivery === 'every' ? EVERY : LATEST,
-      ...range,
-    });
+    return this.#ports.pool.subscribe({ ...subscribeRequestOf(this.#ports.params), ...range });
   }
 
   close(): void {

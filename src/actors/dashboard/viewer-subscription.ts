@@ -78,7 +78,7 @@ export function openViewerSubscription(ports: ViewerPorts): ViewerSubscription {
 
   function pass(push: Push): void {
     // The confirmation waits for the first message, because until then the request may still be refused.
-    if (!isConfirmed) send(JSON.stringify({ op: 'subscribed', id }));
+    if (!isConfirmed) confirm(push);
     isConfirmed = true;
     const { gap } = push;
     if (gap !== null) send(JSON.stringify({ op: 'gap', id, fromMs: gap.fromMs, toMs: gap.toMs, reason: gap.reason }));
@@ -86,6 +86,12 @@ export function openViewerSubscription(ports: ViewerPorts): ViewerSubscription {
     if (datagramRows !== null) return datagramRows.pass(push);
     const body = push.body(format);
     if (body !== null) write(body);
+  }
+
+  /** If no data message follows, the confirmation has the cursor. Without one, a reconnect before the first row would lose rows. */
+  function confirm(first: Push): void {
+    const isEmpty = first.gap === null && first.body(format) === null;
+    send(JSON.stringify({ op: 'subscribed', id, ...(isEmpty && { cursor: first.cursor }) }));
   }
 
   const isFull = () => isSocketFull || unacknowledged.length >= window;

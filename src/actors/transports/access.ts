@@ -125,7 +125,8 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
     if (needsTokens)
       throw unauthenticated('a token is needed: set VEDETTE_TOKEN, or send the header "Authorization: Bearer TOKEN"');
     const proxied = call.headers['forwarded'] ?? call.headers['x-forwarded-for'];
-    if (proxied !== undefined) return { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}` };
+    if (proxied !== undefined)
+      return { ...NO_TOKEN, role: 'guest', name: `through a proxy, for ${proxied}`, isProxied: true };
     return isThisMachine(call)
       ? { ...NO_TOKEN, role: 'local', name: 'this host' }
       : { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` };
@@ -221,7 +222,8 @@ export function createOriginCheck(names: readonly string[] | null): (request: In
     if (isForOwnPages && origin !== undefined && !isOriginOf(origin, host))
       throw denied(
         'Origin',
-        `Origin ${JSON.stringify(origin)} does not match Host ${JSON.stringify(host)}: only this server's own pages may do this`,
+        `Origin ${JSON.stringify(origin)} does not match Host ${JSON.stringify(host)}: only this server's own pages may do this. ` +
+          'A proxy must pass on the Host header with its port (nginx: proxy_set_header Host $http_host)',
       );
   };
 }

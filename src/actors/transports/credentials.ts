@@ -35,7 +35,8 @@ export function createGrpcClient(
   const [channel, tlsOptions] =
     certificates === null ? [grpcCredentials.createInsecure(), {}] : secure(address, certificates);
   return {
-    client: new Client(address, channel, { ...options, ...tlsOptions }),
+    // grpc-js would follow http_proxy and its kin. Those are meant for the internet, and such a proxy seldom reaches the brokers.
+    client: new Client(address, channel, { ...options, ...tlsOptions, 'grpc.enable_http_proxy': 0 }),
     metadata() {
       const metadata = new Metadata();
       if (token !== null) metadata.set('authorization', `Bearer ${token}`);

@@ -19,6 +19,7 @@ import { tokenIn } from '../access/token-header.ts';
 import { compilePath } from '../api/http-path.ts';
 import { type BodyKind, type HttpRequest, isReply, type Route } from '../api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from './access.ts';
+import { withoutBasePath } from './base-path.ts';
 import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
 import { http } from './node-http.ts';
 import type { StaticFiles } from './static-files.ts';
@@ -38,6 +39,8 @@ export interface HttpServerOptions {
   readonly address: string;
   readonly routes: readonly Route[];
   readonly files?: StaticFiles;
+  /** The path under which browsers see this server (base-path.ts). */
+  readonly basePath?: string;
   /** Additional host names to accept (access.ts). */
   readonly publicHosts?: readonly string[];
   /** With certificates, the server uses HTTPS. */
@@ -82,6 +85,7 @@ export async function startHttpServer({
   address,
   routes,
   files,
+  basePath = '',
   publicHosts = [],
   certificates = null,
   gate = openGate,
@@ -101,7 +105,7 @@ export async function startHttpServer({
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     checkOrigin(request);
-    const url = requestUrl(request);
+    const url = requestUrl(request, basePath);
     if (url === null) throw invalidArgument('path', 'the request has no valid path');
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
     const matching = patterns.flatMap(({ route, match }) => {
@@ -116,7 +120,7 @@ export async function startHttpServer({
       );
     }
     if (files !== undefined && method === 'GET' && !url.pathname.startsWith('/api/')) {
-      if (!files.isOpen(url.pathname) && (await askToLogIn(request, response))) return;
+      if (!files.isOpen(url.pathname) && (await askToLogIn(url, request, response))) return;
       if (files.serve(url.pathname, request, response)) return;
     }
     if (matching.length > 0) {
@@ -165,17 +169,15 @@ export async function startHttpServer({
   }
 
   /** Sends browsers without a valid token to the login page. Returns false if the caller is admitted. Throws for other refused clients. */
-  async function askToLogIn(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+  async function askToLogIn(url: URL, request: IncomingMessage, response: ServerResponse): Promise<boolean> {
     try {
       await gate.admit('viewer', callOf(request));
       return false;
     } catch (error) {
       if (!/\btext\/html\b/.test(request.headers.accept ?? '')) throw error;
       response.statusCode = 303;
-      response.setHeader(
-        'Location',
-        `/login?next=${encodeURIComponent(request.url ?? '/')}${loginProblem(request, error)}`,
-      );
+      const next = encodeURIComponent(basePath + url.pathname + url.search);
+      response.setHeader('Location', `${basePath}/login?next=${next}${loginProblem(request, error)}`);
       response.end();
       return true;
     }
@@ -183,7 +185,8 @@ export async function startHttpServer({
 
   async function admitUpgrade(request: IncomingMessage, path: string): Promise<Caller> {
     checkOrigin(request);
-    if (requestUrl(request)?.pathname !== path) throw new VedetteError('NOT_FOUND', `only ${path} can be upgraded`);
+    if (requestUrl(request, basePath)?.pathname !== path)
+      throw new VedetteError('NOT_FOUND', `only ${path} can be upgraded`);
     return gate.admit('viewer', callOf(request));
   }
 
@@ -241,10 +244,13 @@ function answerPlainHttp(error: NodeJS.ErrnoException, socket: TLSSocket): void 
   connection?.end(PLAIN_HTTP_ANSWER);
 }
 
-/** Null if the request has no valid path. */
-function requestUrl(request: IncomingMessage): URL | null {
+/** The URL of a request, without the base path. Null if the request has no valid path. */
+function requestUrl(request: IncomingMessage, basePath: string): URL | null {
   const target = request.url ?? '/';
-  return URL.canParse(target, 'http://host') ? new URL(target, 'http://host') : null;
+  if (!URL.canParse(target, 'http://host')) return null;
+  const url = new URL(target, 'http://host');
+  if (basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
+  return url;
 }
 
 async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {

@@ -34,7 +34,7 @@ interface File {
 }
 
 /** @param pages patterns for the paths that show index.html. */
-export function openStaticFiles(directory: string, pages: readonly RegExp[]): StaticFiles {
+export function openStaticFiles(directory: string, pages: readonly RegExp[], basePath = ''): StaticFiles {
   const files = new Map<string, File>();
   const walk = (path: string) => {
     for (const entry of readdirSync(path, { withFileTypes: true })) {
@@ -42,12 +42,12 @@ export function openStaticFiles(directory: string, pages: readonly RegExp[]): St
       if (entry.isDirectory()) walk(full);
       else if (entry.isFile()) {
         const urlPath = `/${relative(directory, full).split(sep).join('/')}`;
-        files.set(urlPath, load(full, urlPath));
+        files.set(urlPath, load(full, urlPath, basePath));
       }
     }
   };
   if (existsSync(directory)) walk(directory);
-  const login = files.get('/login.html')?.bytes.toString('utf8') ?? '';
+  const login = files.get('/login.html')?.bytes.toString('utf8').replaceAll(`"${basePath}/`, '"/') ?? '';
   const openPaths = new Set(['/login', ...(login.match(/\/assets\/[^"]+/g) ?? [])]);
   return {
     isOpen: (path) => openPaths.has(path),
@@ -64,8 +64,16 @@ export function openStaticFiles(directory: string, pages: readonly RegExp[]): St
   };
 }
 
-function load(path: string, urlPath: string): File {
-  const bytes = readFileSync(path);
+/** The build refers to its files by relative paths, but index.html is served at paths of any depth. */
+function placePage(html: string, basePath: string): string {
+  return html
+    .replaceAll('"./assets/', `"${basePath}/assets/`)
+    .replace('<meta name="base-path" content=""', `<meta name="base-path" content="${basePath}"`);
+}
+
+function load(path: string, urlPath: string, basePath: string): File {
+  const built = readFileSync(path);
+  const bytes = extname(path) === '.html' ? Buffer.from(placePage(built.toString('utf8'), basePath)) : built;
   return {
     bytes,
     gzipped: gzipSync(bytes),

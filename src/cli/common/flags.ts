@@ -76,6 +76,11 @@ export const publicHostFlag: Flag = {
   help: 'additional host names to accept in HTTP requests; localhost and the name of this host always work',
 };
 
+export const basePathFlag: Flag = {
+  value: 'PATH',
+  help: 'path under which a proxy serves the dashboard, such as /vedette',
+};
+
 export const remoteWriteFlag: Flag = {
   value: 'URL',
   help: "also send all rows to another system by Prometheus's remote write, such as http://victoria:8428/api/v1/write",

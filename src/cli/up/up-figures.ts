@@ -1,4 +1,7 @@
 // Reads the figures for the screen from the HTTP API of the brokers.
+import type { IncomingMessage } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { http } from '../../actors/transports/node-http.ts';
 import type { StorageStatus } from '../../actors/api/admin-service.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 
@@ -112,10 +115,18 @@ function storageText({ kind, state, reason }: StorageStatus): string {
   return reason === '' ? `${kind} ${state}` : `${kind} ${state}: ${reason}`;
 }
 
-async function ask<T>(address: string, path: string, timeoutMs: number): Promise<T | null> {
+const agent = new http.Agent({ keepAlive: true });
+
+/** Null unless the answer is a success. It does not use `fetch`, which follows http_proxy if NODE_USE_ENV_PROXY is set. */
+export async function ask<T>(address: string, path: string, timeoutMs: number): Promise<T | null> {
   try {
-    const response = await fetch(`http://${address}${path}`, { signal: AbortSignal.timeout(timeoutMs) });
-    return response.ok ? ((await response.json()) as T) : null;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      http
+        .get(`http://${address}${path}`, { agent, signal: AbortSignal.timeout(timeoutMs) }, resolve)
+        .on('error', reject);
+    });
+    const body = await json(response);
+    return response.statusCode === 200 ? (body as T) : null;
   } catch {
     return null;
   }

@@ -6,6 +6,7 @@ import { answerOverChannel, isMachineQuestion } from '../../actors/inspector/mac
 import type { Disk } from '../../actors/stores/disk.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { type ChildSpec, createSupervisor, type Supervisor } from '../../actors/processes/supervisor.ts';
+import { parseBasePath } from '../../actors/transports/base-path.ts';
 import { createChildProcesses } from '../../actors/transports/child-processes.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -18,6 +19,7 @@ import { createRealClock } from '../../streams/real-clock.ts';
 import { checkExposure, insecureFlag } from '../common/check-exposure.ts';
 import { checkFree } from '../common/check-free.ts';
 import {
+  basePathFlag,
   type Command,
   parseQuicPort,
   publicHostFlag,
@@ -29,7 +31,7 @@ import {
 import { logFormatFlag } from '../common/log.ts';
 import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, hint, randomName, stopSignal } from '../common/process.ts';
-import { watchTrouble } from './up-figures.ts';
+import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
 import { protectData } from '../common/protect-data.ts';
@@ -55,6 +57,7 @@ export const upCommand: Command = {
     programs: programsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
+    'base-path': basePathFlag,
     insecure: insecureFlag,
     quic: quicFlag,
     'grpc-base': { value: 'PORT', default: '7410', help: 'broker i listens for gRPC on 127.0.0.1:PORT+i' },
@@ -76,6 +79,7 @@ interface Plan {
   readonly addresses: readonly { readonly address: string; readonly flag: string }[];
   /** The addresses to show for each child. */
   readonly places: ReadonlyMap<string, string>;
+  /** The address of the dashboard, with its base path. */
   readonly dashboard: string;
   readonly brokerHttp: ReadonlyMap<string, string>;
   readonly replicas: number;
@@ -101,6 +105,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
   const dashboard = parseAddress(values.text('dashboard'), 'dashboard');
   checkExposure(values, { dashboard }, () => WITHOUT_CERTIFICATES);
   const publicHosts = parseHostNames(values.optional('public-host') ?? '', 'public-host');
+  const basePath = parseBasePath(values.optional('base-path') ?? '');
   const quic = values.text('quic');
   parseQuicPort(quic);
   const hosts = parseCount(values.text('hosts'), 'hosts', 0, limits.fleet.hostsMax);
@@ -173,6 +178,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           ...['dashboard', '--brokers', seeds, '--listen', dashboard, '--quic', quic],
           ...(values.switch('insecure') ? ['--insecure'] : []),
           ...(publicHosts.length === 0 ? [] : ['--public-host', publicHosts.join()]),
+          ...(basePath === '' ? [] : ['--base-path', basePath]),
         ],
       },
     ],
@@ -187,7 +193,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
       ...(agentHttp === null ? [] : [['agent', `HTTP ${agentHttp}`] as const]),
       ['dashboard', `HTTP ${dashboard}`],
     ]),
-    dashboard,
+    dashboard: dashboard + basePath,
     brokerHttp: new Map(brokers.map(({ id, http }) => [id, http])),
     replicas,
     gone: [...left],
@@ -284,7 +290,8 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
   const readiness = setInterval(async () => {
     if (!supervisor.allReady || isAsking) return;
     isAsking = true;
-    isReady = await isOk(`http://${plan.dashboard}/readyz`);
+    // The dashboard is ready as soon as one broker is.
+    isReady = (await ask(plan.dashboard, '/readyz', READY_TIMEOUT_MS)) !== null;
     isAsking = false;
     if (!isReady || isStopping) return;
     clearInterval(readiness);
@@ -305,13 +312,7 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
 }
 
 const READY_CHECK_MS = 50;
-
-/** True if the URL answers with a 2xx status. The dashboard's /readyz does so as soon as one broker is ready. */
-const isOk = (url: string): Promise<boolean> =>
-  fetch(url).then(
-    ({ ok }) => ok,
-    () => false,
-  );
+const READY_TIMEOUT_MS = 10_000;
 
 /** Resolves if a process refuses its flags before it was ever ready. That counts as wrong usage of `vedette up`. */
 function refusal(supervisor: Supervisor): Promise<{ reason: string; code: number }> {

@@ -4,6 +4,7 @@ import { count, duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
 import { clusterHealth, hasMajority, isOverloaded } from '../store/cluster.ts';
 import { lastArrival, linkState, newestRow } from '../stream/connection.ts';
+import { refusal } from './status-corner.tsx';
 
 export function Notices() {
   const asOf = () => (newestRow() === 0 ? '' : ` These are the last known values, as of ${timeOfDay(newestRow())}.`);
@@ -15,6 +16,13 @@ export function Notices() {
   };
   return (
     <Switch>
+      <Match when={refusal()}>
+        {(reason) => (
+          <p class="notice" data-tone="bad" role="alert">
+            The connection for live data is refused: {reason()}.
+          </p>
+        )}
+      </Match>
       <Match when={linkState() === 'lost'}>
         <p class="notice" data-tone="bad" role="alert">
           Connection lost, trying again.

@@ -3,20 +3,22 @@ import { createEffect, createSignal, onCleanup, Show } from 'solid-js';
 import { duration, timeOfDay } from '../parts/format.ts';
 import { browserNow } from '../parts/now.ts';
 import { clusterHealth, hasMajority, isOverloaded, isSlow } from '../store/cluster.ts';
+import { isTransient } from '../parts/api.ts';
 import {
   lastArrival,
   latency,
   linkState,
+  linkStatus,
   newestRow,
-  webTransportProblem,
-  reconnects,
   rowsLeftOut,
   streaming,
-  transport,
 } from '../stream/connection.ts';
 
 const QUIET_MS = 5_000;
 const LATE_MS = 2_000;
+/** Pulled rows are up to two seconds old anyway. */
+const PULLED_LATE_MS = 5_000;
+const TRANSPORTS = { pull: 'HTTP, every 2 s', websocket: 'WebSocket', webtransport: 'QUIC' } as const;
 
 interface Status {
   /** The CSS class of the mark. */
@@ -26,7 +28,17 @@ interface Status {
 
 const sinceRow = () => browserNow() - lastArrival();
 
+const transport = () => linkStatus()?.transport ?? 'websocket';
+const isPulling = () => transport() === 'pull';
+
+/** The reason why the dashboard, or a proxy before it, does not accept this page's connection; null if there is none. */
+export function refusal(): string | null {
+  const problem = linkStatus()?.problem ?? null;
+  return problem === null || isTransient(problem) ? null : problem.message;
+}
+
 function status(): Status {
+  if (refusal() !== null) return { state: 'lost', text: 'connection refused' };
   if (linkState() === 'connecting') return { state: 'unknown', text: 'connecting' };
   if (linkState() === 'lost') return { state: 'lost', text: 'connection lost, trying again' };
   const { state, brokers, brokersUp } = clusterHealth();
@@ -36,11 +48,13 @@ function status(): Status {
   if (state === 'none') return { state: 'lost', text: `no quorum · ${brokersUp} of ${brokers} brokers` };
   if (state === 'partial') return { state: 'suspect', text: 'shards without a leader' };
   if (isSlow()) return { state: 'suspect', text: 'brokers answer slowly' };
-  if (streaming().size === 0) return { state: 'live', text: 'connected' };
+  if (streaming().size === 0) return { state: 'live', text: isPulling() ? 'connected · pulls every 2 s' : 'connected' };
   if (sinceRow() > QUIET_MS) return { state: 'unknown', text: `connected · no rows for ${duration(sinceRow())}` };
   const measured = latency();
+  if (measured !== null && measured.p50 > (isPulling() ? PULLED_LATE_MS : LATE_MS))
+    return { state: 'suspect', text: `${duration(measured.p50)} behind` };
+  if (isPulling()) return { state: 'live', text: 'live · pulls every 2 s' };
   if (measured === null) return { state: 'live', text: 'live' };
-  if (measured.p50 > LATE_MS) return { state: 'suspect', text: `${duration(measured.p50)} behind` };
   return { state: 'live', text: `live · ${Math.round(measured.p50)} ms` };
 }
 
@@ -98,9 +112,10 @@ export function StatusCorner() {
         <dt>Time zone</dt>
         <dd>{Intl.DateTimeFormat().resolvedOptions().timeZone}</dd>
         <dt>Connection</dt>
-        <dd title={webTransportProblem()}>{transport() === 'webtransport' ? 'QUIC' : 'WebSocket'}</dd>
+        <dd title={linkStatus()?.fallbackReason}>{TRANSPORTS[transport()]}</dd>
+        <Show when={isPulling() && linkStatus()?.fallbackReason}>{(reason) => <dd class="why">{reason()}.</dd>}</Show>
         <dt>Reconnects</dt>
-        <dd>{reconnects()}</dd>
+        <dd>{linkStatus()?.reconnects}</dd>
       </dl>
     </details>
   );

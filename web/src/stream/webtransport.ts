@@ -1,23 +1,24 @@
 // WebTransport over QUIC: the messages of the WebSocket, on a stream; and the newest rows in datagrams, which do not wait for lost packets.
 // docs/protocol.md describes it.
 import { createMessageReader, writeMessage } from './message-frames.ts';
-import type { Transport, TransportEvents } from './transport.ts';
-import type { Json } from '../parts/api.ts';
+import { ApiError, type Json } from '../../../src/client/browser.ts';
+import type { Message, Transport, TransportEvents } from '../../../src/client/transport.ts';
+import { basePath } from '../frame/base-path.ts';
 
 /** Browsers offer WebTransport only to pages from this machine or over HTTPS. */
 export const hasWebTransport = typeof WebTransport === 'function';
 
-/** @param refused called before `closed` if the dashboard does not offer WebTransport, with the reason. */
-export function openWebTransport(events: TransportEvents, refused: (reason: string) => void): Transport {
+export function openWebTransport(events: TransportEvents): Transport {
   let session: WebTransport | null = null;
   let writer: WritableStreamDefaultWriter<Uint8Array> | null = null;
   let isOver = false;
+  let refusal: ApiError | undefined;
 
   async function open(): Promise<void> {
-    const response = await fetch('/api/v1/webtransport');
+    const response = await fetch(`${basePath}/api/v1/webtransport`);
     if (!response.ok) throw new Error(response.statusText);
     const offer = (await response.json()) as Json<'WebTransportOffer'>;
-    if (!offer.available) refused(offer.reason);
+    if (!offer.available) refusal = new ApiError('UNIMPLEMENTED', offer.reason);
     if (!offer.available || isOver) return;
     // The dashboard may listen on IPv4 only, and browsers try only one address.
     const host = location.hostname === 'localhost' ? '127.0.0.1' : location.hostname;
@@ -39,7 +40,7 @@ export function openWebTransport(events: TransportEvents, refused: (reason: stri
       forEach<Uint8Array>(readable, (bytes) => {
         for (const message of reader(bytes)) {
           if (isOver) return;
-          if (typeof message === 'string') events.text(message);
+          if (typeof message === 'string') events.message(JSON.parse(message) as Message);
           else events.data(message, false);
         }
       }),
@@ -69,12 +70,11 @@ export function openWebTransport(events: TransportEvents, refused: (reason: stri
     .finally(() => {
       if (isOver) return;
       close();
-      events.closed();
+      events.closed(refusal);
     });
   return {
-    kind: 'webtransport',
     // A write fails only if the session is over.
-    send: (text) => void writer?.write(writeMessage(text)).catch(() => {}),
+    send: (message) => void writer?.write(writeMessage(JSON.stringify(message))).catch(() => {}),
     close,
   };
 }

@@ -1,4 +1,4 @@
-// The types of requests and answers, derived from the table. This is the only file of the program that the pages import.
+// The types of requests and answers, derived from the table. The client and the pages import no other file of the server.
 import type { z } from 'zod';
 import type { Server } from './entry.ts';
 import type { RouteKey, Table } from './routes.ts';
@@ -10,6 +10,8 @@ type DeepReadonly<T> = T extends object ? { readonly [Field in keyof T]: DeepRea
 
 /** The type of a schema: `Json<'Host'>`. */
 export type Json<Name extends SchemaName> = DeepReadonly<z.output<(typeof schemas)[Name]>>;
+
+export type RouteEntry<Key extends RouteKey> = Table[Key];
 
 /** The routes that a kind of server has. */
 export type RouteAt<At extends Server | 'inspect'> = {

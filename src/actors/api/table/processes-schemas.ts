@@ -20,10 +20,20 @@ const WebTransportOffer = z.union([
   z.object({ available: z.literal(false), reason: text }),
 ]);
 
+const message = <Op extends z.ZodType>(op: Op) =>
+  z.looseObject({ op, id: text.exactOptional() }).describe('A message of the WebSocket, as in docs/protocol.md.');
+
+const Pulled = z.object({
+  messages: z.array(message(z.enum(['data', 'gap', 'topk', 'aggregate', 'pong']))),
+  more: z.boolean().describe('True if more rows are waiting: pull again at once, with the last cursor.'),
+});
+
 export const processSchemas = {
   Alive: z.object({ status: z.literal('alive') }),
   Version: z.object({ version: text, nowMs: time }),
   OpenApi: z.record(text, z.unknown()),
   Install,
+  Pull: message(z.enum(['subscribe', 'ping'])),
+  Pulled,
   WebTransportOffer,
 };

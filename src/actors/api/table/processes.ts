@@ -49,6 +49,15 @@ export const processes = {
     access: 'viewer',
     statuses: [101],
   },
+  'POST /api/v1/pull': {
+    summary: 'Takes a `subscribe` or `ping` of the WebSocket, and returns the messages that are due.',
+    at: 'dashboard',
+    access: 'viewer',
+    whyOpen: 'It only reads.',
+    body: 'Pull',
+    isParsedByHandler: true,
+    answer: 'Pulled',
+  },
   'GET /api/v1/webtransport': {
     summary: 'Returns a ticket for one WebTransport session.',
     at: 'dashboard',

@@ -1,0 +1,142 @@
+// Live data without a WebSocket: the client sends a message of the WebSocket in a request, and the answer has the messages that are due.
+//
+//   1. a stream from now on   ──▶ its first cursor, "now"
+//   2. a stream from the client's cursor up to "now"   ──▶ the answer
+//
+// Invariants
+//   1. The dashboard keeps nothing between two pulls, so each may go to another dashboard.
+//   2. Each data message has a cursor that covers it and nothing later. So an answer may end after any of them, and nothing is lost.
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import type { vedette } from '../../core/proto.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { whenAborted } from '../../streams/run-work.ts';
+import type { Route } from '../api/http-route.ts';
+import { relayRoute } from '../api/route.ts';
+import type { BrokerPool } from './broker-pool.ts';
+import { type LiveMessage, parseBrowserMessage, type SubscribeMessage } from './browser-messages.ts';
+import type { LiveQueries } from './live-queries.ts';
+import { createPushWriter } from './push.ts';
+import { subscribeRequestOf } from './shared-streams.ts';
+
+export interface PullPorts {
+  readonly pool: Pick<BrokerPool, 'subscribe'>;
+  readonly queries: LiveQueries;
+  readonly clock: Clock;
+}
+
+interface Pulled {
+  readonly messages: readonly object[];
+  readonly more: boolean;
+}
+
+type Response = vedette.v1.SubscribeResponse;
+
+const { pullBytes, pullSilenceMs, pullMs } = limits.dashboard;
+
+export function pullRoutes({ pool, queries, clock }: PullPorts): Route[] {
+  /**
+   * Passes responses to `take` until it returns false, or the stream ends, breaks or is silent. The next pull continues after a break.
+   * Rejects only if the request is refused.
+   */
+  function read(
+    request: vedette.v1.ISubscribeRequest,
+    signal: AbortSignal | undefined,
+    take: (response: Response) => boolean,
+  ): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const source = pool.subscribe(request);
+      let silence = clock.after(pullSilenceMs, end);
+      let isOver = false;
+      function end(): void {
+        if (isOver) return;
+        isOver = true;
+        silence.cancel();
+        source.close();
+        resolve();
+      }
+      source.inbox.subscribe({
+        next(response) {
+          if (isOver) return;
+          silence.cancel();
+          silence = clock.after(pullSilenceMs, end);
+          if (!take(response)) end();
+        },
+        error(error: unknown) {
+          if (error instanceof VedetteError && ['INVALID_ARGUMENT', 'UNIMPLEMENTED'].includes(error.code))
+            reject(error);
+          end();
+        },
+        complete: end,
+      });
+      whenAborted(signal, end);
+    });
+  }
+
+  async function pullRows(request: SubscribeMessage, signal: AbortSignal | undefined): Promise<Pulled> {
+    const { id, backfillMs } = request;
+    const cursor = request.cursor ?? '';
+    const began = clock.monotonic();
+    let schemaNumber = 0;
+    const writer = createPushWriter(() => ++schemaNumber);
+    const messages: object[] = [];
+    let bytes = 0;
+    let more = false;
+    function add(response: Response): boolean {
+      const push = writer.write(response);
+      const { gap } = push;
+      if (gap !== null) messages.push({ op: 'gap', id, fromMs: gap.fromMs, toMs: gap.toMs, reason: gap.reason });
+      messages.push({ op: 'data', id, ...push.pulled() });
+      bytes += push.size;
+      more = bytes >= pullBytes || clock.monotonic() - began >= pullMs;
+      return !more;
+    }
+
+    const isFromNow = cursor === '' && backfillMs === 0;
+    let untilCursor = '';
+    await read(subscribeRequestOf(request), signal, (first) => {
+      if (isFromNow) add(first);
+      else untilCursor = first.cursor;
+      return false;
+    });
+    const range = { cursor, backfillMs: cursor === '' ? backfillMs : 0, untilCursor };
+    if (untilCursor !== '') await read({ ...subscribeRequestOf(request), ...range }, signal, add);
+    return { messages, more };
+  }
+
+  function pullResult({ op: _, id, ...params }: LiveMessage, signal: AbortSignal | undefined): Promise<Pulled> {
+    return new Promise((resolve, reject) => {
+      const timer = clock.after(pullMs, () => end([]));
+      const stop = queries.watch(params, {
+        push: (result) => end([{ op: params.kind, id, ...(JSON.parse(`{${result}`) as object) }]),
+        refused(error) {
+          reject(error);
+          end([]);
+        },
+      });
+      function end(messages: readonly object[]): void {
+        timer.cancel();
+        stop();
+        resolve({ messages, more: false });
+      }
+      whenAborted(signal, () => end([]));
+    });
+  }
+
+  return [
+    relayRoute('POST /api/v1/pull', ({ body, signal }): Pulled | Promise<Pulled> => {
+      const message = parseBrowserMessage(JSON.stringify(body ?? null));
+      if (message.op === 'ping') return { messages: [{ op: 'pong', atMs: clock.now() }], more: false };
+      if (message.op !== 'subscribe')
+        throw invalidArgument('op', `op is "${message.op}", but a pull takes only subscribe and ping`);
+      return message.kind === 'rows' ? pullRows(message, signal) : pullResult(message, signal);
+    }),
+    // The HTTP server passes requests for an upgrade to the WebSocket server, so this one has none.
+    relayRoute('GET /api/v1/stream', () => {
+      throw invalidArgument(
+        'Upgrade',
+        'this path is for WebSockets, but the request has no Upgrade header. A proxy must pass on Upgrade and Connection (docs/proxy.md)',
+      );
+    }),
+  ];
+}

@@ -1,0 +1,9 @@
+// The public names that both entries have beside `connect`.
+export type { Json } from '../actors/api/table/json.ts';
+export { ApiError, isTransient } from './api-error.ts';
+export type { Client, ConnectOptions } from './client.ts';
+export type { Status } from './link.ts';
+export type { Duration, Time } from './queries.ts';
+export type { AnswerOf, Call, CallArguments, RouteKey } from './request.ts';
+export { type Gap, type Rows, type Sample, samplesOf, type Series, type StreamEvent, type Update } from './rows.ts';
+export type { AggregateWatch, SubscribeOptions, Timed, TopKWatch } from './subscriptions.ts';

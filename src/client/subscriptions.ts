@@ -1,0 +1,200 @@
+// Subscriptions as Observables. All of them share one link, which is open while there is one. On each new connection, they continue from
+// their last cursors, so no row is lost or repeated when the dashboard restarts, or the transport changes.
+import { BehaviorSubject, Observable, type Subscriber } from 'rxjs';
+import type { Json } from '../actors/api/table/json.ts';
+import { ApiError, isRefusal, isTransient } from './api-error.ts';
+import { createDecoder, type Decode, decodeJson, type JsonData, splitMessage } from './decode.ts';
+import { type Link, type LinkPorts, openLink, type Status } from './link.ts';
+import type { Grouping, Ranking, Selection } from './queries.ts';
+import { createRepeats, type Repeats } from './repeats.ts';
+import type { Gap, Update } from './rows.ts';
+import type { Message } from './transport.ts';
+
+export interface SubscribeOptions {
+  /** Names or globs. By default, all. */
+  readonly hosts?: readonly string[];
+  /** Names, globs, or `name{label=value}`. By default, all. */
+  readonly metrics?: readonly string[];
+  /** `every`, the default, delivers all rows. With `latest`, a slow connection gets only the newest row of each host. */
+  readonly delivery?: 'every' | 'latest';
+  /** Begins this long ago, instead of now. */
+  readonly backfillMs?: number;
+  /** Begins after the update that had this cursor. */
+  readonly cursor?: string | undefined;
+  /** With `latest`, limits the rows of each host. */
+  readonly maxRateHz?: number;
+  /** Also delivers the events of hosts, alerts and brokers. */
+  readonly events?: boolean;
+  /** After a longer interruption, the subscription reports a gap and begins anew, instead of catching up. */
+  readonly catchUpMs?: number;
+}
+
+/** A query that is repeated. */
+export interface Repeated extends Selection {
+  /** The length of the range, which ends now. By default, five minutes. */
+  readonly windowMs?: number;
+  /** By default, a second. */
+  readonly everyMs?: number;
+}
+
+export type TopKWatch = Repeated & Ranking;
+export type AggregateWatch = Repeated & Grouping & { readonly stepMs?: number };
+
+/** `atMs` is the time of the query, by the dashboard's clock. */
+export type Timed<Result> = Result & { readonly atMs: number };
+
+export interface Subscriptions {
+  /** New rows and events. It resumes after any interruption, and fails only if the request or the caller is refused. */
+  subscribe(options?: SubscribeOptions): Observable<Update>;
+  watchTopK(query: TopKWatch): Observable<Timed<Json<'TopK'>>>;
+  watchAggregate(query: AggregateWatch): Observable<Timed<Json<'Aggregate'>>>;
+  /** The state of the connection for subscriptions, now and whenever it changes. */
+  readonly status: Observable<Status>;
+  /** Milliseconds since 1970 by the dashboard's clock, once there was a connection. */
+  serverNow(): number;
+  /** For a page that stays open: connects now, stays connected without subscriptions, and keeps trying if the caller is refused. */
+  keepOpen(): void;
+  /** Completes all subscriptions, and closes the connection. */
+  close(): void;
+}
+
+interface Subscription {
+  readonly id: string;
+  readonly request: object;
+  readonly subscriber: Subscriber<unknown>;
+  readonly catchUpMs: number;
+  readonly repeats: Repeats;
+  decode: Decode;
+  cursor: string;
+  /** The time of the last data message; null if there was none. */
+  heardAt: number | null;
+}
+
+const IDLE: Status = { state: 'idle', transport: 'websocket', problem: null, fallbackReason: '', reconnects: 0 };
+
+export function createSubscriptions(ports: Pick<LinkPorts, 'transports' | 'forced'>): Subscriptions {
+  const subscriptions = new Map<string, Subscription>();
+  const status = new BehaviorSubject(IDLE);
+  let link: Link | null = null;
+  let isKeptOpen = false;
+  let hasConnected = false;
+  let clockOffset = 0;
+  let nextId = 1;
+
+  const serverNow = () => Date.now() + clockOffset;
+
+  function open(): void {
+    if (link !== null) return;
+    link = openLink({
+      ...ports,
+      opened() {
+        hasConnected = true;
+        for (const subscription of [...subscriptions.values()]) resume(subscription);
+      },
+      message: receive,
+      data(bytes, isDatagram) {
+        const { id, body } = splitMessage(bytes);
+        const subscription = subscriptions.get(id);
+        if (subscription !== undefined) deliver(subscription, subscription.decode(body, isDatagram));
+      },
+      changed: (changes) => link !== null && status.next({ ...status.value, ...changes }),
+      failed(reason) {
+        // Before the first connection, the address is probably wrong. Later, a proxy may answer anything while the dashboard restarts.
+        const isFinal = isRefusal(reason) || (!hasConnected && !isTransient(reason));
+        if (isFinal && !isKeptOpen) for (const { subscriber } of [...subscriptions.values()]) subscriber.error(reason);
+      },
+      clockMeasured(offsetMs) {
+        clockOffset = offsetMs;
+      },
+    });
+    status.next({ ...IDLE, state: 'connecting' });
+  }
+
+  function closeIfUnused(): void {
+    if (link === null || isKeptOpen || subscriptions.size > 0) return;
+    link.close();
+    link = null;
+    status.next(IDLE);
+  }
+
+  function resume(subscription: Subscription): void {
+    const { id, request, cursor, heardAt, catchUpMs } = subscription;
+    if (!subscriptions.has(id)) return;
+    if (heardAt !== null && Date.now() - heardAt > catchUpMs)
+      return beginAnew(subscription, 'the interruption was longer than catchUpMs');
+    subscription.decode = createDecoder(subscription.repeats);
+    link?.send({ ...request, op: 'subscribe', id, cursor: cursor || null });
+  }
+
+  function beginAnew(subscription: Subscription, reason: string): void {
+    const gap = { fromMs: (subscription.heardAt ?? 0) + clockOffset, toMs: serverNow(), reason };
+    subscription.cursor = '';
+    subscription.heardAt = null;
+    resume(subscription);
+    reportGap(subscription, gap);
+  }
+
+  function reportGap({ subscriber, cursor }: Subscription, { fromMs, toMs, reason }: Gap): void {
+    subscriber.next({ rows: [], events: [], cursor, rowsLeftOut: 0, gap: { fromMs, toMs, reason } } satisfies Update);
+  }
+
+  function deliver(subscription: Subscription, update: Update): void {
+    subscription.heardAt = Date.now();
+    // Datagrams have no cursor, because earlier ones may be lost.
+    subscription.cursor = update.cursor || subscription.cursor;
+    if (update.rows.length + update.events.length + update.rowsLeftOut > 0)
+      subscription.subscriber.next({ ...update, cursor: subscription.cursor });
+  }
+
+  function receive({ op, id = '', ...fields }: Message): void {
+    const subscription = subscriptions.get(id);
+    if (subscription === undefined) return;
+    if (op === 'topk' || op === 'aggregate') subscription.subscriber.next(fields);
+    else if (op === 'data') deliver(subscription, decodeJson(fields as unknown as JsonData));
+    else if (op === 'gap') reportGap(subscription, fields as unknown as Gap);
+    else if (op === 'error') refuse(subscription, fields['error'] as Json<'Failure'>['error']);
+    else if (op === 'subscribed' && typeof fields['cursor'] === 'string')
+      deliver(subscription, { rows: [], events: [], cursor: fields['cursor'], rowsLeftOut: 0 });
+  }
+
+  function refuse(subscription: Subscription, { code, message, field }: Json<'Failure'>['error']): void {
+    // The request was accepted before, so its cursor belongs to an earlier cluster, whose data was deleted.
+    if (code === 'INVALID_ARGUMENT' && subscription.heardAt !== null) beginAnew(subscription, message);
+    else subscription.subscriber.error(new ApiError(code, message, field));
+  }
+
+  function observe<Item>(request: object, cursor = '', catchUpMs = Number.POSITIVE_INFINITY): Observable<Item> {
+    return new Observable<unknown>((subscriber) => {
+      const id = `s${nextId++}`;
+      const repeats = createRepeats();
+      const decode = createDecoder(repeats);
+      const subscription: Subscription = { id, request, subscriber, catchUpMs, repeats, decode, cursor, heardAt: null };
+      subscriptions.set(id, subscription);
+      open();
+      resume(subscription);
+      return () => {
+        subscriptions.delete(id);
+        link?.send({ op: 'unsubscribe', id });
+        closeIfUnused();
+      };
+    }) as Observable<Item>;
+  }
+
+  return {
+    subscribe: ({ cursor, catchUpMs, delivery = 'every', ...request } = {}) =>
+      observe({ ...request, delivery }, cursor, catchUpMs),
+    watchTopK: (query) => observe({ ...query, kind: 'topk' }),
+    watchAggregate: (query) => observe({ ...query, kind: 'aggregate' }),
+    status: status.asObservable(),
+    serverNow,
+    keepOpen() {
+      isKeptOpen = true;
+      open();
+    },
+    close() {
+      isKeptOpen = false;
+      for (const { subscriber } of [...subscriptions.values()]) subscriber.complete();
+      closeIfUnused();
+    },
+  };
+}

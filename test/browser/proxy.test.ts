@@ -1,0 +1,202 @@
+// watchdog: 180s
+// needs: chromium nginx
+/// <reference lib="dom" />
+// A dashboard with a login, under /vedette, behind nginx with the block of docs/proxy.md, and with the mistakes that people make in it.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { firstValueFrom } from 'rxjs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { build, type Rolldown } from 'vite';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import type * as BrowserClient from '../../src/client/browser.ts';
+import { type ApiError, connect, type Json } from '../../src/client/node.ts';
+import { launchBrowser, watchProblems } from '../support/browser.ts';
+import { type Changes, documentedServer, startNginx } from '../support/nginx.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+
+const PROXIES = {
+  documented: [],
+  stripping: [['127.0.0.1:8080;', '127.0.0.1:8080/;']],
+  withoutUpgrade: [['proxy_set_header Upgrade $http_upgrade;', '']],
+  withoutPort: [['Host $http_host', 'Host $host']],
+  atOtherPath: [
+    ['location /vedette/', 'location /other/'],
+    ['127.0.0.1:8080;', '127.0.0.1:8080/;'],
+  ],
+} as const satisfies Record<string, Changes>;
+type Proxy = keyof typeof PROXIES;
+
+const data = tempDirectory('proxy');
+const certs = join(data, 'certs');
+const processes: VedetteProcess[] = [];
+let base = 0;
+let token = '';
+let ca = '';
+let nginx: { stop(): void } | undefined;
+let browser: Browser;
+let context: BrowserContext;
+
+const portOf = (proxy: Proxy) => base + 4 + Object.keys(PROXIES).indexOf(proxy);
+const urlOf = (proxy: Proxy) => `https://localhost:${portOf(proxy)}/vedette`;
+const cornerSays = (page: Page, text: RegExp) => page.locator('.corner summary', { hasText: text }).waitFor();
+const failureOf = (promise: Promise<unknown>) =>
+  promise.then(
+    () => assert.unreachable() as never,
+    (error: ApiError) => error,
+  );
+
+async function run(...args: string[]): Promise<string> {
+  const { closed, output } = startVedette(...args);
+  assert.is(await closed, 0, output());
+  return output();
+}
+
+test.before(async () => {
+  browser = await launchBrowser();
+  context = await browser.newContext({ ignoreHTTPSErrors: true });
+  base = await freePortBase(8);
+  const [grpc = '', http = '', dashboard = ''] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`);
+  await run('certs', 'init', '--dir', certs, '--hosts', 'example.com');
+  ca = readFileSync(join(certs, 'ca.crt'), 'utf8');
+  const own = ['--id', 'b1', '--grpc', grpc, '--http', http, '--peers', `b1=${grpc}`, '--shards', '2'];
+  const cluster = ['--brokers', grpc, '--certs', certs];
+  processes.push(
+    startVedette('broker', ...own, '--data', join(data, 'b1'), '--certs', certs),
+    startVedette('dashboard', ...cluster, '--listen', dashboard, '--base-path', '/vedette/', '--quic', 'off'),
+  );
+  await until('the broker is ready', () => processes[0]?.output().includes('b1 ready') === true, 60_000);
+  ({ token } = JSON.parse(await run('tokens', 'create', '--role', 'admin', '--json', ...cluster)) as { token: string });
+  processes.push(startVedette('agent', ...cluster, '--token', token, '--host-id', 'web-1', '--data', join(data, 'a')));
+  const servers = Object.entries(PROXIES).map(([name, changes]) =>
+    documentedServer([
+      ...changes,
+      ['listen 443', `listen 127.0.0.1:${portOf(name as Proxy)}`],
+      ['127.0.0.1:8080', dashboard],
+      ['/etc/ssl/example.com.crt', join(certs, 'dashboard.crt')],
+      ['/etc/ssl/example.com.key', join(certs, 'dashboard.key')],
+      ['/etc/ssl/vedette-ca.crt', join(certs, 'ca.crt')],
+    ]),
+  );
+  nginx = await startNginx(servers, portOf('atOtherPath'));
+  const client = connect(urlOf('documented'), { token, ca });
+  const isOnline = async () => (await client.hosts()).hosts.some(({ hostId }) => hostId === 'web-1');
+  await until('the host has reported', () => isOnline().catch(() => false), 60_000);
+});
+
+test.after(async () => {
+  await browser.close();
+  nginx?.stop();
+  for (const { child } of processes) child.kill('SIGKILL');
+});
+
+test('a link leads through the login to its page, all pages are live, and nothing leaves the path', async () => {
+  const url = urlOf('documented');
+  const page = await context.newPage();
+  const problems = watchProblems(page);
+  const requested: string[] = [];
+  page.on('request', (request) => requested.push(request.url()));
+  await page.goto(`${url}/hosts/web-1?window=300`);
+  await page.getByLabel('Token').fill(token);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.locator('.charts canvas').first().waitFor();
+  assert.match(page.url(), `${url}/hosts/web-1?window=300`);
+  await page.locator('.corner[data-transport="websocket"]:not([data-last-row="0"])').waitFor();
+  assert.equal(
+    (await context.cookies()).map(({ path, secure }) => ({ path, secure })),
+    [{ path: '/vedette', secure: true }],
+  );
+
+  // The inspector's script and styles are loaded on demand.
+  await page.getByRole('link', { name: 'Inspector' }).click();
+  await page.locator('.inspector').waitFor();
+  await page.goBack();
+  await page.locator('.brand').click();
+  await page.locator('[data-host="web-1"]').waitFor();
+  const links = await page.locator('a[href]').evaluateAll((all) => all.map((a) => (a as HTMLAnchorElement).href));
+  assert.equal(
+    [...requested, ...links].filter((address) => !address.startsWith(`${url}/`)),
+    [],
+  );
+  assert.equal(problems, []);
+  await page.close();
+});
+
+test('a proxy may remove the path, and a new receiver links to the dashboard under it', async () => {
+  const url = urlOf('stripping');
+  const page = await context.newPage();
+  await page.goto(url);
+  await cornerSays(page, /live/);
+  await page.getByRole('link', { name: /^Alerts/ }).click();
+  await page.getByLabel('Name of the receiver').fill('ops');
+  await page.getByPlaceholder('Webhook URL').fill(`http://127.0.0.1:${base}/hook`);
+  const [saved] = await Promise.all([
+    page.waitForResponse((response) => response.request().method() === 'PUT'),
+    page.getByPlaceholder('Webhook URL').press('Enter'),
+  ]);
+  assert.is(((await saved.json()) as Json<'Receiver'>).dashboard, url);
+  await page.close();
+});
+
+test('without WebSockets, the page pulls its rows, and says so', async () => {
+  const page = await context.newPage();
+  await page.goto(`${urlOf('withoutUpgrade')}/hosts/web-1`);
+  await cornerSays(page, /live · pulls every 2 s/);
+  const newest = async () => Number(await page.locator('.charts').getAttribute('data-newest'));
+  const before = await newest();
+  await until('newer rows arrive', async () => (await newest()) > before);
+  await page.locator('.corner summary').click();
+  assert.match(await page.locator('.corner dl').innerText(), 'a proxy must pass on the headers Upgrade and Connection');
+  await page.close();
+});
+
+test('the page says why its connection is refused, and why its script is missing', async () => {
+  const page = await context.newPage();
+  await page.goto(urlOf('withoutPort'));
+  await cornerSays(page, /connection refused/);
+  assert.match(await page.locator('.notice').innerText(), /does not match Host.*proxy_set_header Host \$http_host/);
+  await page.setExtraHTTPHeaders({ Authorization: `Bearer ${token}` });
+  await page.goto(urlOf('atOtherPath').replace('/vedette', '/other/'));
+  await page.getByText(/start the dashboard with that path in --base-path/).waitFor();
+  await page.close();
+});
+
+test('after logging out, a page of the same site still reads with the client and a token', async () => {
+  const url = urlOf('documented');
+  const page = await context.newPage();
+  await page.goto(url);
+  await page.getByRole('button', { name: 'Log out' }).click();
+  await page.waitForURL(`${url}/login`);
+  assert.equal(await context.cookies(), []);
+
+  const lib = { entry: 'src/client/browser.ts', name: 'vedette', formats: ['iife' as const] };
+  const built = await build({ configFile: false, logLevel: 'warn', build: { write: false, lib } });
+  await page.addScriptTag({ content: (built as Rolldown.RolldownOutput[])[0]?.output[0].code ?? '' });
+  const seen = await page.evaluate(
+    async ([address = '', secret]) => {
+      const { connect } = (globalThis as unknown as { vedette: typeof BrowserClient }).vedette;
+      const client = connect(address, { token: secret, transport: 'websocket' });
+      const updates = client.subscribe({ hosts: ['web-1'], backfillMs: 60_000 });
+      const update = await new Promise<BrowserClient.Update>((resolve) => updates.subscribe(resolve));
+      return [update.rows[0]?.hostId, (await client.rows('web-1')).hostId];
+    },
+    [url, token],
+  );
+  assert.equal(seen, ['web-1', 'web-1']);
+  await page.close();
+});
+
+test('a program reads with a token and a private authority, and is told which of them is missing', async () => {
+  const url = urlOf('documented');
+  const client = connect(url, { token: `${token}\n`, ca, transport: 'websocket' });
+  assert.equal((await client.request('GET /api/v1/openapi.json'))['servers'], [{ url: '/vedette' }]);
+  const { rows } = await firstValueFrom(client.subscribe({ hosts: ['web-1'], backfillMs: 60_000 }));
+  assert.is(rows[0]?.hostId, 'web-1');
+  assert.match((await failureOf(firstValueFrom(connect(url, { token }).subscribe()))).message, 'the option ca');
+  assert.is((await failureOf(firstValueFrom(connect(url, { ca }).subscribe()))).code, 'UNAUTHENTICATED');
+});
+
+test.run();

@@ -1,0 +1,203 @@
+// watchdog: 120s
+// The client in Node.js, with a cluster whose environment names a proxy, and a network that the test can cut.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type AddressInfo, connect as dial, createServer, type Socket } from 'node:net';
+import { filter, firstValueFrom } from 'rxjs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import {
+  ApiError,
+  type Client,
+  connect,
+  type Sample,
+  samplesOf,
+  type Status,
+  type Update,
+} from '../../src/client/node.ts';
+import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { until } from '../support/until.ts';
+import { startVedette } from '../support/vedette-process.ts';
+
+const METRIC = 'system.memory.utilization';
+
+let cluster: ClusterProcess;
+let vedette: Client;
+const clients: Client[] = [];
+let proxied = 0;
+const outgoingProxy = createServer((socket) => {
+  proxied++;
+  socket.destroy();
+}).unref();
+
+const failureOf = (promise: Promise<unknown>) =>
+  promise.then(
+    () => assert.unreachable() as never,
+    (error: ApiError) => error,
+  );
+
+/** A relay to the dashboard that lets through everything, everything but WebSockets, or nothing. */
+async function createNetwork(passes: 'all' | 'http' | 'nothing') {
+  const sockets = new Set<Socket>();
+  const relay = createServer((client) => {
+    sockets.add(client.on('error', () => {}));
+    client.once('data', (head) => {
+      if (passes === 'nothing' || (passes === 'http' && /^upgrade:/im.test(head.toString())))
+        return void client.destroy();
+      const upstream = dial(Number(new URL(cluster.url).port), '127.0.0.1').on('error', () => client.destroy());
+      upstream.write(head);
+      client.on('close', () => upstream.destroy());
+      client.pipe(upstream).pipe(client);
+    });
+  }).unref();
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  return {
+    url: `http://127.0.0.1:${(relay.address() as AddressInfo).port}/vedette`,
+    allowAll: () => void (passes = 'all'),
+    /** Also breaks the open connections. */
+    pass(what: typeof passes) {
+      passes = what;
+      for (const socket of sockets) socket.destroy();
+    },
+  };
+}
+
+let written = 0;
+/** Stores the next number as a sample of the host `counter`. */
+async function write(metric: string): Promise<number> {
+  const value = ++written;
+  const dataPoints = [{ timeUnixNano: `${Date.now()}000000`, asDouble: value }];
+  const resource = { attributes: [{ key: 'host.name', value: { stringValue: 'counter' } }] };
+  const resourceMetrics = [{ resource, scopeMetrics: [{ metrics: [{ name: metric, gauge: { dataPoints } }] }] }];
+  const bytes = Buffer.from(JSON.stringify({ resourceMetrics }));
+  assert.equal(await vedette.request('POST /otlp/v1/metrics', { bytes, contentType: 'application/json' }), {});
+  return value;
+}
+
+test.before(async () => {
+  await once(outgoingProxy.listen(0, '127.0.0.1'), 'listening');
+  const proxy = `http://127.0.0.1:${(outgoingProxy.address() as AddressInfo).port}`;
+  for (const name of ['http_proxy', 'https_proxy', 'grpc_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'])
+    process.env[name] = proxy;
+  for (const name of ['no_proxy', 'NO_PROXY', 'no_grpc_proxy']) delete process.env[name];
+  cluster = await startCluster('--brokers 1 --replicas 1 --shards 2 --hosts 2 --base-path /vedette'.split(' '));
+  vedette = connect(`${cluster.url}/vedette/`);
+  const hasRows = async () => (await vedette.topK({ metric: METRIC, start: '-1m' })).rows.length === 3;
+  await until('all hosts have reported', () => hasRows().catch(() => false), 30_000);
+});
+test.after(async () => {
+  for (const client of [vedette, ...clients]) client.close();
+  await cluster.stop();
+});
+
+test('the cluster and its commands ignore the proxy of the environment', async () => {
+  const command = startVedette('hosts', '--brokers', cluster.brokers[0] ?? '');
+  assert.is(await command.closed, 0, command.output());
+  assert.match(command.output(), 'web-1');
+  assert.is(proxied, 0);
+});
+
+test('queries take lists, dates and durations, and agree with each other', async () => {
+  const { timestamps, columns } = await vedette.rows('web-1', { metrics: [METRIC, 'system.uptime'] });
+  const [time = 0] = timestamps;
+  const value = columns.find(({ metric }) => metric === METRIC)?.values[0];
+  assert.is(columns.length, 2);
+  const selection = {
+    metric: METRIC,
+    fn: 'last',
+    hosts: ['nobody', 'web-1'],
+    start: new Date(time - 1),
+    end: time + 1,
+  };
+  assert.is((await vedette.topK({ ...selection, k: 1 })).rows[0]?.value, value);
+  assert.equal((await vedette.aggregate({ ...selection, by: ['host'] })).series[0]?.values, [value]);
+
+  const query = 'system_memory_utilization_ratio{instance="web-1"}';
+  const { data } = await vedette.promql(query, { time });
+  assert.equal(data.resultType === 'vector' && data.result[0]?.value, [time / 1000, String(value)]);
+  const range = await vedette.promqlRange('vector(1)', { start: '-1m', step: 30_000 });
+  assert.is(range.data.result[0]?.values.length, 3);
+  assert.match(await vedette.request('GET /metrics'), '# TYPE');
+});
+
+test('errors name what is wrong, also those of PromQL and of subscriptions', async () => {
+  const unknown = await failureOf(vedette.rows('web-11'));
+  assert.instance(unknown, ApiError);
+  assert.is(unknown.code, 'NOT_FOUND');
+  assert.is((await failureOf(vedette.promql('sum('))).code, 'INVALID_ARGUMENT');
+  assert.is((await failureOf(vedette.rows('..'))).field, 'id');
+  for (const transport of ['websocket', 'pull'] as const) {
+    const client = connect(cluster.url, { transport });
+    assert.match((await failureOf(firstValueFrom(client.subscribe({ cursor: 'x' })))).message, 'cursor is malformed');
+    assert.match((await failureOf(firstValueFrom(client.watchTopK({ metric: METRIC, fn: 'x' })))).message, '"x"');
+    assert.is((await firstValueFrom(client.watchAggregate({ metric: METRIC, by: 'host' }))).series.length, 3);
+  }
+  assert.is((await failureOf(firstValueFrom(connect(`${cluster.url}/other`).subscribe()))).code, 'NOT_FOUND');
+  assert.throws(() => connect('localhost:8080'), /is not a URL such as/);
+  assert.throws(() => connect(cluster.url, { ca: 'ca.crt' }), /content of a PEM file/);
+});
+
+test('a subscription gets each sample once, through a cut before its first row, pulling, and back on a WebSocket', async () => {
+  const network = await createNetwork('all');
+  const client = connect(network.url);
+  clients.push(client);
+  let status: Status | undefined;
+  client.status.subscribe((next) => (status = next));
+  const updates: Update[] = [];
+  const numbers = () => updates.flatMap(samplesOf).map(({ value }) => value);
+  const agentRows: Sample[] = [];
+  client.subscribe({ metrics: ['number'] }).subscribe((update) => updates.push(update));
+  client.subscribe({ hosts: ['web-1'], metrics: [METRIC] }).subscribe((update) => agentRows.push(...samplesOf(update)));
+  await until('rows arrive', () => agentRows.length > 0);
+
+  network.pass('nothing');
+  const sent = [await write('number')];
+  await until('the connection is lost', () => status?.state === 'lost');
+  assert.is(status?.problem?.code, 'UNREACHABLE');
+  network.pass('http');
+  await until('the first number is pulled', () => numbers().length === 1);
+  assert.is(status?.transport, 'pull');
+  sent.push(await write('number'));
+  await until('the second number is pulled', () => numbers().length === 2);
+  network.pass('nothing');
+  sent.push(await write('number'));
+  await until('the connection is lost again', () => status?.state === 'lost');
+  // The client begins to pull, and then finds that a WebSocket gets through after all.
+  network.pass('http');
+  await firstValueFrom(client.status.pipe(filter(({ state }) => state === 'live')));
+  network.allowAll();
+  await until('the WebSocket is back', () => status?.transport === 'websocket' && status.state === 'live');
+  sent.push(await write('number'));
+  await until('all numbers have arrived', () => numbers().includes(written));
+  client.close();
+  assert.is(status?.state, 'idle');
+  assert.equal(numbers(), sent);
+  const times = agentRows.map(({ timeMs }) => timeMs);
+  const stored = await vedette.rows('web-1', { metrics: [METRIC], start: times[0] ?? 0 });
+  assert.equal(times, stored.timestamps.slice(0, times.length));
+
+  // Another program continues after the first update.
+  const later: number[] = [];
+  const next = vedette.subscribe({ metrics: ['number'], cursor: updates[0]?.cursor });
+  next.subscribe((update) => later.push(...samplesOf(update).map(({ value }) => value)));
+  await until('it has caught up', () => later.includes(written));
+  vedette.close();
+  assert.equal(later, sent.slice(1));
+});
+
+test('the terminal dashboard of examples/ shows the busiest hosts, and their events', async () => {
+  const child = spawn(process.execPath, ['examples/terminal-dashboard.mjs', cluster.url]);
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  try {
+    await until(
+      'it draws',
+      () => child.exitCode !== null || (/^web-1 +[█·]{40} \d+ %$/m.test(output) && /online$/m.test(output)),
+    );
+    assert.is(child.exitCode, null, output);
+  } finally {
+    child.kill();
+  }
+});
+
+test.run();
