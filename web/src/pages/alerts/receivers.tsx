@@ -4,6 +4,7 @@ import { dashboardUrl } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { count, spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
+import { DeleteButton } from '../../parts/delete-button.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 import type { AlertsData, Receiver } from './alerts-data.ts';
 import { ReceiverDialog } from './receiver-dialog.tsx';
@@ -80,18 +81,13 @@ export function Receivers(props: { data: AlertsData }) {
             <button type="button" class="plain" {...onlyAdmin()} onClick={() => void test(entry.name)}>
               {sent() === entry.name ? 'sent' : 'Test'}
             </button>
-            <button
-              type="button"
-              class="plain"
-              {...onlyAdmin()}
-              aria-label={`Delete ${entry.name}`}
-              onClick={() =>
-                confirm(`Delete the receiver ${entry.name}?`) &&
-                void props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: { name: entry.name } })
+            <DeleteButton
+              label={`Delete ${entry.name}`}
+              question={`Delete the receiver ${entry.name}?`}
+              onDelete={() =>
+                props.data.change('DELETE /api/v1/alerts/receivers/{name}', { params: { name: entry.name } })
               }
-            >
-              ×
-            </button>
+            />
           </div>
         )}
       </For>

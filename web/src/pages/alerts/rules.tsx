@@ -1,5 +1,6 @@
 // The list of rules, with their conditions.
 import { For, Show } from 'solid-js';
+import { DeleteButton } from '../../parts/delete-button.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 import type { AlertsData, RuleAnswer } from './alerts-data.ts';
 import { conditionText } from './condition-text.ts';
@@ -54,18 +55,13 @@ export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => 
               {entry.rule.off ? 'off' : 'on'}
             </button>
             <Show when={!entry.builtIn}>
-              <button
-                type="button"
-                class="plain"
-                {...onlyAdmin()}
-                aria-label={`Delete ${entry.name}`}
-                onClick={() =>
-                  confirm(`Delete the rule ${entry.name}?`) &&
-                  void props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })
+              <DeleteButton
+                label={`Delete ${entry.name}`}
+                question={`Delete the rule ${entry.name}?`}
+                onDelete={() =>
+                  props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })
                 }
-              >
-                ×
-              </button>
+              />
             </Show>
           </div>
         )}

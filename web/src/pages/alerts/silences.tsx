@@ -2,6 +2,7 @@
 import { createSignal, For, Show } from 'solid-js';
 import { namesIn } from '../../parts/form-dialog.tsx';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
+import { DeleteButton } from '../../parts/delete-button.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 import type { AlertsData } from './alerts-data.ts';
 import { selectionText, timesText } from './silence-text.ts';
@@ -36,15 +37,10 @@ export function Silences(props: { data: AlertsData }) {
               <p>{selectionText(silence)}</p>
               <p class="muted small">{[timesText(silence), silence.why].filter(Boolean).join(' · ')}</p>
             </div>
-            <button
-              type="button"
-              class="plain"
-              {...onlyAdmin()}
-              aria-label={`End the silence of ${silence.hosts.join(', ') || 'all hosts'}`}
-              onClick={() => void props.data.change('DELETE /api/v1/silences/{id}', { params: { id: silence.id } })}
-            >
-              ×
-            </button>
+            <DeleteButton
+              label={`End the silence of ${silence.hosts.join(', ') || 'all hosts'}`}
+              onDelete={() => props.data.change('DELETE /api/v1/silences/{id}', { params: { id: silence.id } })}
+            />
           </div>
         )}
       </For>
