@@ -169,7 +169,7 @@ async function keepViews({ call }: Client): Promise<void> {
   const params = { name: 'Web servers' };
   const body: Required<Json<'NewDashboard'>> = {
     ...{ ...params, version: 0, description: 'a', hosts: ['web-*'], window: '6h' },
-    panels: [{ title: 'Up', kind: 'number', queries: ['up{instance=~"$hosts"}'] }],
+    panels: [{ title: 'Up', kind: 'number', unit: 'none', query: '1', queries: [{ promql: 'up', name: 'a' }] }],
   };
   await call('PUT /api/v1/dashboards/{name}', { params, body });
   await call('GET /api/v1/dashboards/{name}', { params });

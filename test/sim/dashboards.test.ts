@@ -54,7 +54,7 @@ test('every broker has a dashboard at once, and nobody overwrites an unseen chan
   const saved = await anna.save(name, { hosts: 'db-*, web-1', panels: [{ query: 'up' }], version: 0 });
   assert.equal(await ben.read(name), {
     ...{ name, version: saved.version, description: '', hosts: ['db-*', 'web-1'], window: '1h' },
-    panels: [{ title: '', kind: 'chart', queries: ['up'] }],
+    panels: [{ title: '', kind: 'chart', queries: [{ promql: 'up' }] }],
   });
   await ben.save(name, { ...saved, window: '6h' });
   await rejects(anna.save(name, { ...saved, panels: [] }), /ABORTED: .* has changed meanwhile/);
@@ -79,11 +79,11 @@ test('a mistake is refused with its place and what would be right', async () => 
   for (const [body, message] of [
     [{ panel: [] }, /has no field "panel"; did you mean panels/],
     [{ window: 60 }, /window is 60; it must be a duration/],
-    [{ panels: [{ ...UP, kind: 'pie' }] }, /panels\[0\]: kind is "pie"; it must be chart, number or table/],
+    [{ panels: [{ ...UP, kind: 'pie' }] }, /panels\[0\]: kind is "pie"; it must be one of "chart"/],
+    [{ panels: [{ ...UP, unit: 'bytes' }] }, /unit is "bytes"; it must be one of .*"By"/],
     [{ panels: [{ title: 'a' }] }, /panels\[0\]: it has 0 queries/],
     [{ panels: Array(101).fill(UP) }, /at most 100/],
     [second('sum(up'), /panels\[1\].queries\[1\]: .*unexpected end of input/],
-    [second('up[5m]'), /the query gives a /],
     [second('up{instance="$hosts"}'), /needs =~ or !~/],
     [second('up{instance=~"$node"}'), /there is no variable \$node/],
     [second('rate(up[$__rate_interval])'), /\$__rate_interval cannot stand here/],
@@ -116,6 +116,7 @@ test('annotations are found by time and by host, and a repeated request adds not
   ]);
   assert.equal(await texts(), ['typo', 'all', 'web']);
   assert.equal(await texts({ hosts: 'web-1' }), ['all', 'web']);
+  assert.equal(await texts({ hosts: 'wbe-1:9100' }), ['typo', 'all']);
   assert.equal(await texts({ hosts: 'wb*,db-1' }), ['typo', 'all']);
   assert.equal(await texts({ start: '-2h', end: '-30m' }), ['web']);
   const some = await call('GET /api/v1/annotations', { query: { limit: '1' } });

@@ -1,6 +1,13 @@
 // Annotations over HTTP (docs/dashboards.md). They are documents of the control group, which deletes the oldest at its limit.
 import { hostWarnings } from '../../core/alerts/warnings.ts';
-import { type Annotation, hostBeyond, idOf, isAbout, parseAnnotation } from '../../core/annotations/annotation.ts';
+import {
+  type Annotation,
+  hostBeyond,
+  idOf,
+  isAbout,
+  namesFor,
+  parseAnnotation,
+} from '../../core/annotations/annotation.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
@@ -26,7 +33,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
     if (patterns.length === 0) return [];
     const asked = withTimeout(clock, limits.annotations.hostsDeadlineMs, 'no hosts', fetchHosts(['*', OWN_HOSTS]));
     const answer = await asked.catch(() => null);
-    const known = answer?.complete === true ? answer.hosts.map(({ hostId }) => hostId) : null;
+    const known = answer?.complete === true ? answer.hosts.flatMap(({ hostId }) => namesFor(hostId)) : null;
     return known === null ? [] : hostWarnings(patterns, known);
   }
 
@@ -53,7 +60,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
       const isWanted = isAbout(hosts);
       const matching = mapped(
         inRange,
-        ([, one]) => 10 * (1 + one.hosts.length * hosts.length),
+        ([, one]) => 10 * (1 + one.hosts.length) * (1 + hosts.length),
         ([id, one]) => (isWanted(one) ? [{ id, ...one }] : []),
       );
       const found = (await runWork(matching, clock, signal)).flat();

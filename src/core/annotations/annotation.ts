@@ -69,10 +69,15 @@ function checkNew({ atMs, text, hosts }: Annotation, now: Millis): void {
 export const idOf = ({ atMs, text, hosts }: Annotation): string =>
   `${atMs.toString(36).padStart(9, '0')}-${hash32(JSON.stringify([text, hosts])).toString(36)}`;
 
+/** The names by which an annotation can refer to a host. A deploy script knows `web-1`, but not the port in an exporter's name. */
+export const namesFor = (host: string): string[] => [
+  ...new Set(namesOfHost(host).flatMap((name) => [name, name.replace(/:\d+$/, '')])),
+];
+
 /** Returns a function that tells whether an annotation is about one of these hosts. Both sides may have globs; one must match the other's text. */
 export function isAbout(wanted: readonly string[]): (annotation: Annotation) => boolean {
-  const [isWanted, names] = [matchHostNames(wanted), wanted.flatMap(namesOfHost)];
-  return ({ hosts }) => hosts.length === 0 || hosts.some(isWanted) || names.some(matchNames(hosts));
+  const [isWanted, names] = [matchNames(wanted), wanted.flatMap(namesFor)];
+  return ({ hosts }) => hosts.length === 0 || hosts.flatMap(namesFor).some(isWanted) || names.some(matchNames(hosts));
 }
 
 /** Returns a name or glob of the annotation that reaches beyond the hosts of an agent's token; undefined if there is none. */

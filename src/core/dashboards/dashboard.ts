@@ -6,24 +6,33 @@
 // The pages put the chosen hosts in the place of `$hosts`. It can stand only in a string, so a query is valid PromQL before and after that.
 import { checkFields, listOf, spanOf, textOf } from '../alerts/fields.ts';
 import { invalidArgument, VedetteError } from '../errors.ts';
+import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode, splitSelectors } from '../names.ts';
-import { typeOf } from '../promql/check.ts';
 import { parseQuery } from '../promql/parse.ts';
 import { durationText, HOUR_MS } from '../units.ts';
 import type { Work } from '../work.ts';
 
-export const PANEL_KINDS = ['chart', 'number', 'table'] as const;
+const KINDS = ['chart', 'stack', 'table', 'number'] as const;
+const UNITS = ['none', '1', '%', 'By', 'By/s', 's', '/s'] as const;
 
-export interface Panel {
+interface Query {
+  readonly promql: string;
+  /** The name of its series, in which `{{instance}}` stands for a label. */
+  readonly name?: string;
+}
+
+interface Panel {
   readonly title: string;
-  readonly kind: (typeof PANEL_KINDS)[number];
-  readonly queries: readonly string[];
+  readonly kind: (typeof KINDS)[number];
+  /** By default, it follows from the metadata and the query. */
+  readonly unit?: string;
+  readonly queries: readonly Query[];
 }
 
 export interface Dashboard {
   readonly description: string;
-  /** The names and globs that `$hosts` stands for until a viewer chooses others. Empty: all hosts. */
+  /** The names, globs and labels that `$hosts` stands for until a viewer chooses others. Empty: all hosts. */
   readonly hosts: readonly string[];
   /** The time range that it opens with, as a duration. */
   readonly window: string;
@@ -34,7 +43,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** `name` is accepted, because people send back what they have read. */
 const FIELDS = ['name', 'description', 'hosts', 'window', 'panels'];
-const PANEL_FIELDS = ['title', 'kind', 'queries', 'query'];
+const PANEL_FIELDS = ['title', 'kind', 'unit', 'queries', 'query'];
 /** A comment, or a string with the operator before it. */
 const STRINGS = /#[^\r\n]*|(?:(=~|!~|!=|=)\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
 const VARIABLE = /(?<!\\)\$(?:\{(\w+)[^{}$]{0,20}\}|([A-Za-z_]\w*))/g;
@@ -88,9 +97,9 @@ export function* checkDashboard(name: string, written: unknown): Work<Dashboard>
   if (length > lengthMax)
     throw invalidArgument('panels', `the dashboard has ${length} characters as JSON; the limit is ${lengthMax}`);
   for (const [at, { queries }] of dashboard.panels.entries())
-    for (const [n, query] of queries.entries())
+    for (const [n, { promql }] of queries.entries())
       try {
-        yield* checkQuery(query);
+        yield* checkQuery(promql);
       } catch (error) {
         throw inPanel(error, at, `.queries[${n}]`);
       }
@@ -100,17 +109,25 @@ export function* checkDashboard(name: string, written: unknown): Work<Dashboard>
 function parsePanel(written: unknown): Panel {
   const { queriesPerPanelMax, titleLengthMax } = limits.dashboards;
   const json = checkFields(written, PANEL_FIELDS, 'panel');
-  const kind = PANEL_KINDS.find((known) => known === textOf(json, 'kind', 'chart'));
-  if (kind === undefined)
-    throw invalidArgument('kind', `kind is ${JSON.stringify(json['kind'])}; it must be chart, number or table`);
   const queries: unknown[] = [json['query'] ?? [], json['queries'] ?? []].flat();
   if (queries.length === 0 || queries.length > queriesPerPanelMax)
     throw invalidArgument('queries', `it has ${queries.length} queries; a panel has 1 to ${queriesPerPanelMax}`);
   return {
     title: shortText(json, 'title', titleLengthMax),
-    kind,
-    queries: queries.map((query) => textOf({ query }, 'query').trim()),
+    kind: choiceOf('kind', json['kind'] ?? 'chart', KINDS),
+    ...((json['unit'] ?? '') !== '' && { unit: choiceOf('unit', json['unit'], UNITS) }),
+    queries: queries.map((query) => {
+      const fields = isObject(query) ? checkFields(query, ['promql', 'name'], 'query') : { promql: query };
+      const name = shortText(fields, 'name', titleLengthMax);
+      return { promql: textOf(fields, 'promql').trim(), ...(name !== '' && { name }) };
+    }),
   };
+}
+
+function choiceOf<Choice extends string>(field: string, value: unknown, choices: readonly Choice[]): Choice {
+  const found = choices.find((choice) => choice === value);
+  if (found !== undefined) return found;
+  throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be one of "${choices.join('", "')}"`);
 }
 
 function* checkQuery(query: string): Work<void> {
@@ -121,9 +138,7 @@ function* checkQuery(query: string): Work<void> {
   const [outside] = bare.match(VARIABLE) ?? [];
   if (outside !== undefined)
     throw invalidArgument('queries', `${outside} cannot stand here; the only variable is $hosts: ${RIGHT_USE}`);
-  const type = typeOf(yield* parseQuery(query));
-  if (type !== 'vector' && type !== 'scalar')
-    throw invalidArgument('queries', `the query gives a ${type}; a panel needs one value for each series`);
+  yield* parseQuery(query);
 }
 
 /** A variable that is not replaced would match nothing, and the panel would just be empty. */

@@ -5,7 +5,8 @@ export const dashboards = {
   /** Dashboards in a cluster, and the characters of all together. More are refused. They do not count as `control.documents`. */
   stored: { max: 2_000, lengthMax: 16 * MIB },
   panelsMax: 100,
-  queriesPerPanelMax: 20,
+  /** As many as Explore can show. */
+  queriesPerPanelMax: 12,
   /** Characters in the name of a dashboard, in the title of a panel, and in a description. */
   nameLengthMax: 100,
   titleLengthMax: 200,
