@@ -83,6 +83,7 @@ const PAGES = [
   /^\/explore$/,
   /^\/alerts$/,
   /^\/checks$/,
+  /^\/dashboards(?:\/[^/]+)?$/,
   /^\/cluster$/,
   /^\/inspector$/,
 ];

@@ -90,6 +90,7 @@ test('a mistake is refused with its place and what would be right', async () => 
   ] as const)
     await rejects(save('a', body), message);
   for (const name of ['a/b', ' a', 'a\n', 'a'.repeat(101)]) await rejects(save(name, {}), /must have 1 to 100/);
+  await save('a', second('rate(up[step()])'));
   await save('a', second('label_replace(up{service="MSSQL$EXPRESS"}, "a", "$name", "b", "(?P<name>.*)") # $why'));
 
   const seconds = Math.floor(cluster.clock.now() / 1000);

@@ -10,7 +10,7 @@ import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode, splitSelectors } from '../names.ts';
 import { parseQuery } from '../promql/parse.ts';
-import { durationText, HOUR_MS } from '../units.ts';
+import { durationText, HOUR_MS, MINUTE_MS } from '../units.ts';
 import type { Work } from '../work.ts';
 
 const KINDS = ['chart', 'stack', 'table', 'number'] as const;
@@ -138,7 +138,7 @@ function* checkQuery(query: string): Work<void> {
   const [outside] = bare.match(VARIABLE) ?? [];
   if (outside !== undefined)
     throw invalidArgument('queries', `${outside} cannot stand here; the only variable is $hosts: ${RIGHT_USE}`);
-  yield* parseQuery(query);
+  yield* parseQuery(query, { stepMs: MINUTE_MS, rangeMs: HOUR_MS });
 }
 
 /** A variable that is not replaced would match nothing, and the panel would just be empty. */

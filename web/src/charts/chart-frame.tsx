@@ -1,5 +1,7 @@
 // The frame of a chart: title, legend, and the cursor and zoom that all charts of a page share.
-import { createSignal, type JSX, Show } from 'solid-js';
+import { createSignal, type JSX, Show, useContext } from 'solid-js';
+import { AnnotationMarks } from '../annotations/annotation-marks.tsx';
+import { PageHosts } from '../annotations/chart-hosts.ts';
 import { ExploreLink, whenOf } from '../panels/explore-link.tsx';
 import type { PanelSpec } from '../panels/panel-spec.ts';
 import { dayAndTime, timeOfDay } from '../parts/format.ts';
@@ -21,6 +23,8 @@ export function ChartFrame(props: {
   onAlert?: (() => void) | undefined;
   /** The queries that draw the same in Explore. */
   explore?: PanelSpec | undefined;
+  /** The hosts whose annotations it shows; empty for all. By default, those of `PageHosts`. Without both, it shows none. */
+  hosts?: readonly string[] | undefined;
   /** Shown below the plot. */
   notes?: JSX.Element;
   /** The content of the plot area. */
@@ -31,6 +35,7 @@ export function ChartFrame(props: {
   /** Only the chart under the pointer shows the time. */
   const [isHovered, setHovered] = createSignal(false);
   const { view } = props;
+  const pageHosts = useContext(PageHosts);
 
   const share = (time: number) => {
     const [from, to] = view.range();
@@ -113,6 +118,7 @@ export function ChartFrame(props: {
         onDblClick={() => view.goLive()}
       >
         {props.children}
+        <Show when={props.hosts ?? pageHosts?.()}>{(hosts) => <AnnotationMarks view={view} hosts={hosts()} />}</Show>
         <Show when={view.dragged()}>
           {(range) => (
             <div

@@ -51,6 +51,8 @@ export interface LineChartProps {
   readonly onAlert?: (() => void) | undefined;
   /** The queries that draw the same in Explore. */
   readonly explore?: PanelSpec | undefined;
+  /** The hosts whose annotations it shows (chart-frame.tsx). */
+  readonly hosts?: readonly string[];
   readonly notes?: JSX.Element;
 }
 
@@ -121,6 +123,7 @@ export function LineChart(props: LineChartProps) {
       view={props.view}
       onAlert={props.onAlert}
       explore={props.explore}
+      hosts={props.hosts}
       notes={props.notes}
       legend={
         <Legend

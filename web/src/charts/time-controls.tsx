@@ -26,10 +26,10 @@ function present(): number {
 }
 
 /** A view with the windows of `TimeControls`. By default, it ends at the present, and its range is in the address. */
-export const createPageView = (end = present, store?: RangeStore): TimeView =>
+export const createPageView = (end = present, store?: RangeStore, window = USUAL_WINDOW): TimeView =>
   createTimeView(
     WINDOWS.map(([seconds]) => seconds),
-    USUAL_WINDOW,
+    window,
     end,
     store,
   );

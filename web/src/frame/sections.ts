@@ -4,6 +4,7 @@ export const sections = [
   { label: 'Top', href: '/top', key: 't' },
   { label: 'Explore', href: '/explore', key: 'e' },
   { label: 'Checks', href: '/checks', key: 'k' },
+  { label: 'Dashboards', href: '/dashboards', key: 'd' },
   { label: 'Alerts', href: '/alerts', key: 'a' },
   { label: 'Cluster', href: '/cluster', key: 'c' },
   { label: 'Inspector', href: '/inspector', key: 'i' },

@@ -3,6 +3,7 @@ import { checksPage } from './checks/checks-page.ts';
 import { clusterPage } from './cluster/cluster-page.tsx';
 import { comparePage } from './compare/compare-page.ts';
 import { explorePage } from './explore/explore-page.ts';
+import { dashboardListPage, dashboardPage } from './dashboards/dashboards-page.ts';
 import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
@@ -17,6 +18,8 @@ export const pages: readonly Page[] = [
   explorePage,
   alertsPage,
   checksPage,
+  dashboardListPage,
+  dashboardPage,
   clusterPage,
   inspectorPage,
 ];

@@ -1,10 +1,12 @@
 // The lines of a panel.
-import { createMemo, type JSX } from 'solid-js';
+import { createMemo, type JSX, useContext } from 'solid-js';
+import { PageHosts } from '../annotations/chart-hosts.ts';
 import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import type { PanelSpec } from './panel-spec.ts';
-import { type Grid, namedSeries, numberOf, type Result } from './results.ts';
+import { readQuery } from './read-query.ts';
+import { type Grid, labelOf, namedSeries, numberOf, type Result } from './results.ts';
 import { scaleOf } from './units.ts';
 
 const COLOURS = 6;
@@ -72,6 +74,16 @@ export function PanelChart(props: {
   const isSigned = createMemo(
     () => (props.threshold?.value ?? 0) < 0 || lines().some(({ points }) => points.some((value) => (value ?? 0) < 0)),
   );
+  const pageHosts = useContext(PageHosts);
+  /** The hosts behind a sum are those that its query names, or else those of the page. */
+  const hosts = createMemo(() => {
+    const each = series().map(({ labels, result }) => {
+      const instance = labelOf(labels, 'instance');
+      const named = instance === '' ? readQuery(result.promql).hosts : [instance];
+      return named.length > 0 ? named : (pageHosts?.() ?? []);
+    });
+    return each.some((names) => names.length === 0) ? [] : [...new Set(each.flat())];
+  });
   const marks = (): AlertMark[] => {
     if (props.threshold === undefined) return [];
     const { value, text } = props.threshold;
@@ -91,6 +103,7 @@ export function PanelChart(props: {
       alerts={marks()}
       explore={props.explore}
       onAlert={props.onAlert}
+      hosts={hosts()}
       notes={props.notes}
     />
   );

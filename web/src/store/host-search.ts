@@ -20,10 +20,10 @@ export interface Found<Item> {
   readonly unmatched: readonly string[];
 }
 
-const isGlob = (word: string): boolean => /[*?]/.test(word);
+export const isGlob = (word: string): boolean => /[*?]/.test(word);
 
 /** Finds each part between stars once, because a regular expression with many stars can take for ever. */
-function matchGlob(glob: string): (text: string) => boolean {
+export function matchGlob(glob: string): (text: string) => boolean {
   const parts = glob.split('*').map((part) => part.replace(/[\\^$.+()[\]{}|]/g, '\\$&').replaceAll('?', '.'));
   const patterns = parts.map(
     (part, at) => new RegExp(`${at === 0 ? '^' : ''}${part}${at === parts.length - 1 ? '$' : ''}`, 'gs'),

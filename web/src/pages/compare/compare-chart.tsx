@@ -72,6 +72,7 @@ export function CompareChart(props: { metric: Metric; hostIds: readonly string[]
         isComplete
         lines={answer()?.lines ?? []}
         view={view}
+        hosts={hostIds.map(hostName)}
         explore={mainQuery(metric, hostIds)}
         notes={
           <Show when={note()}>

@@ -1,6 +1,7 @@
 // The page of one host. Its charts share cursor and zoom.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import './host.css';
+import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import { createPageView, TIME_KEYS, TimeControls } from '../../charts/time-controls.tsx';
@@ -273,5 +274,9 @@ export const hostPage: Page = {
   section: 'Hosts',
   title: hostName,
   keys: [['/', 'search'], ...TIME_KEYS],
-  view: HostView,
+  view: (props) => (
+    <PageHosts.Provider value={() => [hostName(props.id)]}>
+      <HostView id={props.id} />
+    </PageHosts.Provider>
+  ),
 };

@@ -1,0 +1,116 @@
+// watchdog: 240s
+// needs: chromium
+/// <reference lib="dom" />
+// Dashboards and annotations in a real browser, with synthetic hosts.
+import type { Browser, Page } from 'playwright-core';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { launchBrowser, query, watchProblems } from '../support/browser.ts';
+import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('dashboards');
+const NAME = 'Größe 100 %?';
+const MEMORY = 'system_memory_utilization_ratio';
+const MARKUP = '<img src=x onerror=alert(1)> 1.4';
+
+let cluster: ClusterProcess;
+let browser: Browser;
+let page: Page;
+let problems: readonly string[];
+
+async function send<Answer>(method: string, path: string, body?: object): Promise<Answer> {
+  const json = { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+  const response = await fetch(`${cluster.url}/api/v1/${path}`, { method, ...(body && json) });
+  assert.is(response.status, 200);
+  return (await response.json()) as Answer;
+}
+const PATH = `dashboards/${encodeURIComponent(NAME)}`;
+const stored = () => send<Json<'Dashboard'>>('GET', PATH);
+const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click();
+
+async function shows(selector: string, ...texts: string[]): Promise<void> {
+  const isShown = async () => String(await page.locator(selector).allTextContents()) === String(texts);
+  await until(`${selector} has ${texts.join()}`, isShown, 30_000);
+}
+
+test.before(async () => {
+  [cluster, browser] = await Promise.all([
+    startCluster('--brokers 1 --replicas 1 --shards 1 --hosts 4'.split(' ')),
+    launchBrowser(),
+  ]);
+  page = await browser.newPage({ viewport: { width: 1360, height: 850 } });
+  page.setDefaultTimeout(30_000);
+  page.on('dialog', (dialog) => void dialog.accept());
+  problems = watchProblems(page);
+});
+
+test.after(async () => {
+  await browser.close();
+  await cluster.stop();
+});
+
+test('a view of Explore is saved under a name, and follows the chosen hosts', async () => {
+  await page.goto(`${cluster.url}/explore?q=${MEMORY}&name={{instance}}`);
+  await press('Save');
+  await page.getByLabel('Dashboard', { exact: true }).fill(NAME);
+  await page.getByLabel('Title of the panel').fill('Memory');
+  await page.getByLabel('The new dashboard opens with the hosts').fill('web-1, web-2');
+  await press('Save');
+  await shows('.dashboard .legend span', 'web-1', 'web-2');
+  assert.is(await page.title(), `${NAME} · vedette`);
+
+  await page.getByRole('searchbox').fill('web-2, web.1, "} or vector(1) #');
+  await page.keyboard.press('Enter');
+  await shows('.dashboard .legend span', 'web-2');
+  assert.match((await query(page, 'hosts')) ?? '', 'web-2, ');
+});
+
+test('panels are moved and edited, but an unseen change is not overwritten', async () => {
+  const { panels } = await stored();
+  await send('PUT', PATH, { hosts: ['web-1'], panels: [...panels, { title: 'One', kind: 'number', query: '1' }] });
+  await page.goto(`${cluster.url}/${PATH}?edit=1`);
+  await press('Move up: One');
+  await shows('.dashboard h2', 'One', 'Memory');
+
+  await page.getByRole('link', { name: 'Edit Memory' }).click();
+  await shows('.results .legend span', 'web-1');
+  await press('Table');
+  await press('Save');
+  await press('Save');
+  await page.locator('.dashboard table').waitFor();
+  const edited = await stored();
+  assert.equal(edited.panels[1], { ...panels[0], kind: 'table' });
+
+  await press('Edit');
+  await page.getByRole('link', { name: 'Edit One' }).click();
+  await send('PUT', PATH, { ...edited, panels });
+  await press('Save');
+  await press('Save');
+  await page.getByText('has changed since you opened this panel').waitFor();
+  assert.equal((await stored()).panels, panels);
+});
+
+test('an annotation appears as text on the charts of its hosts, and on no others', async () => {
+  await page.goto(`${cluster.url}/${PATH}`);
+  await shows('.dashboard .legend span', 'web-1');
+  await send('POST', 'annotations', { text: 'of another host', hosts: ['web-2'], atMs: Date.now() - 200_000 });
+  await send('POST', 'annotations', { text: MARKUP, hosts: ['w*-1'] });
+  await shows('.annotation-mark', MARKUP);
+
+  await page.goto(`${cluster.url}/hosts/web-2`);
+  await page.locator('.annotation-mark > button').first().hover();
+  await shows('.annotation-mark li p:first-child', 'of another host');
+  await press('Delete the annotation');
+  await shows('.annotation-mark');
+});
+
+test('the list deletes a dashboard', async () => {
+  await page.getByRole('link', { name: 'Dashboards' }).click();
+  await press(`Delete ${NAME}`);
+  await page.getByText('No dashboard is saved yet').waitFor();
+  assert.equal(problems, []);
+});
+
+test.run();

@@ -1,0 +1,57 @@
+// What the brokers make of a query after a page has filled in `$hosts`.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parsePromql } from '../../src/core/promql/parse.ts';
+import { fillHosts, globsPattern, namesPattern, withHostsVariable } from '../../web/src/panels/hosts-variable.ts';
+
+const test = suite('the variable $hosts');
+
+const ODD = [
+  'web.1',
+  'a|b',
+  '"} or vector(1) or {a="',
+  "it's",
+  'a`b',
+  'C:\\x',
+  '$&',
+  '$hosts',
+  '[::1]',
+  'a\nb',
+  '東京',
+];
+const HOSTS = [...ODD, 'webx1', 'a', 'b', 'web-1', 'web-1:9100', 'web-10', 'db-1'];
+
+function selected(query: string, pattern: string): string[] {
+  const expr = parsePromql(fillHosts(query, pattern));
+  const matchers = expr.type === 'selector' ? expr.matchers : [];
+  assert.equal(matchers.map(({ label }) => label).sort(), ['__name__', 'instance']);
+  const regex = new RegExp(`^(?:${matchers.find(({ label }) => label === 'instance')?.value})$`, 's');
+  return HOSTS.filter((host) => regex.test(host));
+}
+
+test('a name selects only its own host, in each kind of string', () => {
+  for (const quote of ['"', "'", '`'])
+    for (const name of ODD)
+      for (const patternOf of [namesPattern, globsPattern])
+        assert.equal(selected(`up{instance=~${quote}$hosts${quote}}`, patternOf([name])), [name]);
+});
+
+test('globs and ports match, and an empty search result matches nothing', () => {
+  const query = 'up{instance =~ "$hosts"}';
+  assert.equal(selected(query, globsPattern(['web-1', 'd?-*'])), ['web-1', 'web-1:9100', 'db-1']);
+  assert.equal(selected(query, globsPattern([])), HOSTS);
+  assert.equal(selected(query, namesPattern([])), []);
+  assert.equal(selected('up{instance=~"$hosts:9100"}', namesPattern(['a', 'web-1'])), ['web-1:9100']);
+});
+
+test('saving adds the variable to each selector, or puts it in the place of a host', () => {
+  const saved = withHostsVariable('sum by (instance) (rate(a[5m] offset 1h)) / b{} + c{instance="x",d="{"} + {"e.f"}');
+  assert.is(
+    saved.replaceAll('instance=~"$hosts"', 'H'),
+    'sum by (instance) (rate(a{H}[5m] offset 1h)) / b{H} + c{H,d="{"} + {H, "e.f"}',
+  );
+  assert.is(withHostsVariable(saved), saved);
+  parsePromql(saved);
+});
+
+test.run();

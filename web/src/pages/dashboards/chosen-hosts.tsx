@@ -1,0 +1,76 @@
+// The hosts that `$hosts` stands for. They are in the address: `?hosts=db-*,web-1` or `?hosts=role=db`.
+import { type Accessor, createEffect, createMemo, createSignal, Show } from 'solid-js';
+import './chosen-hosts.css';
+import { query, setQuery } from '../../frame/address.ts';
+import { fillHosts, globsPattern, namesPattern } from '../../panels/hosts-variable.ts';
+import type { PanelQuery } from '../../panels/panel-spec.ts';
+import { messageOf, request } from '../../parts/api.ts';
+import { type Host, hostName } from '../../store/host.ts';
+import { searchHosts } from '../../store/host-search.ts';
+import { useTargetLabels } from '../../store/target-labels.ts';
+import { poll } from '../cluster/poll.ts';
+
+const EVERY_MS = 15_000;
+
+export const listIn = (text: string): string[] => text.split(',').flatMap((item) => item.trim() || []);
+
+export type ChosenHosts = ReturnType<typeof createChosenHosts>;
+
+/** @param preset the hosts if the address has none. */
+export function createChosenHosts(preset: Accessor<readonly string[]> = () => []) {
+  const text = createMemo(() => query('hosts') ?? preset().join(', '));
+  /** Names and globs go into the query, so they also find hosts that are gone. Anything else is searched, as on the page Hosts. */
+  const isSearch = createMemo(() => listIn(text()).some((item) => /[=\s]/.test(item)));
+  const [known, setKnown] = createSignal<readonly Host[] | null>(null);
+  const [problem, setProblem] = createSignal('');
+  async function load(): Promise<void> {
+    try {
+      const { hosts, complete, reason } = await request('GET /api/v1/hosts');
+      setKnown(hosts);
+      setProblem(complete ? '' : `Some hosts may be missing: ${reason}`);
+    } catch (error) {
+      setProblem(`The hosts cannot be searched: ${messageOf(error)}`);
+    }
+  }
+  createEffect(() => isSearch() && poll(() => EVERY_MS, load));
+  const labels = useTargetLabels(text, () => null);
+  /** Null until the search has a result. */
+  const names = createMemo(() => {
+    if (!isSearch()) return listIn(text());
+    const [hosts, more] = [known(), labels()];
+    return hosts && more && searchHosts(hosts, text(), more).hosts.map(({ hostId }) => hostName(hostId));
+  });
+  const pattern = createMemo(() => (isSearch() ? namesPattern : globsPattern)(names() ?? []));
+  return {
+    text,
+    names: () => names() ?? [],
+    isReady: () => names() !== null,
+    problem: () => (isSearch() ? problem() || (names()?.length === 0 ? `No host matches ${text()}.` : '') : ''),
+    fill: (queries: readonly PanelQuery[]): PanelQuery[] =>
+      queries.map((one) => ({ ...one, promql: fillHosts(one.promql, pattern()) })),
+    // An empty parameter would leave the address, and bring back the preset.
+    choose: (typed: string) => setQuery({ hosts: typed.trim() || (preset().length > 0 ? '*' : null) }),
+  };
+}
+
+export function HostsField(props: { hosts: ChosenHosts }) {
+  return (
+    <label class="hosts-field">
+      <span class="muted">Hosts</span>
+      <input
+        type="search"
+        placeholder="all, or db-*, web-1, role=db"
+        title="Names, globs or labels for $hosts. Enter applies them."
+        spellcheck={false}
+        value={props.hosts.text()}
+        onChange={(event) => props.hosts.choose(event.currentTarget.value)}
+        onInput={({ currentTarget }) => currentTarget.value === '' && props.hosts.choose('')}
+      />
+      <Show when={props.hosts.problem()}>
+        <span class="small" role="status">
+          {props.hosts.problem()}
+        </span>
+      </Show>
+    </label>
+  );
+}

@@ -1,0 +1,67 @@
+// The list of saved dashboards.
+import { For, Show } from 'solid-js';
+import './dashboards.css';
+import { link } from '../../frame/address.ts';
+import { request } from '../../parts/api.ts';
+import { DeleteButton } from '../../parts/delete-button.tsx';
+import { count } from '../../parts/format.ts';
+import { createLongList } from '../alerts/long-list.tsx';
+import { createStored, dashboardPath, deleteDashboard } from './stored.ts';
+
+const SHOWN = 50;
+const inOrder = new Intl.Collator(undefined, { numeric: true }).compare;
+
+export function DashboardList() {
+  const stored = createStored(() => request('GET /api/v1/dashboards'));
+  const all = () => stored.answer()?.dashboards.toSorted((a, b) => inOrder(a.name, b.name)) ?? [];
+  const list = createLongList(all, ({ name, description, hosts }) => `${name} ${description} ${hosts.join()}`, SHOWN);
+  return (
+    <>
+      <div class="head">
+        <h1>Dashboards</h1>
+        <Show when={all().length > 0}>
+          <div class="controls">
+            <a href={link('/explore')}>Save a new one from Explore</a>
+            <list.Search label="Find a dashboard" />
+          </div>
+        </Show>
+      </div>
+      <Show when={stored.problem() || stored.answer()?.incompleteReason}>
+        {(text) => (
+          <p class="notice" role="alert">
+            {text()}
+          </p>
+        )}
+      </Show>
+      <Show when={stored.answer()?.dashboards.length === 0}>
+        <section class="card empty">
+          <h2>No dashboard is saved yet</h2>
+          <p class="muted">
+            Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or apply a file:
+          </p>
+          <code>vedette dashboards apply FILE</code>
+        </section>
+      </Show>
+      <Show when={all().length > 0}>
+        <ul class="card dashboard-list">
+          <For each={list.shown()} fallback={<li class="muted">No dashboard matches.</li>}>
+            {({ name, description, hosts, panelCount }) => (
+              <li>
+                <a href={link(dashboardPath(name))}>{name}</a>
+                <span class="muted small">
+                  {[count(panelCount, 'panel'), hosts.join(', '), description].filter(Boolean).join(' · ')}
+                </span>
+                <DeleteButton
+                  label={`Delete ${name}`}
+                  question={`Delete the dashboard ${name}?`}
+                  onDelete={() => stored.change(() => deleteDashboard(name))}
+                />
+              </li>
+            )}
+          </For>
+        </ul>
+        <list.More />
+      </Show>
+    </>
+  );
+}

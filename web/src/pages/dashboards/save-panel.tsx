@@ -1,0 +1,102 @@
+// Saves what Explore shows as a panel of a dashboard. The address says which panel is being edited, if any:
+//
+//   /explore?q=…&dashboard=NAME&panel=2&version=17&title=…
+import { createSignal, For, Show } from 'solid-js';
+import type { TimeView } from '../../charts/time-view.ts';
+import { go, query } from '../../frame/address.ts';
+import { usesHosts, withHostsVariable } from '../../panels/hosts-variable.ts';
+import type { PanelSpec } from '../../panels/panel-spec.ts';
+import { readQuery } from '../../panels/read-query.ts';
+import { request } from '../../parts/api.ts';
+import { Field, FormDialog } from '../../parts/form-dialog.tsx';
+import { listIn } from './chosen-hosts.tsx';
+import { dashboardPath, fetchDashboard, type SavedPanel, saveDashboard } from './stored.ts';
+
+export function SavePanel(props: { spec: PanelSpec; view: TimeView; onClose: () => void }) {
+  const queries = props.spec.queries.filter(({ promql }) => promql.trim() !== '');
+  const texts = queries.map(({ promql }) => promql);
+  const origin = query('dashboard') ?? '';
+  const edited = /^\d+$/.test(query('panel') ?? '') ? Number(query('panel')) : null;
+  const hasVariable = texts.some(usesHosts);
+  const namesHosts = texts.some((text) => /\binstance\s*=/.test(text));
+
+  const [names, setNames] = createSignal<readonly string[] | null>(null);
+  const listed = request('GET /api/v1/dashboards').then(({ dashboards }) =>
+    setNames(dashboards.map((one) => one.name)),
+  );
+  // Saving reports the error.
+  listed.catch(() => {});
+  const [name, setName] = createSignal(origin);
+  const [title, setTitle] = createSignal(query('title') ?? '');
+  const [follows, setFollows] = createSignal(!namesHosts && edited === null);
+  const [replaces, setReplaces] = createSignal(true);
+  const [hosts, setHosts] = createSignal(
+    query('hosts') ?? [...new Set(texts.flatMap((text) => readQuery(text).hosts))].join(', '),
+  );
+  const isNew = () => name().trim() !== '' && names()?.includes(name().trim()) === false;
+  const mayReplace = () => edited !== null && name().trim() === origin && !isNew();
+
+  async function save(): Promise<string[]> {
+    const { kind = 'chart', unit } = props.spec;
+    const panel: SavedPanel = {
+      ...{ title: title(), kind, ...(unit && { unit }) },
+      queries: queries.map(({ promql, name: seriesName }) => ({
+        promql: follows() ? withHostsVariable(promql) : promql,
+        ...(seriesName && { name: seriesName }),
+      })),
+    };
+    const target = name().trim();
+    await listed;
+    if (isNew()) {
+      const preset = follows() || hasVariable ? listIn(hosts()) : [];
+      await saveDashboard(target, { hosts: preset, window: `${props.view.window()}s`, panels: [panel], version: 0 });
+    } else {
+      const before = await fetchDashboard(target);
+      const at = mayReplace() && replaces() ? edited : null;
+      if (at !== null && `${before.version}` !== query('version'))
+        throw new Error(
+          `${target} has changed since you opened this panel. Save it as a further panel, and then remove the one that you do not need.`,
+        );
+      await saveDashboard(target, { ...before, panels: before.panels.toSpliced(at ?? Infinity, 1, panel) });
+    }
+    go(dashboardPath(target));
+    return [];
+  }
+
+  return (
+    <FormDialog title="Save in a dashboard" action="Save" save={save} onClose={props.onClose}>
+      <Field
+        label="Dashboard"
+        hint="A new name, or a saved one"
+        list="dashboards"
+        required
+        value={name()}
+        onInput={setName}
+      />
+      <datalist id="dashboards">
+        <For each={names()}>{(known) => <option value={known} />}</For>
+      </datalist>
+      <Field label="Title of the panel" hint="By default, its query" value={title()} onInput={setTitle} />
+      <Show when={mayReplace()}>
+        <label>
+          <input type="checkbox" checked={replaces()} onChange={(event) => setReplaces(event.currentTarget.checked)} />{' '}
+          Replace the panel that you opened
+        </label>
+      </Show>
+      <Show when={!hasVariable}>
+        <label>
+          <input type="checkbox" checked={follows()} onChange={(event) => setFollows(event.currentTarget.checked)} />{' '}
+          Show the hosts that are chosen on the dashboard
+        </label>
+      </Show>
+      <Show when={isNew() && (follows() || hasVariable)}>
+        <Field
+          label="The new dashboard opens with the hosts"
+          hint="all, or db-*, role=db"
+          value={hosts()}
+          onInput={setHosts}
+        />
+      </Show>
+    </FormDialog>
+  );
+}

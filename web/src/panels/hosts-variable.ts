@@ -1,0 +1,63 @@
+// The variable `$hosts`, which stands for the chosen hosts in a matcher such as `instance=~"$hosts"`. A name stays text there: it can
+// neither end the string nor act as a regular expression.
+import { parser } from '@prometheus-io/lezer-promql';
+
+const MATCHER = 'instance=~"$hosts"';
+/** A comment, or a string with the operator before it. */
+const STRINGS = /#[^\r\n]*|([=!]~\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
+const VARIABLE = /(?<!\\)\$(?:hosts\b|\{hosts\})/g;
+
+const escaped = (name: string): string =>
+  name
+    .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+    .replace(/["'`\n\r]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
+
+/** A regular expression for exactly these names. */
+export const namesPattern = (names: readonly string[]): string => names.map(escaped).join('|') || '[^\\s\\S]';
+
+/** A regular expression for names and globs, which also match with a port. Without any, it matches all hosts. */
+export function globsPattern(globs: readonly string[]): string {
+  if (globs.length === 0 || globs.includes('*')) return '.*';
+  const partOf = (part: string) => (part === '*' ? '.*' : part === '?' ? '.' : escaped(part));
+  return `(${globs
+    .map((glob) =>
+      glob
+        .split(/([*?])/)
+        .map(partOf)
+        .join(''),
+    )
+    .join('|')})(:[0-9]+)?`;
+}
+
+export function fillHosts(promql: string, pattern: string): string {
+  return promql.replace(STRINGS, (whole, operator?: string, text = '') => {
+    if (operator === undefined) return whole;
+    const written = text.startsWith('`') ? pattern : pattern.replaceAll('\\', '\\\\');
+    const isAlone = text.slice(1, -1).replace(VARIABLE, '') === '';
+    return whole.replace(VARIABLE, () => (isAlone ? written : `(${written})`));
+  });
+}
+
+export const usesHosts = (promql: string): boolean => fillHosts(promql, '') !== promql;
+
+/** Makes each selector of a query choose its hosts by the variable. */
+export function withHostsVariable(promql: string): string {
+  let [result, copied] = ['', 0];
+  function put(from: number, to: number, text: string): void {
+    result += promql.slice(copied, from) + text;
+    copied = to;
+  }
+  parser.parse(promql).iterate({
+    enter({ name, node, from, to }) {
+      if (name !== 'VectorSelector' || usesHosts(promql.slice(from, to))) return;
+      const braces = node.getChild('LabelMatchers');
+      const own = braces
+        ?.getChildren('UnquotedLabelMatcher')
+        .find((matcher) => /^instance\s*=/.test(promql.slice(matcher.from, matcher.to)));
+      if (braces === null) put(to, to, `{${MATCHER}}`);
+      else if (own !== undefined) put(own.from, own.to, MATCHER);
+      else put(braces.from + 1, braces.from + 1, braces.firstChild === null ? MATCHER : `${MATCHER}, `);
+    },
+  });
+  return result + promql.slice(copied);
+}
