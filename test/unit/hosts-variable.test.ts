@@ -45,10 +45,10 @@ test('globs and ports match, and an empty search result matches nothing', () => 
 });
 
 test('saving adds the variable to each selector, or puts it in the place of a host', () => {
-  const saved = withHostsVariable('sum by (instance) (rate(a[5m] offset 1h)) / b{} + c{instance="x",d="{"} + {"e.f"}');
+  const saved = withHostsVariable('sum by (instance) (rate(a[5m] offset 1h)) / b{} + c{instance="x",d="{"} + {"e.f",}');
   assert.is(
     saved.replaceAll('instance=~"$hosts"', 'H'),
-    'sum by (instance) (rate(a{H}[5m] offset 1h)) / b{H} + c{H,d="{"} + {H, "e.f"}',
+    'sum by (instance) (rate(a{H}[5m] offset 1h)) / b{H} + c{H,d="{"} + {"e.f", H,}',
   );
   assert.is(withHostsVariable(saved), saved);
   parsePromql(saved);

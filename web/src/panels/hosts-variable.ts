@@ -2,7 +2,7 @@
 // neither end the string nor act as a regular expression.
 import { parser } from '@prometheus-io/lezer-promql';
 
-const MATCHER = 'instance=~"$hosts"';
+export const HOSTS_MATCHER = 'instance=~"$hosts"';
 /** A comment, or a string with the operator before it. */
 const STRINGS = /#[^\r\n]*|([=!]~\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
 const VARIABLE = /(?<!\\)\$(?:hosts\b|\{hosts\})/g;
@@ -54,9 +54,13 @@ export function withHostsVariable(promql: string): string {
       const own = braces
         ?.getChildren('UnquotedLabelMatcher')
         .find((matcher) => /^instance\s*=/.test(promql.slice(matcher.from, matcher.to)));
-      if (braces === null) put(to, to, `{${MATCHER}}`);
-      else if (own !== undefined) put(own.from, own.to, MATCHER);
-      else put(braces.from + 1, braces.from + 1, braces.firstChild === null ? MATCHER : `${MATCHER}, `);
+      // The builder of Explore expects the hosts at the end.
+      let last = braces?.lastChild ?? null;
+      while (last?.name === 'LineComment') last = last.prevSibling;
+      if (braces === null) put(to, to, `{${HOSTS_MATCHER}}`);
+      else if (own !== undefined) put(own.from, own.to, HOSTS_MATCHER);
+      else if (last === null) put(braces.from + 1, braces.from + 1, HOSTS_MATCHER);
+      else put(last.to, last.to, `, ${HOSTS_MATCHER}`);
     },
   });
   return result + promql.slice(copied);

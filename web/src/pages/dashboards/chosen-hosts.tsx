@@ -41,22 +41,24 @@ export function createChosenHosts(preset: Accessor<readonly string[]> = () => []
     return hosts && more && searchHosts(hosts, text(), more).hosts.map(({ hostId }) => hostName(hostId));
   });
   const pattern = createMemo(() => (isSearch() ? namesPattern : globsPattern)(names() ?? []));
+  const fillQuery = (promql: string) => fillHosts(promql, pattern());
   return {
     text,
+    fillQuery,
     names: () => names() ?? [],
     isReady: () => names() !== null,
     problem: () => (isSearch() ? problem() || (names()?.length === 0 ? `No host matches ${text()}.` : '') : ''),
     fill: (queries: readonly PanelQuery[]): PanelQuery[] =>
-      queries.map((one) => ({ ...one, promql: fillHosts(one.promql, pattern()) })),
+      queries.map((one) => ({ ...one, promql: fillQuery(one.promql) })),
     // An empty parameter would leave the address, and bring back the preset.
     choose: (typed: string) => setQuery({ hosts: typed.trim() || (preset().length > 0 ? '*' : null) }),
   };
 }
 
-export function HostsField(props: { hosts: ChosenHosts }) {
+export function HostsField(props: { label: string; hosts: ChosenHosts }) {
   return (
     <label class="hosts-field">
-      <span class="muted">Hosts</span>
+      <span class="muted">{props.label}</span>
       <input
         type="search"
         placeholder="all, or db-*, web-1, role=db"

@@ -140,7 +140,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
           {isEditing() ? 'Done' : 'Edit'}
         </button>
         <Show when={props.dashboard.panels.some(followsHosts)}>
-          <HostsField hosts={hosts} />
+          <HostsField label="Hosts" hosts={hosts} />
         </Show>
         <div class="controls">
           <TimeControls view={view} />

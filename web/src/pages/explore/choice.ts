@@ -1,4 +1,5 @@
 // The choices of the builder, and the query that they make. The address has only the query, so the choices are read back from it.
+import { HOSTS_MATCHER } from '../../panels/hosts-variable.ts';
 import { like, rangeOf } from '../../panels/write-query.ts';
 
 export const FUNCTIONS = [
@@ -40,7 +41,7 @@ export interface Choice {
 export const NO_CHOICE: Choice = { metric: '', hosts: [], fn: '', seconds: 60, grouping: '' };
 
 export function queryOf({ metric, hosts, fn, seconds, grouping }: Choice): string {
-  const matcher = like('instance', hosts);
+  const matcher = hosts.join() === '$hosts' ? HOSTS_MATCHER : like('instance', hosts);
   const series =
     hosts.length === 0
       ? metric

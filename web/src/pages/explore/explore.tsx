@@ -5,6 +5,7 @@ import { WhatChanged } from '../../explain/what-changed.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
+import { usesHosts } from '../../panels/hosts-variable.ts';
 import { PanelCards } from '../../panels/panel.tsx';
 import { createPanelData } from '../../panels/panel-data.ts';
 import {
@@ -22,6 +23,9 @@ import { withoutSteps } from '../../panels/write-query.ts';
 import { duration } from '../../parts/format.ts';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
+import { onlyAdmin } from '../../store/session.ts';
+import { createChosenHosts, HostsField } from '../dashboards/chosen-hosts.tsx';
+import { SavePanel } from '../dashboards/save-panel.tsx';
 import { Builder, exampleQuery } from './builder.tsx';
 import { Download } from './download.tsx';
 import './explore.css';
@@ -44,7 +48,15 @@ export function Explore() {
       unit: UNITS.find(([unit]) => unit === query('unit'))?.[0],
     }),
   );
-  const data = createPanelData(spec, view);
+  const hosts = createChosenHosts();
+  const hasVariable = () => spec().queries.some(({ promql }) => usesHosts(promql));
+  const filled = createMemo(() => ({ ...spec(), queries: hosts.fill(spec().queries) }));
+  const data = createPanelData(
+    filled,
+    view,
+    createMemo(() => !hasVariable() || hosts.isReady()),
+  );
+  const [isSaving, setSaving] = createSignal(false);
   /** Empty queries at the end are not in the address. */
   const [rowsWanted, setRowsWanted] = createSignal(1);
   const rows = createMemo(() =>
@@ -73,14 +85,24 @@ export function Explore() {
     setQuery(queryParameters(others));
     setRowsWanted(Math.max(1, others.length));
   }
-  const errorOf = (text: string) => data.answer()?.results.find(({ promql }) => promql === text)?.problem ?? '';
+  const errorOf = (text: string) =>
+    data.answer()?.results.find(({ promql }) => promql === hosts.fillQuery(text))?.problem ?? '';
+  /** An example must not lose the dashboard to which a panel is being added. */
+  const ofDashboard = () =>
+    query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
   const step = () => data.answer()?.grid.step ?? 0;
 
   return (
     <div class="explore">
       <Show when={rule()}>{(start) => <RuleDialog start={start()} onClose={() => setRule(null)} />}</Show>
+      <Show when={isSaving()}>
+        <SavePanel spec={spec()} view={view} onClose={() => setSaving(false)} />
+      </Show>
       <div class="head">
         <h1>Explore</h1>
+        <Show when={hasVariable()}>
+          <HostsField label="$hosts" hosts={hosts} />
+        </Show>
         <div class="controls">
           <TimeControls view={view} />
         </div>
@@ -109,7 +131,10 @@ export function Explore() {
                   type="button"
                   disabled={row().promql.trim() === ''}
                   onClick={() =>
-                    setRule({ promql: withoutSteps(row().promql), isFilter: readQuery(row().promql).isFilter })
+                    setRule({
+                      promql: withoutSteps(hosts.fillQuery(row().promql)),
+                      isFilter: readQuery(row().promql).isFilter,
+                    })
                   }
                 >
                   Alert me about this
@@ -180,6 +205,16 @@ export function Explore() {
             </For>
           </select>
           <Download answer={data.isOutdated() ? null : data.answer()} onNotes={setNotes} />
+          <button
+            type="button"
+            classList={{ primary: query('dashboard') !== null }}
+            title="Save in a dashboard"
+            disabled={asked().length === 0}
+            {...onlyAdmin()}
+            onClick={() => setSaving(true)}
+          >
+            Save
+          </button>
         </div>
       </div>
       <For each={notes()}>
@@ -197,7 +232,11 @@ export function Explore() {
             <p class="ways-out">
               <For each={EXAMPLES}>
                 {([id, text]) => (
-                  <a href={link(explorePath({ queries: [{ promql: exampleQuery(id) }] }, whenOf(view)))}>{text}</a>
+                  <a
+                    href={link(explorePath({ queries: [{ promql: exampleQuery(id) }] }, whenOf(view)) + ofDashboard())}
+                  >
+                    {text}
+                  </a>
                 )}
               </For>
             </p>
@@ -205,7 +244,7 @@ export function Explore() {
         }
       >
         <PanelCards
-          {...spec()}
+          {...filled()}
           title=""
           view={view}
           data={data}
