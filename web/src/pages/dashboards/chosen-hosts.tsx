@@ -20,7 +20,7 @@ export type ChosenHosts = ReturnType<typeof createChosenHosts>;
 export function createChosenHosts(preset: Accessor<readonly string[]> = () => []) {
   const text = createMemo(() => query('hosts') ?? preset().join(', '));
   /** Names and globs go into the query, so they also find hosts that are gone. Anything else is searched, as on the page Hosts. */
-  const isSearch = createMemo(() => listIn(text()).some((item) => /[=\s]/.test(item)));
+  const isSearch = createMemo(() => text().includes('=') || (!text().includes(',') && /\S\s+\S/.test(text())));
   const [known, setKnown] = createSignal<readonly Host[] | null>(null);
   const [problem, setProblem] = createSignal('');
   async function load(): Promise<void> {
