@@ -4,13 +4,14 @@ import { KIB, MIB } from './units.ts';
 export const dashboards = {
   /** Dashboards in a cluster, and the characters of all together. More are refused. They do not count as `control.documents`. */
   stored: { max: 2_000, lengthMax: 16 * MIB },
+  /** Panels in a dashboard, and queries in a panel, which must fit into Explore. More are refused. */
   panelsMax: 100,
-  /** As many as Explore can show. */
   queriesPerPanelMax: 12,
   /** Characters in the name of a dashboard, in the title of a panel, and in a description. */
   nameLengthMax: 100,
   titleLengthMax: 200,
   descriptionLengthMax: 2_000,
+  /** The time range that a dashboard opens with. */
   windowMinMs: 10_000,
   windowMaxMs: 3_650 * 24 * 60 * 60 * 1000,
 } as const;
@@ -18,8 +19,8 @@ export const dashboards = {
 export const annotations = {
   /** Annotations in a cluster, and the characters of all together. Beyond that, the oldest are deleted. They do not count as `control.documents`. */
   stored: { max: 20_000, lengthMax: 8 * MIB },
+  /** Characters in the text of an annotation, and in all its names and globs. More are refused. */
   textLengthMax: 2_000,
-  /** Characters in all names and globs of an annotation. */
   hostsLengthMax: 32 * KIB,
   /** A later time is refused: it is probably in the wrong unit, and would never be the oldest. */
   aheadMaxMs: 366 * 24 * 60 * 60 * 1000,
