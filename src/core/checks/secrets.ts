@@ -11,7 +11,7 @@ const HIDDEN = '…';
 const isPlain = (segment: string): boolean => segment.length < 6 || /^[a-z._-]{1,16}$/.test(segment);
 
 /** `https://…@example.com/hooks/…?…` */
-export function shownUrl(text: string): string {
+function shownUrl(text: string): string {
   const { protocol, username, password, host, pathname, search } = new URL(text);
   if (!protocol.startsWith('http')) return text.replace(/#.*/s, '');
   const login = username === '' && password === '' ? '' : `${HIDDEN}@`;
