@@ -145,6 +145,7 @@ test('a server needs no flags: it listens everywhere, and names its address', ()
   assert.is(server({ address: 'fd00::1' }).url, 'https://[fd00::1]:8080/');
   assert.is(server({ 'public-host': 'mon.example', listen: '0.0.0.0:8443' }).url, 'https://mon.example:8443/');
   assert.throws(() => server({ address: '10.0.0.1:7411' }), /without a port/);
+  assert.throws(() => server({ listen: '10.0.0.1:7511' }), /--http and --listen both use port 7511/);
 });
 
 test('a server that is installed again on its data keeps its id and its address', () => {

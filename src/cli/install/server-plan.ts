@@ -65,6 +65,7 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const cluster = clusterFlags(given, facts, id, advertise);
   const local = localAddress(grpc);
   const listen = listenAddress('listen', given, dashboard, address);
+  checkPorts({ grpc, http: addresses.http, listen });
   const certs = given.optional('certs') ?? facts.certificateDirectory;
 
   const passed = (role: Role): Settings =>
@@ -116,6 +117,17 @@ function checkInstalled(given: Values, { installed: { broker, dashboard, agent }
     'FAILED_PRECONDITION',
     `the ${role} of this host belongs to the cluster at ${brokers}. To add this server to it, use --join ${brokers}. For a new cluster, first run: vedette uninstall ${role}`,
   );
+}
+
+function checkPorts(addresses: Settings): void {
+  const all = Object.entries(addresses).map(([flag, address]) => ({ flag, ...splitAddress(address) }));
+  for (const [at, { flag, host, port }] of all.entries()) {
+    const other = all
+      .slice(0, at)
+      .find((each) => each.port === port && (each.host === host || [each.host, host].some(isAny)));
+    if (other !== undefined)
+      throw invalidArgument(flag, `--${other.flag} and --${flag} both use port ${port}; change one of them`);
+  }
 }
 
 function brokerIdOf(given: Values, { installed, identity, hostname, data }: ServerFacts): string {

@@ -8,12 +8,12 @@ import { readIdentity } from '../../actors/stores/identity.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { type Command, type Flag, type Flags, parseFlags, type Values } from '../common/flags.ts';
+import { type Command, environmentName, type Flag, type Flags, parseFlags, type Values } from '../common/flags.ts';
 import { carryOut, report } from './carry-out.ts';
 import type { Settings } from './installed.ts';
 import { CERTIFICATE_DIRECTORY, configFile, describePlan, type Plan } from './plan.ts';
 import { checkRoot, type Role } from './roles.ts';
-import { DEFAULT_PORTS, PASSED_ON, planServer, type ServerFacts, type ServerPlan } from './server-plan.ts';
+import { DEFAULT_PORTS, PASSED_ON, planServer, type ServerFacts } from './server-plan.ts';
 import { openService, printFlag, type Service } from './service.ts';
 import { needsCertificates, setUpServer } from './set-up-server.ts';
 import { dataDirectoryOf } from './unit.ts';
@@ -68,15 +68,12 @@ export async function serverCommand(): Promise<Command> {
 const withoutDefault = ({ default: preset, ...flag }: Flag): Flag =>
   preset === undefined ? flag : { ...flag, help: `${flag.help} (default ${preset})` };
 
-/** Parses the flags as the command does, together with its configuration file. */
+/** Parses the flags together with the command's configuration file. They are given as variables, which can also turn a switch off. */
 export function valuesFrom(command: Command, flags: Settings): Values {
-  const isSwitch = (name: string) => command.flags[name]?.value === undefined;
-  const args = Object.entries(flags).flatMap(([name, value]) => (isSwitch(name) ? [] : [`--${name}=${value}`]));
-  // Only a variable can turn a switch off.
-  const switches = Object.entries(flags)
-    .filter(([name]) => isSwitch(name))
-    .map(([name, value]) => [`VEDETTE_${name.toUpperCase().replaceAll('-', '_')}`, value] as const);
-  return parseFlags(command, args, Object.fromEntries(switches));
+  const variables = Object.entries(flags).map(
+    ([name, value]) => [environmentName(name, command.flags[name]), value] as const,
+  );
+  return parseFlags(command, [], Object.fromEntries(variables));
 }
 
 async function installServer(services: Services, given: Values): Promise<number> {
@@ -97,7 +94,6 @@ async function installServer(services: Services, given: Values): Promise<number>
     plans.push(services[role].plan(values));
     if (!onlyPrint) await services[role].checkAddresses(values);
   }
-  checkPorts(plan);
   if (onlyPrint) {
     const certificates = makesCertificates ? `# ${plan.certs}: new certificates for ${plan.names.join(', ')}\n\n` : '';
     const texts = plans.map((each, at) => describePlan(at === 0 ? each : { ...each, copyFrom: null }));
@@ -137,12 +133,6 @@ const withoutCertificates = (values: Values): Values => ({
   optional: (name) => (name === 'certs' ? undefined : values.optional(name)),
   switch: (name) => name === 'insecure' || values.switch(name),
 });
-
-function checkPorts({ flags: { broker, dashboard } }: ServerPlan): void {
-  const shared = ['grpc', 'http'].find((flag) => broker[flag] === dashboard['listen']);
-  if (shared !== undefined)
-    throw invalidArgument('listen', `--listen and --${shared} both use ${broker[shared]}; change one of them`);
-}
 
 function factsOf(services: Services, given: Values): ServerFacts {
   const roles = ORDER.filter((role) => existsSync(configFile(role)));

@@ -99,7 +99,7 @@ async function reachBroker({ advertised }: ServerPlan, values: Values) {
       if (performance.now() > deadline)
         throw new VedetteError(
           'UNAVAILABLE',
-          `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker"`,
+          `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker", and run this command again`,
         );
       await sleep(READY_POLL_MS);
     }
