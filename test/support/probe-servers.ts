@@ -13,7 +13,7 @@ import { DAY_MS } from '../../src/core/units.ts';
 export const connections = { total: 0, open: new Set<Socket>() };
 
 /** Returns the port. The server does not keep the process alive. */
-export async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<number> {
+async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<number> {
   server.on('connection', (socket: Socket) => {
     connections.total++;
     connections.open.add(socket);
