@@ -1,7 +1,8 @@
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />
-// The pages "Top" and "Compare", and the past of the fleet, in a real browser, with synthetic hosts.
+// The pages "Top", "Compare" and "Explore", and the past of the fleet, in a real browser, with synthetic hosts.
+import { readFile } from 'node:fs/promises';
 import type { Browser, Page } from 'playwright-core';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
@@ -197,6 +198,75 @@ test('selected hosts, and those of a search, are compared with a line each', asy
   await legend.filter({ hasText: /^nas-1:910025 %nas-2:9100–$/ }).waitFor();
 });
 
+const legend = (page: Page, within: string) => page.locator(`${within} .legend span`).allInnerTexts();
+
+test('a query typed into Top opens in Explore, where the builder writes others', async ({ page, cluster }) => {
+  await page.goto(`${cluster.url}/top`);
+  await page.locator('.chooser > button').click();
+  await page.keyboard.insertText('rate(system_network_io_bytes_total[5m])');
+  await page.getByRole('option', { name: /in Explore$/ }).click();
+  await page.locator('.results .legend b', { hasText: 'B/s' }).first().waitFor();
+  await page.getByRole('button', { name: 'Choose a metric' }).click();
+  await page.getByRole('option', { name: 'Memory', exact: true }).click();
+  await page.getByLabel('Hosts').fill('web-1, web-3');
+  await page.keyboard.press('Enter');
+  await until('two hosts are drawn', async () => String(await legend(page, '.results')) === 'web-1,web-3');
+  assert.match((await query(page, 'q')) ?? '', /^system_memory_utilization_ratio\{.*instance=~"web-1\|web-3"\}$/);
+  await page.getByRole('button', { name: 'Alert me about this' }).click();
+  await until('the dialog draws them', async () => String(await legend(page, 'dialog')) === 'web-1,web-3');
+  await page.getByRole('button', { name: 'Cancel' }).click();
+
+  await page.locator('.cm-content').fill('');
+  await page.keyboard.type('rate(system_upt');
+  await page.getByRole('option', { name: 'system_uptime_seconds' }).click();
+  await page.keyboard.press('Enter');
+  await page.getByRole('alert').filter({ hasText: 'expected type range vector' }).waitFor();
+  assert.is(await page.locator('.cm-lintRange-error').innerText(), 'system_uptime_seconds');
+});
+
+test('a chart of a host has the same values in Explore, which also says what changed', async ({ page, cluster }) => {
+  const to = (Math.floor(Date.now() / 1000) - 20) * 1000;
+  await page.goto(`${cluster.url}/hosts/${HOT}?from=${to - 60_000}&to=${to}`);
+  await page.getByRole('link', { name: 'Open in Explore: Memory' }).click();
+  await until('its lines are drawn', async () => String(await legend(page, '.results')) === 'used,buffers,cached');
+  const values = await page.locator('.results .legend b').allInnerTexts();
+  await page.getByRole('button', { name: 'What changed?' }).click();
+  await page.getByText('series compared with').waitFor();
+  await page.goBack();
+  await page.goBack();
+  const memory = page.locator('.chart', { has: page.getByRole('heading', { name: 'Memory', exact: true }) });
+  await until(
+    `the host has ${values}`,
+    async () => String(await memory.locator('.legend b').allInnerTexts()) === String(values),
+  );
+});
+
+test('Explore draws the largest of 5,000 series, and its CSV has all of them', async ({ page, cluster }) => {
+  const series = (queue: string, value: number) => ({
+    labels: Object.entries({ __name__: 'jobs', instance: 'queues', queue }).map(([name, text]) => ({
+      name,
+      value: text,
+    })),
+    samples: [{ value, timestamp: Date.now() - 10_000 }],
+  });
+  const timeseries = Array.from({ length: 4_998 }, (_, at) => series(`q${at}`, at));
+  timeseries.push(series('=<b>x</b>', -9_000), series('unknown', Number.NaN));
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+  assert.ok((await fetch(`${cluster.url}/prometheus/api/v1/write`, { method: 'POST', body: new Uint8Array(body) })).ok);
+  await page.goto(`${cluster.url}/explore?q=jobs`);
+  await page.getByText('These are the 18 largest of 5,000 series; 4,982 are left out.').waitFor();
+  assert.equal((await legend(page, '.results')).slice(0, 2), ['=<b>x</b>', 'q4981']);
+  await page.getByRole('button', { name: 'Table' }).click();
+  await page.getByText('These are the 200 largest').waitFor();
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Download CSV' }).click(),
+  ]);
+  const csv = await readFile(await file.path(), 'utf8');
+  assert.is(csv.trim().split('\r\n').length, 5_001);
+  assert.match(csv, `"'=<b>x</b>",-9000`);
+});
+
 test('an unknown address shows an error with a link to the first page', async ({ page, cluster }) => {
   await page.goto(`${cluster.url}/tpo`);
   await page.getByText('There is no page at /tpo').waitFor();
@@ -206,7 +276,7 @@ test('an unknown address shows an error with a link to the first page', async ({
 
 test('there were no errors in the browser', ({ problems }) => {
   assert.equal(
-    problems.filter((problem) => !/status of 404/.test(problem)),
+    problems.filter((problem) => !/status of 40[04]/.test(problem)),
     [],
   );
 });

@@ -5,6 +5,7 @@
 import { createMemo, createSignal, For, Match, onCleanup, Show, Switch } from 'solid-js';
 import './compare.css';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { WhatChanged } from '../../explain/what-changed.tsx';
 import { hostPath, link, query, setQuery } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
@@ -115,6 +116,7 @@ export function Compare() {
                   {(metric) => <CompareChart metric={metric} hostIds={hostIds} view={view} />}
                 </For>
               </div>
+              <WhatChanged view={view} hosts={hostIds} />
             </>
           )}
         </Match>

@@ -27,6 +27,7 @@ import { onlyAdmin } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from '../dashboards/chosen-hosts.tsx';
 import { SavePanel } from '../dashboards/save-panel.tsx';
 import { Builder, exampleQuery } from './builder.tsx';
+import { choiceOf } from './choice.ts';
 import { Download } from './download.tsx';
 import './explore.css';
 import { createNames } from './names.ts';
@@ -90,6 +91,9 @@ export function Explore() {
   /** An example must not lose the dashboard to which a panel is being added. */
   const ofDashboard = () =>
     query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
+  /** The lines of another page's chart take one row each, so that the chart stays in sight. */
+  const isCompact = ({ promql, name }: PanelQuery) =>
+    rows().length > 2 && Boolean(promql && name) && choiceOf(promql) === null;
   const step = () => data.answer()?.grid.step ?? 0;
 
   return (
@@ -110,7 +114,7 @@ export function Explore() {
       <section class="card queries" aria-label="Queries">
         <Index each={rows()}>
           {(row, at) => (
-            <div class="query">
+            <div class="query" data-compact={isCompact(row())}>
               <Builder
                 promql={row().promql}
                 names={names}

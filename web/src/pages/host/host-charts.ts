@@ -62,8 +62,9 @@ const MODES = new Map(
 
 function cpuQuery(write: WriteQuery, name: string): string {
   const modes = MODES.get(name);
+  const time = (matcher: string) => `sum by (instance) (${write('rate', 'system.cpu.time', matcher)})`;
   if (modes === undefined) return write('avg', 'system.cpu.utilization');
-  return `sum(${write('rate', 'system.cpu.time', like('cpu_mode', modes))}) / sum(${write('rate', 'system.cpu.time')})`;
+  return `${time(like('cpu_mode', modes))} / ${time('')}`;
 }
 
 function cpu(table: Table): Line[] {
@@ -92,7 +93,7 @@ const traffic = (kind: Traffic, directions: Readonly<Record<string, string>>): P
     coloured(Object.entries(directions).map(([name, direction]) => [name, trafficOf(table, kind, direction)])),
   query(write, name, table) {
     if (columnsOf(table, `system.${kind}.host.io`).length > 0) return write('rate', totalOf(kind, directions[name]));
-    return `sum(${devicesOf(kind, directions[name])
+    return `sum by (instance) (${devicesOf(kind, directions[name])
       .map((devices) => write('rate', devices))
       .join(' or ')})`;
   },

@@ -13,6 +13,7 @@ import { MOMENT_KEYS, MomentChooser } from '../../parts/moment-chooser.tsx';
 import { browserNow } from '../../parts/now.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { isClusterUnavailable } from '../../store/cluster.ts';
+import { mainQuery } from '../../store/main-queries.ts';
 import { metricOf, metricScale } from '../../store/metrics.ts';
 import { moment } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
@@ -83,6 +84,7 @@ function Top() {
     browserNow() > 0 &&
     serverNow() - (answer()?.atMs ?? 0) > refreshMs(answer()?.terms.window ?? 0) + OLD_MS;
 
+  const writableDisks = (shown: Terms) => (shown.metric.id === 'disk' ? mainQuery(shown.metric, places()) : undefined);
   /** The lines of the sparklines. */
   const lines = (shown: Terms) =>
     hostValues({
@@ -122,7 +124,9 @@ function Top() {
           )}
         </Show>
         <Show when={places().length > 0 && answer()}>
-          {(result) => <ExploreLink spec={lines(result().terms)} when={rankedTime()} />}
+          {(result) => (
+            <ExploreLink spec={writableDisks(result().terms) ?? lines(result().terms)} when={rankedTime()} />
+          )}
         </Show>
         <div class="controls">
           <MetricChooser

@@ -1,0 +1,135 @@
+// The logic of Explore and its panels: names in PromQL, the builder, units, errors, and CSV.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { hostMetrics } from '../../src/core/host-metrics.ts';
+import * as brokers from '../../src/core/prometheus/names.ts';
+import { UNSUPPORTED_FUNCTIONS } from '../../src/core/promql/functions.ts';
+import { parsePromql } from '../../src/core/promql/parse.ts';
+import { nextTop } from '../../web/src/charts/value-scale.ts';
+import { choiceOf, FUNCTIONS, GROUPINGS, queryOf } from '../../web/src/pages/explore/choice.ts';
+import { csvOf } from '../../web/src/pages/explore/csv.ts';
+import { placeOf, UNSUPPORTED } from '../../web/src/pages/explore/problems.ts';
+import { promqlName } from '../../web/src/panels/promql-names.ts';
+import { hostsOf, readQuery } from '../../web/src/panels/read-query.ts';
+import type { Labels, Result } from '../../web/src/panels/results.ts';
+import { scaleOf } from '../../web/src/panels/units.ts';
+import { hostValuesQuery } from '../../web/src/panels/write-query.ts';
+
+const test = suite('explore');
+
+function result(promql: string, series: readonly (readonly [Labels, string])[], omitted = 0): Result {
+  const all = series.map(([labels, value]) => ({ labels, samples: [[1.5, value] as const] }));
+  return { promql, type: 'values', unit: '', series: all, omitted, warnings: [], problem: '' };
+}
+
+test('the pages give metrics the same names in PromQL as the brokers', () => {
+  for (const [metric, { unit, kind }] of Object.entries(hostMetrics))
+    assert.is(promqlName(metric), brokers.promqlName({ metric, unit, kind }));
+  for (const metric of ['a.b', '9.total.bytes', 'a-b/c.ratio', 'node_load1'])
+    for (const unit of ['', '1', 'By', 'ms', '%', 'By/s', '{job}/min', '1/s', 'jobs', 'kW h', 'Cel'])
+      for (const kind of ['gauge', 'counter'] as const)
+        assert.is(
+          promqlName(metric, { unit, isCounter: kind === 'counter' }),
+          brokers.promqlName({ metric, unit, kind }),
+        );
+});
+
+test('each choice in the builder makes a valid query, from which a reload finds the choice again', () => {
+  for (const metric of ['up', 'x{a="b}", c=~".*"}', '{"my.gauge"}'])
+    for (const hosts of [[], ['[::1]:9100'], ['db-*', 'web-?', 'a.b|"c"\\']])
+      for (const [fn] of FUNCTIONS)
+        for (const [grouping] of GROUPINGS) {
+          const choice = { metric, hosts, fn, seconds: 60, grouping };
+          parsePromql(queryOf(choice));
+          assert.equal(choiceOf(queryOf(choice)), choice);
+        }
+  for (const other of ['', 'a + b', 'sum(a) / sum(b)', 'rate(x[7m])', 'x{instance=~"a+"} > 1'])
+    assert.is(choiceOf(other), null);
+});
+
+test('the metric of a rule becomes a query, with its globs and hosts', () => {
+  const metric = 'system.disk.io{system.device=sd*,note="a,b"}';
+  assert.is(
+    hostValuesQuery({ metric, hosts: ['db.*'], fn: 'rate', seconds: 60, each: 'host', hasDerived: false }),
+    'sum by (instance) (rate(system_disk_io_bytes_total{instance=~"db\\\\..*", system_device=~"sd.*", note="a,b"}[max_of(step(), 1m)]))',
+  );
+  for (const fn of ['', 'avg', 'count', 'first', 'stddev', 'increase', 'p999'])
+    parsePromql(
+      hostValuesQuery({ metric: 'my.app,system.*', hosts: [], fn, seconds: 90, each: 'all', hasDerived: true }),
+    );
+});
+
+test('the unit follows the query, and is left out where it is not known', () => {
+  const ofMetric = (name: string) => (/bytes/.test(name) ? 'By' : /seconds(_sum|_total)?$/.test(name) ? 's' : '');
+  const units = {
+    'topk(3, sum by (a) (rate(x_bytes_total[5m] offset 1h)))': 'By/s',
+    '1 - a_bytes / b_bytes': '1',
+    'rate(x_seconds_sum[1m]) / rate(x_seconds_count[1m])': 's',
+    'histogram_quantile(0.9, sum by (le) (rate(x_seconds_bucket[5m])))': 's',
+    'x_bytes * on (instance) group_left (zone) target_info > 5': 'By',
+    'time() - boot_seconds': 's',
+    'x_bytes * 8': '',
+    'x_bytes / 1024': '',
+    'count(x_bytes)': '',
+    'x_bytes > bool 1': '',
+  };
+  for (const [query, unit] of Object.entries(units)) assert.is(readQuery(query).unit(ofMetric), unit, query);
+});
+
+test('any number has a text and fits on an axis', () => {
+  const texts = (unit: string, values: number[]) => values.map(scaleOf(unit).format);
+  assert.equal(texts('By/s', [-2048, 0.25, Number.NaN, -Infinity]), ['-2.0 KiB/s', '0.25 B/s', 'NaN', '-Inf']);
+  assert.equal(texts('s', [0, 0.0042, 90, 7200]), ['0 s', '4.2 ms', '90 s', '2 h']);
+  assert.equal(texts('', [1e300, 1e-9]), ['1e300', '1e-9']);
+  for (const unit of ['', 'By', 's', '1'])
+    for (const highest of [0, 1e-310, 1e-9, 0.7, 119, 1e18, 1e300]) {
+      const top = nextTop(scaleOf(unit), 0, highest);
+      assert.ok(top >= highest * 0.999 && Number.isFinite(2 * top) && top > 0, `${highest} ${unit}: ${top}`);
+    }
+});
+
+test('an error of the brokers is marked at its word', () => {
+  function marked(query: string): string {
+    try {
+      return parsePromql(query).type;
+    } catch (error) {
+      const place = placeOf(query, (error as Error).message);
+      return query.slice(place?.from, place?.to);
+    }
+  }
+  assert.equal(['sum(\n  rat(x[1m]))', 'target_info + info(x)', 'sum(x '].map(marked), ['rat', 'info', 'x']);
+});
+
+test('the editor suggests no function that the brokers refuse', () => {
+  // These two are right in a duration.
+  const refused = Object.keys(UNSUPPORTED_FUNCTIONS).filter((name) => !UNSUPPORTED.has(name));
+  assert.equal(refused, ['min_of', 'max_of']);
+});
+
+test('"What changed?" searches the hosts of the result, or all if they are not known', () => {
+  const two = [[{ instance: 'b' }, '1'] as const, [{ instance: 'a' }, '1'] as const];
+  assert.equal(hostsOf([result('x', two)]), ['a', 'b']);
+  assert.equal(hostsOf([result('sum(x{instance="c"})', [[{}, '1']])]), ['c']);
+  assert.equal(hostsOf([result('x', two), result('sum(x)', [[{}, '1']])]), []);
+  assert.equal(hostsOf([result('x', two, 3)]), []);
+});
+
+test('in CSV, labels stay text, and values stay numbers', () => {
+  const series = [
+    [{ '=a': '=1+1', value: 'a,"b"\nc' }, '-2.5'],
+    [{ '=a': ' @x', constructor: '\tü' }, '+Inf'],
+  ] as const;
+  assert.equal(
+    csvOf([result('x', series)])
+      .join('')
+      .split('\r\n'),
+    [
+      `\uFEFFtime,"'=a","constructor","label_value",value`,
+      `1970-01-01T00:00:01.500Z,"'=1+1","","a,""b""\nc",-2.5`,
+      `1970-01-01T00:00:01.500Z,"' @x","'\tü","",Inf`,
+      '',
+    ],
+  );
+});
+
+test.run();
