@@ -69,7 +69,11 @@ export function namedSeries(results: readonly Result[]): NamedSeries[] {
       const values = (names: readonly string[]) => names.map((label) => labelOf(labels, label)).filter(Boolean);
       if (filled !== '') return [filled, ...values(differing)].join(' · ');
       if (withSeries.length > 1) return [...values(differing), promql].join(' · ');
-      return values(differing.length > 0 ? differing : labelNames(series)).join(' · ') || promql;
+      return (
+        values(differing.length > 0 ? differing : labelNames(series).filter((label) => label !== '__name__')).join(
+          ' · ',
+        ) || promql
+      );
     };
     return series
       .map((one) => ({ ...one, result, name: nameOf(one) }))

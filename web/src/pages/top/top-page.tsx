@@ -91,7 +91,12 @@ function Top() {
       metric: shown.metric.selector,
       measure: series(),
       hosts: places().map(hostName).sort(),
-      fn: series()?.isCounter ? (shown.window > SPARK_SECONDS ? 'rate' : 'irate') : '',
+      fn:
+        (series()?.isCounter ?? ['rate', 'increase'].includes(shown.fn))
+          ? shown.window > SPARK_SECONDS
+            ? 'rate'
+            : 'irate'
+          : '',
       seconds: 10,
       each: 'host',
     });
