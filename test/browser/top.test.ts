@@ -252,7 +252,13 @@ test('Explore draws the largest of 5,000 series, and its CSV has all of them', a
   const timeseries = Array.from({ length: 4_998 }, (_, at) => series(`q${at}`, at));
   timeseries.push(series('=<b>x</b>', -9_000), series('unknown', Number.NaN));
   const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
-  assert.ok((await fetch(`${cluster.url}/prometheus/api/v1/write`, { method: 'POST', body: new Uint8Array(body) })).ok);
+  const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
+  const written = await fetch(`${cluster.url}/prometheus/api/v1/write`, {
+    method: 'POST',
+    headers,
+    body: Buffer.from(body),
+  });
+  assert.ok(written.ok, await written.text());
   await page.goto(`${cluster.url}/explore?q=jobs`);
   await page.getByText('These are the 18 largest of 5,000 series; 4,982 are left out.').waitFor();
   assert.equal((await legend(page, '.results')).slice(0, 2), ['=<b>x</b>', 'q4981']);
