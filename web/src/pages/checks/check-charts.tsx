@@ -1,5 +1,6 @@
 // The charts of one check. They are loaded on demand, because panels bring the parser of PromQL.
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { WhatChanged } from '../../explain/what-changed.tsx';
 import { Panel } from '../../panels/panel.tsx';
 
 export function CheckCharts(props: { name: string; every: string }) {
@@ -27,6 +28,7 @@ export function CheckCharts(props: { name: string; every: string }) {
           queries={[{ promql: `avg by (phase) (${series('check_phase_duration_seconds')})`, name: '{{phase}}' }]}
         />
       </div>
+      <WhatChanged view={view} hosts={[]} />
     </>
   );
 }

@@ -3,6 +3,7 @@ import { createMemo, createSignal, For, Show } from 'solid-js';
 import './dashboards.css';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
+import { WhatChanged } from '../../explain/what-changed.tsx';
 import { go, link, query, setQuery } from '../../frame/address.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
 import { usesHosts } from '../../panels/hosts-variable.ts';
@@ -201,6 +202,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
           }}
         </For>
       </div>
+      <WhatChanged view={view} hosts={props.dashboard.panels.every(followsHosts) ? hosts.names() : []} />
     </>
   );
 }
