@@ -14,7 +14,7 @@ export const dashboardPath = (name: string): string => `/dashboards/${encodeURIC
 export const secondsOf = (window: string): number =>
   Number.parseFloat(window) * (UNIT_SECONDS[window.replace(/^[\d.]+/, '')] ?? 1);
 
-export const isMissing = (error: unknown): boolean => error instanceof ApiError && error.code === 'NOT_FOUND';
+const isMissing = (error: unknown): boolean => error instanceof ApiError && error.code === 'NOT_FOUND';
 
 export const fetchDashboard = (name: string): Promise<Dashboard> =>
   request('GET /api/v1/dashboards/{name}', { params: { name } });
