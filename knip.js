@@ -38,7 +38,7 @@ export default ({ production = false }) => ({
     'web/src/**/*.{ts,tsx}!',
     'lab/*.{ts,tsx}!',
   ],
-  ignoreDependencies: ['node-api-headers'],
+  ignoreDependencies: ['node-api-headers', 'protobufjs-cli'],
   ignoreBinaries: [
     'cc',
     'ip',
