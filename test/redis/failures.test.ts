@@ -1,7 +1,7 @@
 // Every failure of Redis, in every kind of deployment, with 100 hosts that continue to report. Each time, samples must be acknowledged, queries
 // must succeed, and the brokers must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again.
 //
-// The test prints how long that took. docs/operations.md has these figures. To run only some cases, name the deployment and the failure:
+// The test prints how long that took. docs/benchmarks.md has these figures. To run only some cases, name the deployment and the failure:
 // ONLY='Cluster/frozen|killed' npm test -- test/redis/failures
 // needs: redis-server
 // watchdog: 1800s

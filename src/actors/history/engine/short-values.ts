@@ -1,5 +1,6 @@
 // Makes values shorter in files, without losing anything. 0.9126 has infinitely many binary digits, so it fills a double and compresses badly.
 // Rounded to 14 binary places it is 0.91259765625, which compresses well. Rounding that to 4 decimals gives 0.9126 again.
+// This makes files smaller than deltas of whole numbers, Parquet's encodings of floats, or a higher level of Zstandard would, in less time.
 //
 // The column `decimals` has the number of decimals, here 4. It is null if the values are stored as they are. Files of earlier versions do
 // not have this column.
