@@ -10,7 +10,8 @@ const FOLDERS = ['bench', 'bin', 'docs', 'examples', 'native', 'proto', 'scenari
 const files = FOLDERS.flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
 );
-const pages = ['README.md', 'CONTRIBUTING.md', ...files.filter((path) => /^docs.*\.md$/.test(path))];
+const ROOT_PAGES = ['README.md', 'README.zh.md', 'CHANGELOG.md', 'CONTRIBUTING.md'];
+const pages = [...ROOT_PAGES, ...files.filter((path) => /^docs.*\.md$/.test(path))];
 /** Placeholder names, which need not exist. */
 const EXAMPLES = ['thing.ts', 'create-thing.ts', 'NAME.ts', 'vedette.v1.proto'];
 
@@ -29,7 +30,7 @@ for (const page of pages) {
     const links = [...text.matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)].map(([, path = '']) => join(dirname(page), path));
     const paths = [...text.matchAll(/`([\w./-]+\.(?:tsx?|mjs|cc|proto))`/g)].map(([, path = '']) => path);
     const isThere = (path: string) => files.some((file) => file === path || file.endsWith(`/${path}`));
-    const roots = ['README.md', 'README.zh.md', 'CONTRIBUTING.md', ...FOLDERS];
+    const roots = [...ROOT_PAGES, ...FOLDERS];
     const missing = [
       ...links.filter((path) => !isThere(path) && !roots.includes(path)),
       ...paths.filter((path) => !isThere(path) && !EXAMPLES.includes(basename(path))),
