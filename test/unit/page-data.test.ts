@@ -7,7 +7,7 @@ import { timeMarks } from '../../web/src/charts/time-axis.ts';
 import { onSteps } from '../../web/src/store/steps.ts';
 import { searchHosts } from '../../web/src/store/host-search.ts';
 import { sortHosts } from '../../web/src/pages/hosts/choose-hosts.ts';
-import { leaderless } from '../../web/src/pages/host/leaderless.ts';
+import { leaderless } from '../../web/src/parts/elections.ts';
 import { figuresOf, sortValue } from '../../web/src/pages/hosts/figures.ts';
 import { nextPlaces } from '../../web/src/pages/top/places.ts';
 import { ruleName } from '../../web/src/parts/rule-name.ts';
