@@ -44,6 +44,7 @@ export default ({ production = false }) => ({
     'ip',
     'journalctl',
     'mkfifo',
+    'systemd-analyze',
     'timedatectl',
     'etcd',
     'setpriv',

@@ -7,7 +7,8 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { parseFlags } from '../../src/cli/common/flags.ts';
 import { dashboardCommand } from '../../src/cli/dashboard.ts';
 import { dashboardsCommand } from '../../src/cli/dashboards/dashboards.ts';
-import { readDashboardFiles } from '../../src/cli/dashboards/dashboard-files.ts';
+import { readEntries } from '../../src/cli/common/named-entries.ts';
+import { dashboardFormat } from '../../src/cli/dashboards/dashboard-files.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -54,7 +55,7 @@ test('each mistake in a file has its line', () => {
     ),
     write('b.json', '{"title": "Node", "schemaVersion": 39, "panels": []}'),
   ];
-  const [query = '', grafana = ''] = readDashboardFiles(files, () => {}).problems;
+  const [query = '', grafana = ''] = readEntries(dashboardFormat, files, () => {}).problems;
   assert.match(query, /a\.yml:7: a: panels\[1\]\.queries\[1\]: .*unexpected end of input/);
   assert.match(grafana, /b\.json:1: this looks like a dashboard of Grafana/);
 });

@@ -3,7 +3,8 @@ import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { readCheckFiles } from '../../src/cli/checks/check-files.ts';
+import { checkFormat } from '../../src/cli/checks/check-files.ts';
+import { readEntries } from '../../src/cli/common/named-entries.ts';
 import * as command from '../../src/cli/checks/guess.ts';
 import { checkName } from '../../src/core/alerts/rule.ts';
 import * as page from '../../web/src/pages/checks/guess.ts';
@@ -55,7 +56,7 @@ test('a file keeps texts as they are written, and each mistake has its line', ()
     'checks: { home: "tls://example.com" }',
   ];
   writeFileSync(path, lines.join('\r\n'), 'utf16le');
-  const { checks, problems } = readCheckFiles([path], assert.fail);
+  const { entries: checks, problems } = readEntries(checkFormat, [path], assert.fail);
   assert.deepEqual(Object.fromEntries(checks), {
     home: { url: 'https://example.com' },
     nas: { url: 'https://nas', insecure: true, expect: { status: '200', text: '1.10' } },

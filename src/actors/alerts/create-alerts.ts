@@ -8,7 +8,6 @@ import { DEFAULT_SEVERITY, parseRule, type Rule, ruleJson } from '../../core/ale
 import { storedRule } from '../../core/alerts/stored-rule.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import type { DocumentKind } from '../../core/control/documents.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -94,8 +93,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       () => false,
     );
   const common = { isLeading, record, clock, warn, rules: documents.rules };
-  const storedVersion = (kind: DocumentKind, name: string): number => state.documents.get(kind, name)?.version ?? 0;
-  const versionOf = (receiver: string): number => storedVersion('receiver', receiver);
+  const versionOf = (receiver: string): number => stored.versionOf('receiver', receiver);
   const dispatch = () =>
     createDispatch({
       alerts: state.alerts,
@@ -205,7 +203,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
     rules: () =>
       [...documents.rules().values()].map((rule) => {
-        const version = storedVersion('rule', rule.name);
+        const version = stored.versionOf('rule', rule.name);
         // Built-in rules also watch metrics that not every cluster has.
         return ruleAnswer(
           rule,

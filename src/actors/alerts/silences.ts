@@ -20,7 +20,7 @@ const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
 
 export interface SilencesPorts {
-  readonly state: Pick<ControlState, 'documents' | 'alerts' | 'brokers'>;
+  readonly state: Pick<ControlState, 'alerts' | 'brokers'>;
   readonly documents: AlertDocuments;
   readonly stored: StoredDocuments;
   readonly readNames: () => Promise<KnownNames | null>;
@@ -35,7 +35,7 @@ export function createSilences(
   ports: SilencesPorts,
 ): Pick<Alerts, 'silences' | 'putSilence' | 'deleteSilence' | 'stop'> {
   const { state, documents, stored, clock } = ports;
-  const versionOf = (id: string): number => state.documents.get('silence', id)?.version ?? 0;
+  const versionOf = (id: string): number => stored.versionOf('silence', id);
 
   function answerOf(id: string, silence: Silence, version: number): SilenceAnswer {
     const now = clock.now();

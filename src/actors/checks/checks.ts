@@ -40,7 +40,7 @@ const NEW = undecided('waiting for its agents');
 export function createChecks(ports: ChecksPorts): Checks {
   const { state, caughtUp, clock } = ports;
   const documents = createStoredDocuments(ports);
-  const versionOf = (name: string): number => state.documents.get('check', name)?.version ?? 0;
+  const versionOf = (name: string): number => documents.versionOf('check', name);
   const checks = documents.parsed('check', (name, document) => parseStoredCheck(document, versionOf(name)));
   const pings = documents.parsed('ping', (_, document) => parsePing(document));
   const votes = createVotes({ ...ports, checks });
@@ -137,7 +137,7 @@ export function createChecks(ports: ChecksPorts): Checks {
       // Each call is an entry in the log, and a script may call in a loop.
       if (lastMs !== null && Math.abs(atMs - lastMs) < Math.min(limits.checks.pingMs, check.heartbeatMs / 10))
         return { name, atMs: lastMs };
-      const version = state.documents.get('ping', name)?.version ?? 0;
+      const version = documents.versionOf('ping', name);
       await documents.put('ping', name, { atMs, createdMs }, version).catch((error: unknown) => {
         // Another call was recorded at the same moment.
         if (!(error instanceof VedetteError && error.code === 'ABORTED' && error.field === 'version')) throw error;

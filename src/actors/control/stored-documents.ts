@@ -10,6 +10,8 @@ import { withTimeout } from '../../streams/with-timeout.ts';
 export interface StoredDocuments {
   /** Returns a function that gives the documents of a kind by name. It parses each version of a document once. */
   parsed<T>(kind: DocumentKind, parse: (name: string, written: unknown) => T): () => ReadonlyMap<string, T>;
+  /** Returns 0 if there is no such document. */
+  versionOf(kind: DocumentKind, name: string): number;
   /** @param version the version to replace; by default the current one. @returns the new version. */
   put(kind: DocumentKind, name: string, body: object, version?: number): Promise<number>;
   /** @throws VedetteError NOT_FOUND */
@@ -32,11 +34,13 @@ export interface DocumentPorts extends StoredDocumentsPorts {
 }
 
 export function createStoredDocuments({ state, change, caughtUp, warn }: StoredDocumentsPorts): StoredDocuments {
+  const versionOf = (kind: DocumentKind, name: string): number => state.documents.get(kind, name)?.version ?? 0;
   return {
+    versionOf,
     parsed: (kind, parse) => parsedDocuments({ state, warn }, kind, parse),
     async put(kind, name, body, version) {
       if (version === undefined) await caughtUp();
-      const expected = version ?? state.documents.get(kind, name)?.version ?? 0;
+      const expected = version ?? versionOf(kind, name);
       return change({ documentChanged: { kind, name, version: expected, body: JSON.stringify(body) } });
     },
     async remove(kind, name) {

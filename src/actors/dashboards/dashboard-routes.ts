@@ -13,7 +13,7 @@ import { completenessOf, createStoredDocuments, type DocumentPorts } from '../co
 export function dashboardRoutes(ports: DocumentPorts, clock: Clock): Route[] {
   const stored = createStoredDocuments(ports);
   const dashboards = stored.parsed('dashboard', (_, written) => parseDashboard(written));
-  const versionOf = (name: string): number => ports.state.documents.get('dashboard', name)?.version ?? 0;
+  const versionOf = (name: string): number => stored.versionOf('dashboard', name);
 
   return [
     route('GET /api/v1/dashboards', async () => {

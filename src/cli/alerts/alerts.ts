@@ -1,7 +1,7 @@
 // `vedette alerts`: lists alerts, checks and tests rules, manages silences, and sends a test message.
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { runAction } from '../common/actions.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
@@ -11,9 +11,7 @@ import { print } from './output.ts';
 import { apply, check, deleteRule, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
 
-type Action = (values: Values, words: readonly string[]) => Promise<number>;
-
-const ACTIONS: Readonly<Record<string, Action>> = {
+const ACTIONS = {
   list,
   acknowledge,
   rules: printRules,
@@ -44,15 +42,7 @@ export const alertsCommand: Command = {
     ...silenceFlags,
     json: { help: 'print JSON, as the HTTP API does' },
   },
-  run(values) {
-    const [name = 'list', ...words] = values.words;
-    const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
-    if (action !== undefined) return action(values, words);
-    throw invalidArgument(
-      'words',
-      `vedette alerts has no action ${JSON.stringify(name)}${didYouMean(name, Object.keys(ACTIONS))}`,
-    );
-  },
+  run: runAction('alerts', ACTIONS),
 };
 
 /** Sends a test message to the named receiver, or to all. */

@@ -1,11 +1,11 @@
 // `vedette annotate` adds a line of text to the charts of some hosts. `vedette annotations` lists and deletes such lines.
-import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { splitSelectors } from '../../core/names.ts';
 import { shortList } from '../../core/units.ts';
 import { print, timeText } from '../alerts/output.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { runAction } from '../common/actions.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command, Flag, Values } from '../common/flags.ts';
@@ -66,13 +66,11 @@ export const annotationsCommand: Command = {
   words: 'list | delete ID',
   details: 'To add one, use vedette annotate.',
   flags: { brokers: brokersFlag, ...credentialFlags, hosts: hostsFlag, since: sinceFlag('7d'), json: jsonFlag },
-  run(values) {
-    const [action = 'list', ...words] = values.words;
-    if (action === 'list') return list(values, words);
-    if (action === 'delete') return remove(values, words);
-    const meant = didYouMean(action, ['list', 'delete'], 'there are list and delete. To add one, use vedette annotate');
-    throw invalidArgument('words', `vedette annotations has no action ${JSON.stringify(action)}${meant}`);
-  },
+  run: runAction(
+    'annotations',
+    { list, delete: remove },
+    'there are list and delete. To add one, use vedette annotate',
+  ),
 };
 
 async function list(values: Values, [extra]: readonly string[]): Promise<number> {

@@ -3,21 +3,19 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import type { Json } from '../../actors/api/table/json.ts';
 import { checkDashboardName, type Dashboard } from '../../core/dashboards/dashboard.ts';
-import { didYouMean } from '../../core/did-you-mean.ts';
-import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
+import { invalidArgument, unavailable } from '../../core/errors.ts';
 import { print } from '../alerts/output.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
+import { runAction } from '../common/actions.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
+import { applyEntries, validEntries } from '../common/named-entries.ts';
 import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
-import { readDashboardFiles } from './dashboard-files.ts';
+import { dashboardFormat } from './dashboard-files.ts';
 
-type Action = (values: Values, words: readonly string[]) => Promise<number>;
-
-const ACTIONS: Readonly<Record<string, Action>> = { list, export: exportFile, check, apply, delete: remove };
 const OTHER_COMMAND = 'the server of the web pages is "vedette dashboard", without an s';
 
 export const dashboardsCommand: Command = {
@@ -27,15 +25,7 @@ export const dashboardsCommand: Command = {
   details: 'A dashboard is a saved list of charts, numbers and tables. To serve the web pages, use vedette dashboard.',
   confusion: { words: ['--listen', '--quic', '--public-host', '--base-path', '--insecure'], hint: OTHER_COMMAND },
   flags: { brokers: brokersFlag, ...credentialFlags, json: { help: 'print JSON' } },
-  run(values) {
-    const [name = 'list', ...words] = values.words;
-    const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
-    if (action !== undefined) return action(values, words);
-    throw invalidArgument(
-      'words',
-      `vedette dashboards has no action ${JSON.stringify(name)}${didYouMean(name, Object.keys(ACTIONS))}`,
-    );
-  },
+  run: runAction('dashboards', { list, export: exportFile, check, apply, delete: remove }),
 };
 
 async function list(values: Values, [extra]: readonly string[]): Promise<number> {
@@ -74,54 +64,21 @@ async function exportFile(values: Values, words: readonly string[]): Promise<num
   return 0;
 }
 
-/** Prints the problems of the files. Returns null if there are any. */
-function dashboardsIn(words: readonly string[], action: string): ReadonlyMap<string, Dashboard> | null {
-  if (words.length === 0)
-    throw invalidArgument('words', `vedette dashboards ${action} takes files or folders with dashboards`);
-  const { dashboards, problems } = readDashboardFiles(words, (message) => hint(`${message} (warning)`));
-  for (const problem of problems) hint(problem);
-  if (problems.length === 0 && dashboards.size === 0) hint(`${words.join(', ')}: there is no dashboard (warning)`);
-  return problems.length === 0 ? dashboards : null;
-}
-
-type Outcome = 'valid' | 'stored' | 'stored already';
-
-/** Prints each outcome as soon as it is known, or all of them as JSON at the end. */
-async function forEach(
-  values: Values,
-  dashboards: ReadonlyMap<string, Dashboard>,
-  act: (name: string, dashboard: Dashboard) => Promise<Outcome>,
-): Promise<number> {
-  const outcomes: { name: string; outcome: Outcome }[] = [];
-  for (const [name, dashboard] of dashboards) {
-    const outcome = await act(name, dashboard);
-    outcomes.push({ name, outcome });
-    if (!values.switch('json')) print(`${printable(name)} is ${outcome}\n`);
-  }
-  if (values.switch('json')) print(jsonLine({ dashboards: outcomes }));
-  return 0;
-}
-
 async function check(values: Values, words: readonly string[]): Promise<number> {
-  const dashboards = dashboardsIn(words, 'check');
-  return dashboards === null ? 1 : forEach(values, dashboards, async () => 'valid');
+  const dashboards = validEntries(dashboardFormat, 'check', words);
+  return dashboards === null ? 1 : applyEntries(dashboardFormat, values, dashboards, async () => 'valid');
 }
 
 async function apply(values: Values, words: readonly string[]): Promise<number> {
-  const dashboards = dashboardsIn(words, 'apply');
+  const dashboards = validEntries(dashboardFormat, 'apply', words);
   if (dashboards === null) return 1;
   const ask = await findBrokers(values);
   const names = new Set((await ask('GET /api/v1/dashboards')).dashboards.map(({ name }) => name));
-  return forEach(values, dashboards, async (name, dashboard) => {
-    try {
-      const before = names.has(name) ? await fetchOne(ask, name) : null;
-      if (before !== null && isDeepStrictEqual(contentOf(before), dashboard)) return 'stored already';
-      await ask('PUT /api/v1/dashboards/{name}', { params: { name }, body: dashboard });
-      return 'stored';
-    } catch (error) {
-      if (!(error instanceof VedetteError)) throw error;
-      throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
-    }
+  return applyEntries(dashboardFormat, values, dashboards, async (name, dashboard) => {
+    const before = names.has(name) ? await fetchOne(ask, name) : null;
+    if (before !== null && isDeepStrictEqual(contentOf(before), dashboard)) return 'stored already';
+    await ask('PUT /api/v1/dashboards/{name}', { params: { name }, body: dashboard });
+    return 'stored';
   });
 }
 
