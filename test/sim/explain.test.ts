@@ -245,7 +245,9 @@ test('the alerts of 200 hosts each say what has changed, or nothing, and are not
     cluster,
     rowsOf('writer', ONSET, [-100, 60], [busy, [written, (at) => (at < -1 ? NONE : 80 * MIB * (at + 1))]]),
   );
-  await commit(cluster, rowsOf('only-total', ONSET, [-100, 60], [busy]));
+  // A check is about another server, so it explains nothing.
+  const slowShop: Course = [own('check.duration', { check: 'shop' }), step(0.1, 9)];
+  await commit(cluster, rowsOf('only-total', ONSET, [-100, 60], [busy, slowShop]));
   await putRule();
   await cluster.until('all are sent', () => hooked.length > hosts.length, 20_000);
   const of = (name: string) => hooked.find(({ host }) => host === name);

@@ -7,6 +7,7 @@ import { type Periods, periodsOf } from '../../core/explain/change.ts';
 import { HostSeries } from '../../core/explain/host-series.ts';
 import type { Measured } from '../../core/explain/points.ts';
 import { compare, onsetOf, trendOf } from '../../core/explain/score.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
 import { type Detail, minutesAt } from '../../core/history/detail.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
@@ -65,11 +66,21 @@ export async function readChanges(read: ChangesRead): Promise<FoundChanges> {
   return { changes: best.list(), compared, onsetMs, ...gaps };
 }
 
+const matchOnsetMetrics = ({ onsetMetrics }: ExplainRequest): ((series: SeriesDefinition) => boolean) =>
+  onsetMetrics.length === 0 ? () => false : matchSeries(onsetMetrics);
+
+/** A search for the onset is about one host. The results of its checks are about other servers, so they count only if they are named. */
+function matchLeftOut(request: ExplainRequest): (series: SeriesDefinition) => boolean {
+  const isNamed = matchOnsetMetrics(request);
+  return (series) =>
+    request.findsOnset && series.metric.startsWith('check.') && 'check' in series.labels && !isNamed(series);
+}
+
 /** The onset is that of the series with the greatest notable change. `all` has the series, unless they are too large to keep. */
 async function findOnset(read: ChangesRead) {
   const { request } = read;
   const periods = periodsOf(request);
-  const decides = request.onsetMetrics.length === 0 ? () => false : matchSeries(request.onsetMetrics);
+  const decides = matchOnsetMetrics(request);
   const all: Parameters<Visit>[] = [];
   let heldPoints = 0;
   let best = { onsetMs: null as Millis | null, score: 0, decides: false };
@@ -113,6 +124,7 @@ async function visitSeries(read: ChangesRead, periods: Periods, visit: Visit): P
     pace,
   );
   const hosts = matchHosts(request.hosts);
+  const isLeftOut = matchLeftOut(request);
   const range = { startMs: periods.beforeMs, endMs: periods.endMs };
   let gaps: Gaps = { missingThroughMs: null, isEstimate: false };
   // The series of a host come one after another.
@@ -123,10 +135,11 @@ async function visitSeries(read: ChangesRead, periods: Periods, visit: Visit): P
   }
   function* add(batch: readonly HostSamples[]): Work<void> {
     for (const samples of batch) {
-      const { host } = samples;
+      const { host, definition } = samples;
+      if (isLeftOut(definition)) continue;
       if (current?.host !== host) yield* finishHost();
       current ??= { host, series: new HostSeries((points) => visit(host, points)) };
-      yield current.series.add(samples.definition, samples);
+      yield current.series.add(definition, samples);
     }
   }
   for (const { matchers, detail } of readsFor(periods)) {
