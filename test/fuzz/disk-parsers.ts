@@ -10,8 +10,11 @@ import { openIdentity, readIdentity } from '../../src/actors/stores/identity.ts'
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import { readDocuments } from '../../src/cli/alerts/yaml-documents.ts';
 import { parseManifest } from '../../src/cli/backup/manifest.ts';
+import { checkFormat } from '../../src/cli/checks/check-files.ts';
 import { readYaml as readConfig } from '../../src/cli/common/yaml.ts';
+import { usableAddresses } from '../../src/core/checks/addresses.ts';
 import { decodeText } from '../../src/core/decode-text.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { VedetteError } from '../../src/core/errors.ts';
@@ -237,6 +240,21 @@ export const diskParsers: readonly Parser[] = [
       'kind: PrometheusRule\nspec:\n  groups:\n  - name: a\n    limit: 1\n    rules:\n    - &a { record: a, expr: "1\n+ 1" }\n    - <<: *a\n---\nkind: List\nitems: []\n',
     ],
     (yaml) => parseRuleFile(yaml, 'file'),
+  ),
+  ofText(
+    'files with checks',
+    [
+      'checks:\n  a: https://u:p@x:8443/y?z\n  b: { url: "tls://[::1]", insecure: true, every: 10s }\n---\nchecks: { c: { heartbeat: 25h } }\n',
+      'checks:\n  a: &a\n    url: http://x\n    from: { zone: a* }\n    headers: { A: b }\n    expect: { status: [200], text: a }\n  b: *a\n  c: dns://x:53/y?type=MX\n',
+    ],
+    (yaml) => {
+      const documents = readDocuments(yaml);
+      for (const { content } of Array.isArray(documents) ? documents : [])
+        for (const [, name, written] of checkFormat.entriesIn(content)) checkFormat.parse(name, written);
+    },
+  ),
+  ofText('addresses of checks', ['0xa.0.1', '[2001:db8::1%eth0]', '::ffff:10.0.0.1', 'a.test'], (address) =>
+    usableAddresses([address]),
   ),
   ofText(
     'templates of rules',
