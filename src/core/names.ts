@@ -63,6 +63,19 @@ export function compileGlob(pattern: string): (text: string) => boolean {
   return (text) => globMatches(glob, text);
 }
 
+/** Returns a function that tests labels against names or globs. A missing label matches only '', and not `*`. */
+export function matchLabels<Labelled>(
+  patterns: Readonly<Record<string, string>>,
+  valueOf: (labelled: Labelled, name: string) => string | undefined,
+): (labelled: Labelled) => boolean {
+  const tests = Object.entries(patterns).map(([name, pattern]) => ({ name, pattern, matches: compileGlob(pattern) }));
+  return (labelled) =>
+    tests.every(({ name, pattern, matches }) => {
+      const value = valueOf(labelled, name) ?? '';
+      return value === '' ? pattern === '' : matches(value);
+    });
+}
+
 /** Greedy matching that only ever backtracks to the last `*` (Kirk Krauss, 2008). */
 function globMatches(pattern: string, text: string): boolean {
   let p = 0;

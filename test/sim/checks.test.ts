@@ -249,6 +249,38 @@ test('the alert about a certificate outlasts an outage, and ends with a new cert
   );
 });
 
+test('the alert about a certificate does not end while the agent that sees it is awaited', async () => {
+  const { cluster, told, put, agent, receive } = await started();
+  const [a] = [agent('a'), agent('b'), agent('c')];
+  a.sees.certificateEndMs = NOW + 9.5 * DAY_MS;
+  await receive('web');
+  await put('shop', SHOP);
+  await cluster.advance(15_000);
+  const cut = a.cutOff();
+  await cluster.advance(11_000);
+  cut.lift();
+  await cluster.advance(12_000);
+  assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
+});
+
+test('after an outage of the brokers, a job has time for its next call', async () => {
+  const { cluster, told, call, put, receive } = await started();
+  const ping = (name: string) => call(`/api/v1/checks/${name}/ping`, 'POST');
+  await receive('ops');
+  for (const name of ['alive', 'dead']) await put(name, { heartbeat: '20s' }).then(() => ping(name));
+  for (const id of cluster.ids) cluster.crash(id);
+  await cluster.advance(30_000);
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.until('the brokers are ready', allReady(cluster));
+  await cluster.advance(15_000);
+  await ping('alive');
+  await cluster.advance(15_000);
+  assert.deepEqual(
+    told.map((text) => text.split(': the job')[0]),
+    ['ops firing: Check dead is down'],
+  );
+});
+
 test("a job's last call outlives all brokers, and a late job is one alert", async () => {
   const { cluster, told, call, put, get, receive } = await started(3);
   const ping = (name: string) => call<Json<'Ping'>>(`/api/v1/checks/${name}/ping`, 'POST');

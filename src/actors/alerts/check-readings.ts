@@ -1,9 +1,9 @@
 // The verdicts about checks, as values for alert rules. A check that is unknown has no value, so its alerts stay as they are.
+import { levelOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { matchLabels } from '../../core/checks/choose.ts';
 import { expiryText, type Verdict } from '../../core/checks/vote.ts';
 import type { Millis } from '../../core/ids.ts';
-import { matchNames } from '../../core/names.ts';
+import { labelOf, matchLabels, matchNames } from '../../core/names.ts';
 import { DAY_MS } from '../../core/units.ts';
 import type { Reading } from './readings.ts';
 
@@ -11,7 +11,7 @@ type Verdicts = ReadonlyMap<string, Verdict>;
 
 /** A rule selects checks by `hosts`, or by the label `check`. */
 function selected({ hosts, labels }: Rule, verdicts: Verdicts): Verdicts {
-  const [isNamed, hasLabels] = [matchNames(hosts), matchLabels(labels)];
+  const [isNamed, hasLabels] = [matchNames(hosts), matchLabels(labels, labelOf)];
   return new Map([...verdicts].filter(([check]) => isNamed(check) && hasLabels({ check })));
 }
 
@@ -27,13 +27,19 @@ export function downReading(rule: Rule, all: Verdicts): Reading {
 
 export function certificateReading(rule: Rule, all: Verdicts, now: Millis): Reading {
   const verdicts = selected(rule, all);
-  const ends = [...verdicts].flatMap(([name, { state, certificateEndMs }]) =>
-    state === 'unknown' || certificateEndMs === null ? [] : [[name, certificateEndMs] as const],
-  );
+  const daysUntil = (endMs: Millis) => (endMs - now) / DAY_MS;
+  const ends = [...verdicts].flatMap(([name, { state, awaited, certificateEndMs: endMs }]) => {
+    if (state === 'unknown' || endMs === null) return [];
+    // An awaited agent may see an earlier end, so the others can begin an alert, but not end one.
+    return awaited === 0 || levelOf(rule, daysUntil(endMs)) === 'breached' ? [[name, endMs] as const] : [];
+  });
   return {
-    values: new Map(ends.map(([name, endMs]) => [name, (endMs - now) / DAY_MS])),
+    values: new Map(ends.map(([name, endMs]) => [name, daysUntil(endMs)])),
     reasons: new Map(ends.map(([name, endMs]) => [name, expiryText(endMs, now)])),
-    // A service that is down shows no certificate, but still has one.
-    isGone: (name) => (verdicts.get(name)?.state ?? 'up') === 'up',
+    isGone(name) {
+      const verdict = verdicts.get(name);
+      // A service that is down shows no certificate, but still has one.
+      return verdict === undefined || (verdict.state === 'up' && verdict.awaited === 0);
+    },
   };
 }

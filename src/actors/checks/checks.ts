@@ -13,6 +13,7 @@ import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
 import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
 import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
+import { watchOutages } from './outages.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
 /** Promises reject only with a VedetteError. */
@@ -25,7 +26,7 @@ export interface Checks extends Pick<Votes, 'syncChecks' | 'readVotes'> {
   /** Resolves when a quorum has the call. */
   ping(name: string): Promise<Json<'Ping'>>;
   availability(over: keyof typeof RANGES, signal?: AbortSignal): Promise<Json<'Availability'>>;
-  /** The verdict about each check. All are unknown unless this broker leads. */
+  /** The verdict about each check, for alerts and availability. All are unknown unless this broker leads. */
   verdicts(): ReadonlyMap<string, Verdict>;
   stop(): void;
 }
@@ -36,6 +37,7 @@ export interface ChecksPorts extends StoredDocumentsPorts, Omit<VotesPorts, 'che
 }
 
 const NEW = undecided('waiting for its agents');
+const EXCUSED = undecided('waiting for the next call of the job');
 
 export function createChecks(ports: ChecksPorts): Checks {
   const { state, caughtUp, clock } = ports;
@@ -44,6 +46,7 @@ export function createChecks(ports: ChecksPorts): Checks {
   const checks = documents.parsed('check', (name, document) => parseStoredCheck(document, versionOf(name)));
   const pings = documents.parsed('ping', (_, document) => parsePing(document));
   const votes = createVotes({ ...ports, checks });
+  const outages = watchOutages(clock, () => ports.isLeading() || ports.leader() !== null);
   const recording = recordVerdicts({ ...ports, verdicts });
 
   type Named = readonly [name: string, stored: StoredCheck];
@@ -64,12 +67,23 @@ export function createChecks(ports: ChecksPorts): Checks {
   function verdicts(): ReadonlyMap<string, Verdict> {
     const all = [...checks()];
     const voted = votes.own(servicesIn(all));
-    return new Map(all.map((named) => [named[0], voted === null ? NEW : verdictOf(named, voted.get(named[0]))]));
+    const sinceOutageMs = outages.sinceLastMs();
+    // A job may have called while the brokers could not answer, so it gets the time for one more call.
+    const isExcused = ({ check }: StoredCheck): boolean =>
+      check.kind === 'job' && sinceOutageMs < Math.min(check.heartbeatMs, limits.checks.excusedMaxMs);
+    return new Map(
+      all.map((named) => {
+        const [name, stored] = named;
+        const verdict = voted === null ? NEW : verdictOf(named, voted.get(name));
+        return [name, verdict.state === 'down' && isExcused(stored) ? EXCUSED : verdict];
+      }),
+    );
   }
 
   function answerOf(named: Named, voted?: Verdict): Json<'Check'> {
     const [name, { check, version }] = named;
-    return { name, version, ...shownCheck(check), ...verdictOf(named, voted), lastPingMs: lastPingOf(named) };
+    const { awaited: _, ...verdict } = verdictOf(named, voted);
+    return { name, version, ...shownCheck(check), ...verdict, lastPingMs: lastPingOf(named) };
   }
 
   async function describe(some: readonly Named[]): Promise<Json<'CheckList'>> {
@@ -146,6 +160,9 @@ export function createChecks(ports: ChecksPorts): Checks {
     },
     availability: (over, signal) =>
       readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),
-    stop: () => recording.cancel(),
+    stop() {
+      recording.cancel();
+      outages.stop();
+    },
   };
 }

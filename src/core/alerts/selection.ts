@@ -1,6 +1,6 @@
 // Selects alerts by their host and labels, for silences and receivers.
 import { instanceName } from '../instances.ts';
-import { compileGlob, labelOf } from '../names.ts';
+import { labelOf, matchLabels } from '../names.ts';
 import { matchHostNames } from '../own-hosts.ts';
 import { type Alert, hostOrSubject } from './alert-log.ts';
 
@@ -24,11 +24,6 @@ function selectableLabel(alert: Selectable, name: string): string {
 /** Hosts and the values of labels are names or globs. A missing label matches only '', and not `*`. */
 export function selectAlerts(hosts: readonly string[], labels: Labels): (alert: Selectable) => boolean {
   const isHost = matchHostNames(hosts);
-  const tests = Object.entries(labels).map(([name, pattern]) => ({ name, pattern, matches: compileGlob(pattern) }));
-  return (alert) =>
-    isHost(hostOrSubject(alert)) &&
-    tests.every(({ name, pattern, matches }) => {
-      const value = selectableLabel(alert, name);
-      return value === '' ? pattern === '' : matches(value);
-    });
+  const hasLabels = matchLabels(labels, selectableLabel);
+  return (alert) => isHost(hostOrSubject(alert)) && hasLabels(alert);
 }

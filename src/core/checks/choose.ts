@@ -2,7 +2,7 @@
 // the same ones, the checks spread over the agents, and the others keep a check when one of its agents goes away.
 import { hash32 } from '../hash.ts';
 import { limits } from '../limits.ts';
-import { compileGlob, labelOf } from '../names.ts';
+import { labelOf } from '../names.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -13,16 +13,6 @@ export interface Candidate {
 }
 
 export const zoneOf = (labels: Labels): string => labelOf(labels, 'zone') ?? labelOf(labels, 'region') ?? '';
-
-/** A missing label matches only '', and not `*`. */
-export function matchLabels(from: Labels): (labels: Labels) => boolean {
-  const tests = Object.entries(from).map(([name, pattern]) => ({ name, pattern, matches: compileGlob(pattern) }));
-  return (labels) =>
-    tests.every(({ name, pattern, matches }) => {
-      const value = labelOf(labels, name) ?? '';
-      return value === '' ? pattern === '' : matches(value);
-    });
-}
 
 /** An agent from a zone that the check does not have yet ranks above all others. */
 export function chooseAgents<Agent extends Candidate>(check: string, candidates: readonly Agent[]): Agent[] {

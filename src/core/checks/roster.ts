@@ -17,10 +17,10 @@ import { VedetteError } from '../errors.ts';
 import { hash32 } from '../hash.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { sameLabels } from '../names.ts';
+import { labelOf, matchLabels, sameLabels } from '../names.ts';
 import { vedette } from '../proto.ts';
 import { checkJson, type ServiceCheck } from './check.ts';
-import { type Candidate, chooseAgents, matchLabels, zoneOf } from './choose.ts';
+import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
 import type { StoredCheck } from './stored-check.ts';
 import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote } from './vote.ts';
@@ -103,7 +103,7 @@ export function createRoster(startedAt: Millis): Roster {
     for (const [name, { check }] of checks) {
       if (check.kind !== 'service') continue;
       const candidates = cached(byLabels, JSON.stringify(check.from), () => {
-        const matches = matchLabels(check.from);
+        const matches = matchLabels(check.from, labelOf);
         return all.filter(({ labels }) => matches(labels));
       });
       const team = teamOf(name, candidates, at);
@@ -140,7 +140,7 @@ export function createRoster(startedAt: Millis): Roster {
       if (check?.kind !== 'service' || version === undefined) return [];
       const isKnown = reports.get(name)?.version === version;
       // The plan may be older than the check, and its secrets must reach only the agents that it names.
-      if (!isKnown && !matchLabels(check.from)(labels)) return [];
+      if (!isKnown && !matchLabels(check.from, labelOf)(labels)) return [];
       const definition = isKnown || room <= 0 ? '' : JSON.stringify(checkJson(check));
       room -= definition.length;
       return [{ name, version, agents: teams.get(name)?.size ?? 0, definition }];
@@ -148,7 +148,7 @@ export function createRoster(startedAt: Millis): Roster {
   }
 
   function withoutAgents({ from }: ServiceCheck, at: Millis): Verdict {
-    const matches = matchLabels(from);
+    const matches = matchLabels(from, labelOf);
     if (at < settledAt || [...runners.values()].some(({ labels }) => matches(labels)))
       return undecided('waiting for its agents');
     if (runners.size === 0) return undecided('no agent with --run-checks is online');

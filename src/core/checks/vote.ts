@@ -21,15 +21,22 @@ export interface Verdict {
   readonly state: CheckState;
   readonly reason: string;
   readonly agents: readonly Vote[];
+  /** The number of agents whose vote is expected soon. They may be missing in `agents`. */
+  readonly awaited: number;
   readonly durationMs: Millis | null;
   readonly certificateEndMs: Millis | null;
 }
 
 export const NO_FIGURES = { durationMs: null, certificateEndMs: null } as const;
 
-export const undecided = (reason: string): Verdict => ({ state: 'unknown', reason, agents: [], ...NO_FIGURES });
+export const undecided = (reason: string): Verdict => ({
+  state: 'unknown',
+  reason,
+  agents: [],
+  awaited: 0,
+  ...NO_FIGURES,
+});
 
-/** @param awaited the number of agents whose vote is expected soon. They may be missing in `agents`. */
 export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
   const up = agents.filter(({ state }) => state === 'up');
   const down = agents.filter(({ state }) => state === 'down');
@@ -37,6 +44,7 @@ export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
   const ends = [...up, ...down].flatMap(({ certificateEndMs }) => certificateEndMs ?? []);
   const figures = {
     agents,
+    awaited,
     durationMs: durations[Math.floor((durations.length - 1) / 2)] ?? null,
     certificateEndMs: ends.length === 0 ? null : Math.min(...ends),
   };

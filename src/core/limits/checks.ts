@@ -2,19 +2,23 @@
 import { KIB, MIB } from './units.ts';
 
 export const checks = {
-  /** The checks of a cluster, and the characters of one as JSON. More are refused. */
+  /** The checks of a cluster. More are refused. */
   max: 1_000,
+  /** The characters of a check as JSON. A longer one is refused. */
   lengthMax: 32 * KIB,
-  /** The longest `every`, `timeout` and `heartbeat` of a check. */
+  /** The longest `every` of a check. A longer one is refused. */
   everyMaxMs: 24 * 60 * 60 * 1000,
+  /** The longest `timeout`. */
   timeoutMaxMs: 60_000,
+  /** The longest `heartbeat`. */
   heartbeatMaxMs: 400 * 24 * 60 * 60 * 1000,
   /** Characters in the reason of a failure. The rest is cut. */
   reasonMax: 200,
   /** A run reads this much of a body, after decompression, and ignores the rest. */
   bodyBytesMax: 4 * MIB,
-  /** With larger headers in a response, or more redirects, the service is down. */
+  /** With larger headers in a response, the service is down. */
   headerBytesMax: 256 * KIB,
+  /** With more redirects, the service is down. */
   redirectsMax: 10,
   /** The agents that run one check. */
   agentsPerCheck: 3,
@@ -24,24 +28,31 @@ export const checks = {
   runsAtOnce: 200,
   /** The time between the first runs of checks that an agent gets together. */
   staggerMs: 20,
-  /** How often an agent reports its results and asks for its checks, and the timeout of that call. */
+  /** How often an agent reports its results and asks for its checks. */
   syncMs: 2_000,
+  /** The timeout of that call. After it, the agent asks another broker. */
   syncTimeoutMs: 3_000,
   /** After a result has changed, the agent waits this long for others before it reports. */
   gatherMs: 250,
   /** A run that ends this much later than it should leaves its agent without a vote. */
   overdueMs: 60_000,
-  /** How often an agent queues its samples: usually, and while earlier ones wait. */
+  /** How often an agent adds its samples to its queue on disk. */
   queueMs: 1_000,
+  /** The same while earlier samples wait there. */
   queueBehindMs: 15_000,
-  /** A job's call is not recorded if the last one is younger than this, and than a tenth of its `heartbeat`. */
+  /** The shortest time between two recorded calls of a job, or a tenth of its `heartbeat` if that is less. */
   pingMs: 1_000,
-  /** The definitions in one answer to an agent. It gets the others with its next calls. */
+  /** A time without a leader of the control group is an outage if it is longer than this. */
+  outageMs: 5_000,
+  /** After an outage, no job alerts for the time of its `heartbeat`, but at most for this time. */
+  excusedMaxMs: 10 * 60 * 1000,
+  /** The characters of the checks in one answer to an agent. It gets the other checks with its next calls. */
   definitionsLengthMax: 1 * MIB,
-  /** After `quietMs` without a call, an agent has no vote, but the leader waits for it. After `silentMs`, another agent takes over. */
+  /** After this time without a call, an agent has no vote, but the leader waits for it. */
   quietMs: 6_000,
+  /** After this time without a call, another agent takes over. */
   silentMs: 15_000,
-  /** A new leader hears the agents for this time before it gives out checks that none of them runs. */
+  /** A new leader waits this long for the calls of agents before it assigns the checks that none of them runs. */
   settleMs: 3_000,
   /** How often the result of each vote is stored as a sample. */
   recordMs: 10_000,
