@@ -3,9 +3,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identity } from '../../src/actors/stores/identity.ts';
+import type { AskBrokers } from '../../src/cli/common/ask-brokers.ts';
 import type { Values } from '../../src/cli/common/flags.ts';
 import { planInstall } from '../../src/cli/install/plan.ts';
 import { planServer, type ServerFacts } from '../../src/cli/install/server-plan.ts';
+import { createToken } from '../../src/cli/install/set-up-server.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const archive = { root: '/root/vedette', node: '/root/vedette/node/node' };
@@ -169,6 +171,22 @@ test('a server is refused if it would cut off what is on the host', () => {
   const identity = identityWith({ mon: '10.0.0.1:7411' });
   assert.throws(() => server({ join: '10.0.0.7:7411' }, { identity }), /a cluster with only this server/);
   assert.throws(() => server({ shards: '8' }, { identity }), /the cluster has 4/);
+});
+
+test('a token whose answer was lost is revoked, and another one is made', async () => {
+  let tokens = [{ id: 'old', role: 'admin', name: 'first login' }];
+  let made = 0;
+  const ask = async (key: string, call?: { params: { id: string } }) => {
+    if (key.startsWith('DELETE')) tokens = tokens.filter(({ id }) => id !== call?.params.id);
+    if (key.startsWith('POST')) tokens.push({ id: `new-${++made}`, role: 'admin', name: 'first login' });
+    if (key.startsWith('POST') && made === 1) throw new Error('no answer');
+    return { tokens, token: `secret-${made}` };
+  };
+  assert.is(await createToken(ask as unknown as AskBrokers, 'admin', 'first login'), 'secret-2');
+  assert.equal(
+    tokens.map(({ id }) => id),
+    ['old', 'new-2'],
+  );
 });
 
 test.run();

@@ -10,7 +10,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { splitAddress } from '../../core/units.ts';
 import { createCertificates } from '../access/certs.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
+import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { checkNames, missingNames } from '../common/check-names.ts';
 import { credentialsOf } from '../common/connect.ts';
 import type { Values } from '../common/flags.ts';
@@ -26,8 +26,8 @@ export interface ServerPorts {
   report(line: string): void;
 }
 
-const READY_TIMEOUT_MS = 90_000;
-const READY_POLL_MS = 500;
+const RETRY_FOR_MS = 90_000;
+const RETRY_EVERY_MS = 500;
 
 /** @returns the text that tells the user how to log in. */
 export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: ServerPorts): Promise<string> {
@@ -45,20 +45,17 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
     ...asBroker,
     text: (name) => (name === 'brokers' ? plan.local : asBroker.text(name)),
   });
-  const create = async (role: 'agent' | 'admin', name: string) =>
-    (await ask('POST /api/v1/tokens', { body: { role, name: name.slice(0, TOKEN_NAME_LENGTH_MAX) } })).token;
-
   await ports.install('dashboard', flags.dashboard);
   const { agent } = facts.installed;
   const agentToken = agent === undefined ? null : credentialsOf(agent).token;
   const isAccepted = tokens.some(({ id }) => id === idIn(agentToken ?? ''));
-  const token = isAccepted ? {} : { token: await create('agent', `agent of ${facts.hostname}`) };
+  const token = isAccepted ? {} : { token: await createToken(ask, 'agent', `agent of ${facts.hostname}`) };
   await ports.install('agent', { ...flags.agent, ...token });
 
   // This comes last, because the token is shown only once.
   const login = tokens.some(({ role }) => role === 'admin')
     ? 'Log in with your token. For a new one, run: sudo vedette tokens create --role admin'
-    : `Log in with this token. It is shown only once:\n\n  ${await create('admin', 'first login')}`;
+    : `Log in with this token. It is shown only once:\n\n  ${await createToken(ask, 'admin', 'first login')}`;
   return `
 The dashboard is at ${plan.url}
 
@@ -86,22 +83,44 @@ export function needsCertificates({ certs, names, isFirst, advertised }: ServerP
   return hasKey && (expiresSoon || missingNames(certificates, names).length > 0);
 }
 
-/** Waits until the broker's cluster can make changes. */
-async function reachBroker({ advertised }: ServerPlan, values: Values) {
-  const deadline = performance.now() + READY_TIMEOUT_MS;
+/** Repeats a request, because the broker of a small server answers late while the services start. */
+async function retry<T>(request: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + RETRY_FOR_MS;
   for (;;) {
     try {
-      const ask = await findBrokers(values);
-      // Only a cluster with a leader answers this, and only when this broker is up to date.
-      await ask('GET /api/v1/cluster/config');
-      return { ask, ...(await ask('GET /api/v1/tokens')) };
+      return await request();
     } catch (error) {
-      if (performance.now() > deadline)
-        throw new VedetteError(
-          'UNAVAILABLE',
-          `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker", and run this command again`,
-        );
-      await sleep(READY_POLL_MS);
+      if (performance.now() > deadline) throw error;
+      await sleep(RETRY_EVERY_MS);
     }
   }
+}
+
+/** A request without an answer may have made a token that nobody has. That one is revoked before the next attempt. */
+export async function createToken(ask: AskBrokers, role: 'agent' | 'admin', fullName: string): Promise<string> {
+  const name = fullName.slice(0, TOKEN_NAME_LENGTH_MAX);
+  let before: readonly string[] | undefined;
+  return retry(async () => {
+    const { tokens } = await ask('GET /api/v1/tokens');
+    const ids = tokens.filter((each) => each.role === role && each.name === name).map(({ id }) => id);
+    const known = (before ??= ids);
+    for (const id of ids.filter((each) => !known.includes(each)))
+      await ask('DELETE /api/v1/tokens/{id}', { params: { id } });
+    return (await ask('POST /api/v1/tokens', { body: { role, name } })).token;
+  });
+}
+
+/** Waits until the broker's cluster can make changes. */
+function reachBroker({ advertised }: ServerPlan, values: Values) {
+  return retry(async () => {
+    const ask = await findBrokers(values);
+    // Only a cluster with a leader answers this, and only when this broker is up to date.
+    await ask('GET /api/v1/cluster/config');
+    return { ask, ...(await ask('GET /api/v1/tokens')) };
+  }).catch((error: unknown) => {
+    throw new VedetteError(
+      'UNAVAILABLE',
+      `the broker at ${advertised} is not ready: ${describeError(error)}. If this host cannot reach that address, name another with --address. Otherwise see "journalctl -u vedette-broker", and run this command again`,
+    );
+  });
 }
