@@ -25,6 +25,14 @@ const HOT = 'web-3';
 test.before(async (context) => {
   context.cluster = await startCluster(['--brokers', '1', '--replicas', '1', '--shards', '4', '--hosts', '24']);
   context.browser = await launchBrowser();
+  // The cluster is ready before its hosts have reported, and a busy machine needs longer for that than a page waits.
+  const ranked = async () => {
+    const { rows = [] } = (await context.cluster.json('/api/v1/topk?metric=system.cpu.utilization&k=24&start=-1m')) as {
+      rows?: unknown[];
+    };
+    return rows.length === 24;
+  };
+  await until('the hosts have reported', ranked, 90_000);
   context.page = await context.browser.newPage({ viewport: { width: 1360, height: 850 } });
   context.page.setDefaultTimeout(20_000);
   context.problems = watchProblems(context.page);
@@ -38,12 +46,16 @@ test.after(async ({ browser, cluster }) => {
 const bars = (page: Page) =>
   page.locator('.race li').evaluateAll((all) => all.map((one) => (one as HTMLElement).dataset['host'] ?? ''));
 
+async function openTop(page: Page, cluster: ClusterProcess): Promise<void> {
+  await page.goto(`${cluster.url}/top`);
+  await page.locator(`[data-host="${HOT}"]`).waitFor();
+}
+
 test('the busiest hosts are on top, and bars keep their places while values change a little', async ({
   page,
   cluster,
 }) => {
-  await page.goto(`${cluster.url}/top`);
-  await page.locator(`[data-host="${HOT}"]`).waitFor();
+  await openTop(page, cluster);
   assert.is(await page.title(), 'Top CPU · vedette');
   await until('twelve are shown', async () => (await bars(page)).length === 12, 30_000);
   const all = await bars(page);
@@ -57,7 +69,8 @@ test('the busiest hosts are on top, and bars keep their places while values chan
   assert.ok((await bars(page)).indexOf(HOT) < 2);
 });
 
-test('users can find any metric by a part of its name, and the address has the query', async ({ page }) => {
+test('users can find any metric by a part of its name, and the address has the query', async ({ page, cluster }) => {
+  await openTop(page, cluster);
   await page.keyboard.press('/');
   await page.keyboard.type('packet receive');
   await page.getByRole('option', { name: 'system.network.packet.count · receive' }).waitFor();
@@ -73,7 +86,8 @@ test('users can find any metric by a part of its name, and the address has the q
   assert.is(await page.getByLabel('Function').inputValue(), 'rate');
 });
 
-test('for a misspelled metric, the nearest ones are offered', async ({ page }) => {
+test('for a misspelled metric, the nearest ones are offered', async ({ page, cluster }) => {
+  await openTop(page, cluster);
   await page.keyboard.press('/');
   await page.keyboard.type('memry');
   await page.getByText('No such metric. Did you mean:').waitFor();
@@ -91,8 +105,7 @@ test('a click on a bar opens its host', async ({ page, cluster }) => {
 });
 
 test('when a query is refused, the bars of the previous one disappear', async ({ page, cluster }) => {
-  await page.goto(`${cluster.url}/top`);
-  await page.locator(`[data-host="${HOT}"]`).waitFor();
+  await openTop(page, cluster);
   // A new cluster has all samples, so it refuses no function of the list.
   const functions = page.getByLabel('Function');
   await functions.evaluate((select: HTMLSelectElement) => select.add(new Option('unknown')));
@@ -199,6 +212,39 @@ test('selected hosts, and those of a search, are compared with a line each', asy
 });
 
 const legend = (page: Page, within: string) => page.locator(`${within} .legend span`).allInnerTexts();
+
+test('the heat map opens any metric in Explore, and there the fullest disk is a writable one, too', async ({
+  page,
+  cluster,
+}) => {
+  const open = async (parameters: string) => {
+    await page.goto(`${cluster.url}/?as=heat&${parameters}`);
+    await page.getByText('5 s per column').waitFor();
+    await page.getByRole('link', { name: /^Open in Explore/ }).click();
+  };
+  await open('q=web-1,web-3&metric=system.uptime');
+  await until('two hosts are drawn', async () => String(await legend(page, '.results')) === 'web-1,web-3');
+  await open(`q=nas-1&metric=disk&at=${THEN}`);
+  await page.locator('.results .legend', { hasText: /^nas-1:910040 %$/ }).waitFor();
+});
+
+test('the heat map and a search by labels say when a shard is missing', async ({ page, cluster }) => {
+  const reason = 'shard-1 has no leader';
+  const addTo = (path: RegExp, fields: object) =>
+    page.route(path, async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), ...fields } }));
+  await addTo(/\/api\/v1\/aggregate\?/, { complete: false, incompleteReason: reason });
+  await addTo(/\/api\/v1\/series\?/, { warnings: [reason] });
+  try {
+    await page.goto(`${cluster.url}/?as=heat`);
+    await page.getByText(`Incomplete: ${reason}`).waitFor();
+    for (const path of ['/', '/compare']) {
+      await page.goto(`${cluster.url}${path}?q=role%3Dnas`);
+      await page.getByText(`Some hosts may be missing: ${reason}`).waitFor();
+    }
+  } finally {
+    await page.unrouteAll({ behavior: 'ignoreErrors' });
+  }
+});
 
 test('a query typed into Top opens in Explore, where the builder writes others', async ({ page, cluster }) => {
   await page.goto(`${cluster.url}/top`);

@@ -13,7 +13,7 @@ import { promqlName } from '../../web/src/panels/promql-names.ts';
 import { hostsOf, readQuery } from '../../web/src/panels/read-query.ts';
 import type { Labels, Result } from '../../web/src/panels/results.ts';
 import { scaleOf } from '../../web/src/panels/units.ts';
-import { hostValuesQuery } from '../../web/src/panels/write-query.ts';
+import { hostValuesQuery, like, oneOf } from '../../web/src/panels/write-query.ts';
 
 const test = suite('explore');
 
@@ -50,13 +50,25 @@ test('each choice in the builder makes a valid query, from which a reload finds 
 test('the metric of a rule becomes a query, with its globs and hosts', () => {
   const metric = 'system.disk.io{system.device=sd*,note="a,b"}';
   assert.is(
-    hostValuesQuery({ metric, hosts: ['db.*'], fn: 'rate', seconds: 60, each: 'host', hasDerived: false }),
+    hostValuesQuery({
+      metric,
+      hosts: like('instance', ['db.*']),
+      fn: 'rate',
+      seconds: 60,
+      each: 'host',
+      hasDerived: false,
+    }),
     'sum by (instance) (rate(system_disk_io_bytes_total{instance=~"db\\\\..*", system_device=~"sd.*", note="a,b"}[max_of(step(), 1m)]))',
   );
   for (const fn of ['', 'avg', 'count', 'first', 'stddev', 'increase', 'p999'])
     parsePromql(
-      hostValuesQuery({ metric: 'my.app,system.*', hosts: [], fn, seconds: 90, each: 'all', hasDerived: true }),
+      hostValuesQuery({ metric: 'my.app,system.*', hosts: '', fn, seconds: 90, each: 'all', hasDerived: true }),
     );
+});
+
+test('the name of a host or a program is no glob', () => {
+  assert.is(oneOf('name', ['a*', 'a*']), 'name="a*"');
+  assert.is(oneOf('name', ['a*', '"?|']), String.raw`name=~"a\\*|\"\\?\\|"`);
 });
 
 test('the unit follows the query, and is left out where it is not known', () => {

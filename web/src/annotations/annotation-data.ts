@@ -1,7 +1,7 @@
 // The annotations in the range of a view. All its charts share one request, which is repeated every few seconds.
 import { type Accessor, createEffect, createMemo, createRoot, createSignal, onCleanup, untrack } from 'solid-js';
 import type { TimeView } from '../charts/time-view.ts';
-import { poll } from '../pages/cluster/poll.ts';
+import { poll } from '../parts/poll.ts';
 import { type Json, request } from '../parts/api.ts';
 
 export type Annotation = Json<'Annotation'>;

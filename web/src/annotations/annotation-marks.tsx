@@ -4,7 +4,7 @@ import './annotations.css';
 import type { TimeView } from '../charts/time-view.ts';
 import { messageOf, request } from '../parts/api.ts';
 import { DeleteButton } from '../parts/delete-button.tsx';
-import { day, timeOfDay } from '../parts/format.ts';
+import { dayAndSecond } from '../parts/format.ts';
 import { type Annotation, useAnnotations } from './annotation-data.ts';
 import { isAbout } from './chart-hosts.ts';
 
@@ -107,7 +107,7 @@ function Mark(props: {
                 <div>
                   <p>{annotation.text}</p>
                   <p class="muted">
-                    {day(annotation.atMs)} {timeOfDay(annotation.atMs)} · {hostsText(annotation)}
+                    {dayAndSecond(annotation.atMs)} · {hostsText(annotation)}
                   </p>
                 </div>
                 <DeleteButton

@@ -1,33 +1,24 @@
 // The variable `$hosts`, which stands for the chosen hosts in a matcher such as `instance=~"$hosts"`. A name stays text there: it can
 // neither end the string nor act as a regular expression.
 import { parser } from '@prometheus-io/lezer-promql';
+import { escaped, globPattern } from './write-query.ts';
 
 export const HOSTS_MATCHER = 'instance=~"$hosts"';
 /** A comment, or a string with the operator before it. */
 const STRINGS = /#[^\r\n]*|([=!]~\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
 const VARIABLE = /(?<!\\)\$(?:hosts\b|\{hosts\})/g;
 
-const escaped = (name: string): string =>
-  name
-    .replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-    .replace(/["'`\n\r]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
+/** Writes the characters that could end a string as their codes. */
+const withoutQuotes = (pattern: string): string =>
+  pattern.replace(/["'`\n\r]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
 
 /** A regular expression for exactly these names. */
-export const namesPattern = (names: readonly string[]): string => names.map(escaped).join('|') || '[^\\s\\S]';
+export const namesPattern = (names: readonly string[]): string =>
+  withoutQuotes(names.map(escaped).join('|')) || '[^\\s\\S]';
 
 /** A regular expression for names and globs, which also match with a port. Without any, it matches all hosts. */
-export function globsPattern(globs: readonly string[]): string {
-  if (globs.length === 0 || globs.includes('*')) return '.*';
-  const partOf = (part: string) => (part === '*' ? '.*' : part === '?' ? '.' : escaped(part));
-  return `(${globs
-    .map((glob) =>
-      glob
-        .split(/([*?])/)
-        .map(partOf)
-        .join(''),
-    )
-    .join('|')})(:[0-9]+)?`;
-}
+export const globsPattern = (globs: readonly string[]): string =>
+  globs.length === 0 || globs.includes('*') ? '.*' : `(${withoutQuotes(globs.map(globPattern).join('|'))})(:[0-9]+)?`;
 
 export function fillHosts(promql: string, pattern: string): string {
   return promql.replace(STRINGS, (whole, operator?: string, text = '') => {

@@ -3,14 +3,12 @@ import { createMemo, type JSX, useContext } from 'solid-js';
 import { PageHosts } from '../annotations/chart-hosts.ts';
 import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
+import { strokeOf } from '../charts/strokes.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import type { PanelSpec } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
 import { type Grid, labelOf, namedSeries, numberOf, type Result } from './results.ts';
 import { scaleOf } from './units.ts';
-
-const COLOURS = 6;
-const PATTERNS = ['solid', 'dashed', 'dotted'] as const;
 
 export interface Threshold {
   readonly value: number;
@@ -64,9 +62,7 @@ export function PanelChart(props: {
         const value = numberOf(text);
         if (Number.isFinite(value)) points[Math.round((time - start) / step)] = value;
       }
-      const number = numbers().get(name) ?? 0;
-      const pattern = PATTERNS[Math.floor(number / COLOURS) % PATTERNS.length];
-      return { name, points, colour: `--series-${(number % COLOURS) + 1}`, pattern };
+      return { name, points, ...strokeOf(numbers().get(name) ?? 0) };
     }),
   );
   const unit = createMemo(() => series()[0]?.result.unit ?? '');

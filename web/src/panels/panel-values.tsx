@@ -1,6 +1,6 @@
 // The values of a panel at one time: as a table, or as large numbers.
 import { createMemo, createSignal, For, Index, Show } from 'solid-js';
-import { day, timeOfDay } from '../parts/format.ts';
+import { dayAndSecond } from '../parts/format.ts';
 import { inOrder, labelNames, labelOf, type Labels, namedSeries, numberOf, type Result } from './results.ts';
 import { scaleOf } from './units.ts';
 
@@ -136,8 +136,7 @@ export function PanelTable(props: { results: readonly Result[] }) {
   );
 }
 
-export const momentText = (time: number | null): string =>
-  time === null ? '' : `${day(time * 1000)} ${timeOfDay(time * 1000)}`;
+export const momentText = (time: number | null): string => (time === null ? '' : dayAndSecond(time * 1000));
 
 export function PanelNumbers(props: { results: readonly Result[]; title: string }) {
   const series = createMemo(() => namedSeries(props.results));

@@ -1,18 +1,25 @@
 // Writes PromQL for what the other pages ask in vedette's own terms: selectors with globs, hosts, and functions such as `p95`.
 import { anyNameOf, type Measure, promqlLabel, promqlName } from './promql-names.ts';
 
-const escaped = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-const globPattern = (glob: string) =>
+/** A regular expression for exactly this text. */
+export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+export const globPattern = (glob: string): string =>
   escaped(glob).replace(/\\[^]/g, (found) => (found === '\\*' ? '.*' : found === '\\?' ? '.' : found));
 
 export const equals = (label: string, value: string): string => `${label}=${JSON.stringify(value)}`;
 
-/** Matches any of these values, in which `*` and `?` stand for other characters. */
-export function like(label: string, globs: readonly string[]): string {
-  const [first = ''] = globs;
-  if (globs.length === 1 && !/[*?]/.test(first)) return equals(label, first);
-  return `${label}=~${JSON.stringify(globs.map(globPattern).join('|'))}`;
+const matches = (label: string, patterns: readonly string[]): string =>
+  patterns.length === 0 ? '' : `${label}=~${JSON.stringify(patterns.join('|'))}`;
+
+/** Matches exactly these values. Without any, it is an empty matcher. */
+export function oneOf(label: string, values: readonly string[]): string {
+  const distinct = [...new Set(values)];
+  return distinct.length === 1 ? equals(label, distinct.join()) : matches(label, distinct.map(escaped));
 }
+
+/** Like `oneOf`, but `*` and `?` stand for other characters. */
+export const like = (label: string, globs: readonly string[]): string =>
+  globs.length === 1 && !/[*?]/.test(globs.join()) ? oneOf(label, globs) : matches(label, globs.map(globPattern));
 
 /** Leaves out empty matchers. */
 export function selector(name: string, ...matchers: readonly string[]): string {
@@ -58,8 +65,8 @@ export interface HostValues {
   /** Selectors of vedette's API, with commas. */
   readonly metric: string;
   readonly measure?: Measure | undefined;
-  /** Names or globs. Empty for all. */
-  readonly hosts: readonly string[];
+  /** A matcher for `instance`. Empty for all hosts. */
+  readonly hosts: string;
   /** A function of vedette's API, or `irate`, or '' for the samples themselves. */
   readonly fn: string;
   readonly seconds: number;
@@ -77,7 +84,7 @@ export function hostValuesQuery({ metric, measure, hosts, fn, seconds, each, has
   const quantile = /^p(\d+)$/.exec(fn)?.[1];
   const parts = listIn(metric).map((written) => {
     const more = hasDerived && !written.includes('derived_from') ? derivedMatchers(written) : [];
-    const series = translate(written, [hosts.length === 0 ? '' : like('instance', hosts), ...more], measure);
+    const series = translate(written, [hosts, ...more], measure);
     if (fn === '') return series;
     const samples = series + rangeOf(seconds);
     if (quantile !== undefined) return `quantile_over_time(0.${quantile}, ${samples})`;

@@ -89,6 +89,18 @@ export function timeOfDay(ms: number, withSeconds = true): string {
 /** The date and the time of day: 10 Dec 07:31. */
 export const dayAndTime = (ms: number): string => `${day(ms)} ${timeOfDay(ms, false)}`;
 
+/** The same with seconds: 10 Dec 07:31:12. */
+export const dayAndSecond = (ms: number): string => `${day(ms)} ${timeOfDay(ms)}`;
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 };
+
+/** Reads a duration of the HTTP API, such as `1d` or `1h30m`. Returns 0 for any other text. */
+export const secondsOf = (span: string): number =>
+  [...span.matchAll(/([\d.]+)(ms|[smhd])/g)].reduce(
+    (sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_SECONDS[unit] ?? 0),
+    0,
+  );
+
 /** The time of day, with the date unless it is today. */
 export const whenText = (ms: number): string => (day(ms) === day(Date.now()) ? timeOfDay(ms, false) : dayAndTime(ms));
 

@@ -5,7 +5,7 @@ import { link } from '../frame/address.ts';
 import { useKeys } from '../frame/keyboard.ts';
 import { isByMinutes, moment, setMoment } from '../store/moment.ts';
 import { serverNow } from '../stream/connection.ts';
-import { day, duration, longDuration, timeOfDay } from './format.ts';
+import { dayAndSecond, duration, longDuration } from './format.ts';
 import { browserNow } from './now.ts';
 
 export const MOMENT_KEYS = [
@@ -90,10 +90,7 @@ export function MomentNotice(props: { other: readonly [name: string, path: strin
       {(shown) => (
         <p class="moment-notice">
           <span>
-            <b>
-              As of {day(shown().at * 1000)} {timeOfDay(shown().at * 1000)}
-            </b>
-            , {age(shown().at)}. {props.children}{' '}
+            <b>As of {dayAndSecond(shown().at * 1000)}</b>, {age(shown().at)}. {props.children}{' '}
             <Show when={isByMinutes(shown().at)}>
               Only summaries are left, so values end with the last whole minute.{' '}
             </Show>

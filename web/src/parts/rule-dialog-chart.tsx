@@ -1,10 +1,10 @@
 // The chart in the dialog of a rule: the values that the rule watches, and its threshold.
 import { createEffect, createMemo, createSignal, on, onCleanup, Show } from 'solid-js';
 import { createPageView } from '../charts/time-controls.tsx';
-import { secondsOf } from '../pages/alerts/forecast.ts';
 import { hasDerived } from '../panels/derived.ts';
 import { Panel } from '../panels/panel.tsx';
-import { hostValuesQuery } from '../panels/write-query.ts';
+import { hostValuesQuery, like } from '../panels/write-query.ts';
+import { secondsOf } from './format.ts';
 import type { Json } from './api.ts';
 import { Segmented } from './segmented.tsx';
 
@@ -24,7 +24,13 @@ function queryOf({
   together,
   each = 'host',
 }: Json<'NewRule'>): string {
-  const values = { metric, fn, hosts, seconds: secondsOf(window) || 60, hasDerived: hasDerived() };
+  const values = {
+    metric,
+    fn,
+    hosts: like('instance', hosts),
+    seconds: secondsOf(window) || 60,
+    hasDerived: hasDerived(),
+  };
   return promql ?? hostValuesQuery({ ...values, each: together ? 'all' : each });
 }
 

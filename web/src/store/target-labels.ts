@@ -4,32 +4,37 @@ import { request } from '../parts/api.ts';
 import { usePastAnswer } from './moment.ts';
 
 /** By the name of the host. Several jobs may scrape a host, so a label can have several values. */
-export type TargetLabels = ReadonlyMap<string, readonly (readonly [key: string, value: string])[]>;
+type TargetLabels = ReadonlyMap<string, readonly (readonly [key: string, value: string])[]>;
 
 /** Each target has one of these, and they have no labels of their own. */
 const SELECTOR = '{__name__=~"up|target_info|node_memory_MemTotal_bytes|node_load1"}';
 const HOUR = 3600;
-const NONE: TargetLabels = new Map();
+
+interface Found {
+  readonly labels: TargetLabels;
+  /** Says why a search may miss hosts; otherwise ''. */
+  readonly problem: string;
+}
+
+export const missingHosts = (reason: string): string => reason && `Some hosts may be missing: ${reason}`;
 
 /**
- * Asks only while the search has a label. Null while it waits; empty if the request fails.
+ * Asks only while the search has a label. Null while it waits.
  * @param until the labels are those of the hour before this time, in seconds since 1970; null for now.
  */
-export function useTargetLabels(
-  search: Accessor<string>,
-  until: Accessor<number | null>,
-): Accessor<TargetLabels | null> {
+export function useTargetLabels(search: Accessor<string>, until: Accessor<number | null>): Accessor<Found | null> {
   const isNeeded = createMemo(() => search().includes('='));
   const end = createMemo(until);
   const { answer, problem } = usePastAnswer(() => (isNeeded() ? askLabels(end()) : null));
-  return () => (isNeeded() && problem() === null ? answer() : NONE);
+  return () =>
+    isNeeded() && problem() === null ? answer() : { labels: new Map(), problem: missingHosts(problem() ?? '') };
 }
 
-async function askLabels(end: number | null): Promise<TargetLabels> {
-  const range = end === null ? {} : { start: `${end - HOUR}`, end: `${end}` };
-  const { data } = await request('GET /prometheus/api/v1/series', { query: { 'match[]': SELECTOR, ...range } });
-  const byHost = new Map<string, [string, string][]>();
-  for (const { __name__: _, instance = '', ...labels } of data)
-    byHost.set(instance, [...(byHost.get(instance) ?? []), ...Object.entries(labels)]);
-  return byHost;
+async function askLabels(end: number | null): Promise<Found> {
+  const query = { 'match[]': SELECTOR, ...(end !== null && { start: `${end - HOUR}`, end: `${end}` }) };
+  const { data, warnings = [] } = await request('GET /prometheus/api/v1/series', { query });
+  const labels = new Map<string, [string, string][]>();
+  for (const { __name__: _, instance = '', ...others } of data)
+    labels.set(instance, [...(labels.get(instance) ?? []), ...Object.entries(others)]);
+  return { labels, problem: missingHosts(warnings.join('; ')) };
 }

@@ -5,12 +5,12 @@ import { AlertChanges } from '../../explain/alert-changes.tsx';
 import { hostPath, link } from '../../frame/address.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
 import { request } from '../../parts/api.ts';
-import { spanText, whenText } from '../../parts/format.ts';
+import { secondsOf, spanText, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
 import { seriesOf, specOf } from './alert-series.ts';
-import { forecastOf, secondsOf } from './forecast.ts';
+import { forecastOf } from './forecast.ts';
 import { Severity } from './severity.tsx';
 import { untilText } from './silence-text.ts';
 

@@ -1,7 +1,7 @@
 // The series behind an alert: for the chart on its card, and for Explore.
 import { hostValues } from '../../panels/fleet-queries.ts';
 import type { PanelSpec } from '../../panels/panel-spec.ts';
-import { equals, selector } from '../../panels/write-query.ts';
+import { equals, like, oneOf, selector } from '../../panels/write-query.ts';
 import type { Alert } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 
@@ -26,13 +26,10 @@ export function specOf(alert: Alert, seconds: number): PanelSpec {
   const { fn = 'avg', promql } = alert.ruleNow ?? {};
   if (promql === undefined) {
     const { selector: metric, hosts } = seriesOf(alert);
-    return hostValues({
-      metric,
-      hosts: hosts.map(hostName),
-      fn,
-      seconds,
-      each: alert.hostId === 'cluster' ? 'all' : 'host',
-    });
+    // An alert about the cluster has the globs of its rule.
+    const isCluster = alert.hostId === 'cluster';
+    const matcher = (isCluster ? like : oneOf)('instance', hosts.map(hostName));
+    return hostValues({ metric, hosts: matcher, fn, seconds, each: isCluster ? 'all' : 'host' });
   }
   const { instance } = alert.labels;
   if (instance === undefined) return { queries: [{ promql }] };

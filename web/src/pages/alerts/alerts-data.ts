@@ -12,7 +12,7 @@ import {
   type RouteKey,
 } from '../../parts/api.ts';
 import { reloadAlerts } from '../../store/alerts.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 
 export type RuleAnswer = Json<'RuleAnswer'>;
 export type Silence = Json<'Silence'>;

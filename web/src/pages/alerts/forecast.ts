@@ -3,13 +3,6 @@ import type { SparkData } from '../../charts/sparkline.tsx';
 
 export type Forecast = NonNullable<SparkData['forecast']>;
 
-/** `1d` or `1h30m` in seconds. */
-export const secondsOf = (span: string): number =>
-  [...span.matchAll(/([\d.]+)(ms|[smhd])/g)].reduce(
-    (sum, [, amount, unit = '']) => sum + Number(amount) * ({ s: 1, m: 60, h: 3600, d: 86_400 }[unit] ?? 0),
-    0,
-  );
-
 /** The line through the points of the last `window` seconds. It ends at the threshold, or after `ahead` seconds. */
 export function forecastOf(
   { times, values }: Pick<SparkData, 'times' | 'values'>,

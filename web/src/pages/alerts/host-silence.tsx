@@ -7,7 +7,7 @@ import { SilenceDialog } from '../../parts/silence-dialog.tsx';
 import { reloadAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { onlyAdmin } from '../../store/session.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 import type { Silence } from './alerts-data.ts';
 import { selectionText, untilText } from './silence-text.ts';
 

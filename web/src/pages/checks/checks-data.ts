@@ -3,7 +3,7 @@ import { batch, createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { timeOfDay } from '../../parts/format.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 
 export type Check = Json<'Check'>;
 export type Availability = Json<'Availability'>;

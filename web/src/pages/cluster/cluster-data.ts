@@ -3,7 +3,7 @@ import { batch, createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { type Json, isTransient, messageOf, request } from '../../parts/api.ts';
 import type { Host } from '../../store/host.ts';
-import { poll } from './poll.ts';
+import { poll } from '../../parts/poll.ts';
 
 export type Broker = Json<'NodeStatus'>;
 export type Shard = Json<'ShardStatus'>;

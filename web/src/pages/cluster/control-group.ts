@@ -2,7 +2,7 @@
 import { createSignal } from 'solid-js';
 import { request } from '../../parts/api.ts';
 import { type Transition } from '../../parts/elections.ts';
-import { poll } from './poll.ts';
+import { poll } from '../../parts/poll.ts';
 
 export interface Member {
   readonly id: string;

@@ -2,29 +2,23 @@
 import { createMemo, createSignal, onMount, Show } from 'solid-js';
 import { type Line, LineChart } from '../../charts/line-chart.tsx';
 import { watchVisible } from '../../charts/on-screen.ts';
+import { strokeOf } from '../../charts/strokes.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { shareScale } from '../../charts/value-scale.ts';
+import { metricLines } from '../../panels/fleet-queries.ts';
 import { request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
+import { caveatOf } from '../../store/caveat.ts';
 import { hostName } from '../../store/host.ts';
-import { mainQuery } from '../../store/main-queries.ts';
 import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
 import { isByMinutes } from '../../store/moment.ts';
 import { onSteps } from '../../store/steps.ts';
 import type { PastRange } from '../host/past.ts';
 import { useStepped } from '../host/stepped.ts';
 
-const COLOURS = 6;
-const PATTERNS = ['solid', 'dashed', 'dotted'] as const;
 const NAMES_SHOWN = 5;
 
-/** A host has the same line in all charts. */
-export const strokeOf = (place: number): Pick<Line, 'colour' | 'pattern'> => ({
-  colour: `--series-${(place % COLOURS) + 1}`,
-  pattern: PATTERNS[Math.floor(place / COLOURS) % PATTERNS.length],
-});
-
-/** @param props.hostIds must not change. */
+/** @param props.hostIds must not change. A host's place in it gives the host the same line in all charts. */
 export function CompareChart(props: { metric: Metric; hostIds: readonly string[]; view: TimeView }) {
   let place!: HTMLDivElement;
   const { metric, hostIds, view } = props;
@@ -45,12 +39,7 @@ export function CompareChart(props: { metric: Metric; hostIds: readonly string[]
       const steps = line.timestamps.map((ms) => Math.round((ms / 1000 - start) / step));
       return [{ name: hostName(hostId), ...strokeOf(at), points: onSteps(steps, line.values, times.length) }];
     });
-    const reason = found.incompleteReason ?? found.estimateReason;
-    return {
-      times,
-      lines,
-      note: reason === undefined ? '' : `${found.complete ? 'Estimate' : 'Incomplete'}: ${reason}.`,
-    };
+    return { times, lines, note: caveatOf(found) };
   }
   const { answer, problem } = useStepped(view, isVisible, ask);
   const absent = createMemo(() => {
@@ -73,7 +62,7 @@ export function CompareChart(props: { metric: Metric; hostIds: readonly string[]
         lines={answer()?.lines ?? []}
         view={view}
         hosts={hostIds.map(hostName)}
-        explore={mainQuery(metric, hostIds)}
+        explore={metricLines(metric, hostIds, { fn: metric.fn === 'rate' ? 'rate' : '' })}
         notes={
           <Show when={note()}>
             <p class="muted small">{note()}</p>

@@ -2,53 +2,34 @@
 //
 //   ?q=db-*                those that a search finds (store/host-search.ts)
 //   ?hosts=web-1,web-3     exactly these ids
-import { createMemo, createSignal, For, Match, onCleanup, Show, Switch } from 'solid-js';
+import { createMemo, For, Match, Show, Switch } from 'solid-js';
 import './compare.css';
+import { strokeOf } from '../../charts/strokes.ts';
 import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { hostPath, link, query, setQuery } from '../../frame/address.ts';
-import { messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
-import { type Host, hostName } from '../../store/host.ts';
-import { searchHosts } from '../../store/host-search.ts';
+import { useFoundHosts } from '../../store/found-hosts.ts';
+import { hostName } from '../../store/host.ts';
 import { mainMetrics } from '../../store/metrics.ts';
-import { useTargetLabels } from '../../store/target-labels.ts';
 import { sortHosts } from '../hosts/choose-hosts.ts';
-import { CompareChart, strokeOf } from './compare-chart.tsx';
+import { CompareChart } from './compare-chart.tsx';
 
 /** More lines could not be told apart, and their names might not fit into a request. */
 const HOSTS_MAX = 50;
-const RELOAD_MS = 15_000;
-
-function useHosts() {
-  const [hosts, setHosts] = createSignal<readonly Host[] | null>(null);
-  const [problem, setProblem] = createSignal('');
-  const load = () =>
-    request('GET /api/v1/hosts').then(
-      (list) => {
-        setHosts(sortHosts(list.hosts, 'name', () => null));
-        setProblem(list.complete ? '' : `Some hosts may be missing: ${list.reason}`);
-      },
-      (error: unknown) => setProblem(messageOf(error)),
-    );
-  void load();
-  const timer = setInterval(() => void load(), RELOAD_MS);
-  onCleanup(() => clearInterval(timer));
-  return { hosts, problem };
-}
 
 export function Compare() {
   const view = createPageView();
-  const { hosts, problem } = useHosts();
   const search = () => query('q') ?? '';
   const named = () => [...new Set(query('hosts')?.split(',').filter(Boolean))];
-  const labels = useTargetLabels(search, () => (view.isLive() ? null : view.range()[1]));
+  const { found: matching, problem } = useFoundHosts(
+    () => (named().length > 0 ? '' : search()),
+    () => (view.isLive() ? null : view.range()[1]),
+  );
   const found = createMemo(() => {
     if (named().length > 0 || search().trim() === '') return { ids: named(), unmatched: [] };
-    const [all, more] = [hosts(), labels()];
-    if (all === null || more === null) return null;
-    const { hosts: matching, unmatched } = searchHosts(all, search(), more);
-    return { ids: matching.map(({ hostId }) => hostId), unmatched };
+    const result = matching();
+    return result && { ...result, ids: sortHosts(result.hosts, 'name', () => null).map(({ hostId }) => hostId) };
   });
   /** Stays while the labels of another time are requested, so that the charts do not vanish with each zoom. */
   const shown = createMemo((before: string[]) => found()?.ids.slice(0, HOSTS_MAX) ?? before, [], {

@@ -1,16 +1,11 @@
 // The hosts that `$hosts` stands for. They are in the address: `?hosts=db-*,web-1` or `?hosts=role=db`.
-import { type Accessor, createEffect, createMemo, createSignal, Show } from 'solid-js';
+import { type Accessor, createMemo, Show } from 'solid-js';
 import './chosen-hosts.css';
 import { query, setQuery } from '../../frame/address.ts';
 import { fillHosts, globsPattern, namesPattern } from '../../panels/hosts-variable.ts';
 import type { PanelQuery } from '../../panels/panel-spec.ts';
-import { messageOf, request } from '../../parts/api.ts';
-import { type Host, hostName } from '../../store/host.ts';
-import { searchHosts } from '../../store/host-search.ts';
-import { useTargetLabels } from '../../store/target-labels.ts';
-import { poll } from '../cluster/poll.ts';
-
-const EVERY_MS = 15_000;
+import { useFoundHosts } from '../../store/found-hosts.ts';
+import { hostName } from '../../store/host.ts';
 
 export const listIn = (text: string): string[] => text.split(',').flatMap((item) => item.trim() || []);
 
@@ -21,25 +16,11 @@ export function createChosenHosts(preset: Accessor<readonly string[]> = () => []
   const text = createMemo(() => query('hosts') ?? preset().join(', '));
   /** Names and globs go into the query, so they also find hosts that are gone. Anything else is searched, as on the page Hosts. */
   const isSearch = createMemo(() => text().includes('=') || (!text().includes(',') && /\S\s+\S/.test(text())));
-  const [known, setKnown] = createSignal<readonly Host[] | null>(null);
-  const [problem, setProblem] = createSignal('');
-  async function load(): Promise<void> {
-    try {
-      const { hosts, complete, reason } = await request('GET /api/v1/hosts');
-      setKnown(hosts);
-      setProblem(complete ? '' : `Some hosts may be missing: ${reason}`);
-    } catch (error) {
-      setProblem(`The hosts cannot be searched: ${messageOf(error)}`);
-    }
-  }
-  createEffect(() => isSearch() && poll(() => EVERY_MS, load));
-  const labels = useTargetLabels(text, () => null);
+  const { found, problem } = useFoundHosts(() => (isSearch() ? text() : ''));
   /** Null until the search has a result. */
-  const names = createMemo(() => {
-    if (!isSearch()) return listIn(text());
-    const [hosts, more] = [known(), labels()];
-    return hosts && more && searchHosts(hosts, text(), more).hosts.map(({ hostId }) => hostName(hostId));
-  });
+  const names = createMemo(() =>
+    isSearch() ? (found()?.hosts.map(({ hostId }) => hostName(hostId)) ?? null) : listIn(text()),
+  );
   const pattern = createMemo(() => (isSearch() ? namesPattern : globsPattern)(names() ?? []));
   const fillQuery = (promql: string) => fillHosts(promql, pattern());
   return {
@@ -47,7 +28,7 @@ export function createChosenHosts(preset: Accessor<readonly string[]> = () => []
     fillQuery,
     names: () => names() ?? [],
     isReady: () => names() !== null,
-    problem: () => (isSearch() ? problem() || (names()?.length === 0 ? `No host matches ${text()}.` : '') : ''),
+    problem: () => problem() || (found()?.hosts.length === 0 ? `No host matches ${text()}.` : ''),
     fill: (queries: readonly PanelQuery[]): PanelQuery[] =>
       queries.map((one) => ({ ...one, promql: fillQuery(one.promql) })),
     // An empty parameter would leave the address, and bring back the preset.

@@ -10,6 +10,7 @@ import { usesHosts } from '../../panels/hosts-variable.ts';
 import { Panel } from '../../panels/panel.tsx';
 import { explorePath, type PanelSpec } from '../../panels/panel-spec.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
+import { secondsOf } from '../../parts/format.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from './chosen-hosts.tsx';
 import { SettingsDialog } from './settings-dialog.tsx';
@@ -20,7 +21,6 @@ import {
   fetchDashboard,
   type SavedPanel,
   saveDashboard,
-  secondsOf,
 } from './stored.ts';
 
 type Stored = ReturnType<typeof createStored<Dashboard>>;

@@ -1,18 +1,14 @@
 // Keeps a dashboard, or the list of them, up to date with the changes of others and of this page.
 import { createSignal } from 'solid-js';
 import { ApiError, isTransient, type Json, messageOf, request } from '../../parts/api.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 
 export type Dashboard = Json<'Dashboard'>;
 export type SavedPanel = Json<'Panel'>;
 
 const EVERY_MS = 10_000;
-const UNIT_SECONDS: Readonly<Record<string, number>> = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86_400 };
 
 export const dashboardPath = (name: string): string => `/dashboards/${encodeURIComponent(name)}`;
-
-export const secondsOf = (window: string): number =>
-  Number.parseFloat(window) * (UNIT_SECONDS[window.replace(/^[\d.]+/, '')] ?? 1);
 
 const isMissing = (error: unknown): boolean => error instanceof ApiError && error.code === 'NOT_FOUND';
 

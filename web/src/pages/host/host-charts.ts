@@ -1,6 +1,7 @@
 // The charts of a host, and the series in each. Names are OpenTelemetry's host metrics.
 import type { Band } from '../../charts/line-marks.ts';
 import type { Form, Line } from '../../charts/line-chart.tsx';
+import { COLOURS } from '../../charts/strokes.ts';
 import {
   byteRateScale,
   byteScale,
@@ -31,8 +32,6 @@ export interface HostChart {
   /** The query that draws the line with this name in Explore. */
   readonly query: (write: WriteQuery, name: string, table: Table) => string;
 }
-
-const COLOURS = ['--series-1', '--series-2', '--series-3', '--series-4', '--series-5', '--series-6'];
 
 type Labels = Readonly<Record<string, string>>;
 const has = (key: string, value: string) => (labels: Labels) => labels[key] === value;

@@ -4,12 +4,14 @@ import { type Accessor, createEffect, createMemo, createSignal, onCleanup } from
 import type { Range } from '../../charts/time-view.ts';
 import { nextTop, shareScale, type ValueScale } from '../../charts/value-scale.ts';
 import { isTransient, messageOf, request } from '../../parts/api.ts';
+import { caveatOf } from '../../store/caveat.ts';
 import type { Host } from '../../store/host.ts';
 import { aggregatedAs, type Metric, metricScale } from '../../store/metrics.ts';
 import { usePastAnswer } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
 import { onSteps } from '../../store/steps.ts';
 import { type AggregateResult, serverNow, subscribe } from '../../stream/connection.ts';
+import type { Series } from '../../stream/rows.ts';
 
 /** The windows that users can choose. `step` is the width of a column, in seconds. */
 export const HEAT_WINDOWS = [
@@ -39,6 +41,8 @@ export interface HeatCells {
   readonly range: Range;
   /** For each host, a value per step; null without rows. */
   readonly lines: ReadonlyMap<string, readonly (number | null)[]>;
+  /** One series of the metric, which has its unit. */
+  readonly series: Series | undefined;
   readonly scale: ValueScale;
   /** The value of the deepest colour. */
   readonly top: number;
@@ -73,12 +77,14 @@ async function askPast(terms: HeatTerms) {
       group['host'] ?? '',
       new Map(timestamps.flatMap((ms, at) => (typeof found[at] === 'number' ? [[ms / 1000, found[at]]] : []))),
     );
-  return { values, notice: answer.incompleteReason ?? answer.estimateReason ?? null };
+  return { values, notice: caveatOf(answer) };
 }
 
 export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accessor<HeatTerms>): Accessor<HeatCells> {
   const [version, setVersion] = createSignal(0);
+  /** About the whole window, and about its newest steps. Each stays until those are requested again. */
   const [problem, setProblem] = createSignal<string | null>(null);
+  const [newestProblem, setNewestProblem] = createSignal<string | null>(null);
   const series = useSeries(
     () => terms().metric,
     () => terms().window.seconds,
@@ -94,6 +100,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     let newest = 0;
     setVersion(0);
     setProblem(null);
+    setNewestProblem(null);
     if (terms().at !== null) return;
 
     function take(result: AggregateResult): void {
@@ -121,9 +128,11 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
         start: `-${window.seconds}s`,
       };
       try {
-        take(await request('GET /api/v1/aggregate', { query }));
+        const result = await request('GET /api/v1/aggregate', { query });
+        take(result);
+        if (liveValues === stepsByHost) setProblem(caveatOf(result));
       } catch (error) {
-        if (!isTransient(error)) setProblem(messageOf(error));
+        if (liveValues === stepsByHost && !isTransient(error)) setProblem(messageOf(error));
       }
     }
 
@@ -142,6 +151,7 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
       },
       {
         aggregate(result) {
+          setNewestProblem(caveatOf(result));
           const first =
             Math.min(...result.series.map(({ timestamps }) => timestamps[0] ?? Number.POSITIVE_INFINITY)) / 1000;
           // After a lost connection or a failed request, the missing steps are requested, too.
@@ -192,10 +202,11 @@ export function createHeatCells(hosts: Accessor<readonly Host[]>, terms: Accesso
     return {
       range: [start, end],
       lines,
+      series: series(),
       scale,
       isLoading,
       top,
-      problem: problem() ?? past.problem() ?? past.answer()?.notice ?? null,
+      problem: problem() ?? newestProblem() ?? past.problem() ?? past.answer()?.notice ?? null,
     };
   });
 }

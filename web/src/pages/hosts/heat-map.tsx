@@ -7,21 +7,20 @@ import { timeMarks } from '../../charts/time-axis.ts';
 import { markText } from '../../charts/value-scale.ts';
 import { go, hostPath, query, setQuery } from '../../frame/address.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
-import { day, duration, timeOfDay } from '../../parts/format.ts';
+import { metricLines } from '../../panels/fleet-queries.ts';
+import { dayAndSecond, duration } from '../../parts/format.ts';
 import { MetricChooser } from '../../parts/metric-chooser.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
-import type { Host } from '../../store/host.ts';
-import { mainQuery } from '../../store/main-queries.ts';
+import { type Host, hostName } from '../../store/host.ts';
 import { metricOf } from '../../store/metrics.ts';
 import { moment, stepSince } from '../../store/moment.ts';
 import { serverNow } from '../../stream/connection.ts';
-import { hostName } from '../../store/host.ts';
 import { createHeatCells, HEAT_WINDOWS, type HeatTerms, type HeatWindow } from './heat-cells.ts';
 import { type HeatPlace, placeHosts } from './heat-groups.ts';
 
 const NAMES_WIDTH = 84;
 const FOOT = 20;
-/** For more hosts, the link to Explore is for all. */
+/** For more hosts, the link to Explore is for all, because their names might not fit into an address. */
 const NAMED_MAX = 50;
 /** A click opens the host's charts with at least this many seconds on each side of the clicked time. */
 const AROUND = 150;
@@ -57,6 +56,11 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
   const layout = createMemo(() => placeHosts(props.hosts));
 
   const cells = createHeatCells(() => props.hosts, terms);
+  const lineForEachHost = () => {
+    const { metric, fn, window } = terms();
+    const hostIds = props.hosts.length > NAMED_MAX ? [] : props.hosts.map(({ hostId }) => hostId);
+    return metricLines(metric, hostIds, { fn, seconds: window.step, measure: cells().series });
+  };
 
   function draw(): void {
     const drawing = startDrawing(canvas);
@@ -134,20 +138,11 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
         <span class="muted small">
           {cells().problem ?? (cells().isLoading ? 'loading …' : `${duration(terms().window.step * 1000)} per column`)}
         </span>
-        <Show
-          when={mainQuery(
-            terms().metric,
-            props.hosts.length > NAMED_MAX ? null : props.hosts.map(({ hostId }) => hostId),
-          )}
-        >
-          {(spec) => (
-            <ExploreLink
-              spec={spec()}
-              when={terms().at === null ? terms().window.seconds : cells().range}
-              about={terms().metric.label}
-            />
-          )}
-        </Show>
+        <ExploreLink
+          spec={lineForEachHost()}
+          when={terms().at === null ? terms().window.seconds : cells().range}
+          about={terms().metric.label}
+        />
         <HeatScale from="0" to={markText(cells().scale, cells().top)} />
       </div>
       {/* biome-ignore lint/a11y/useKeyWithClickEvents: keyboard users can open the same hosts in the table. */}
@@ -168,7 +163,7 @@ export function HeatMap(props: { hosts: readonly Host[] }) {
               class="tip"
               style={{ transform: `translate(min(${cell().x + 14}px, 100vw - 100% - 8px), ${cell().y + 16}px)` }}
             >
-              {hostName(cell().host.hostId)} · {day(cell().time * 1000)} {timeOfDay(cell().time * 1000)} ·{' '}
+              {hostName(cell().host.hostId)} · {dayAndSecond(cell().time * 1000)} ·{' '}
               {value() === null ? 'no rows' : cells().scale.format(value())}
             </div>
           );

@@ -48,7 +48,8 @@ function Hosts() {
     return chosen?.[0] ?? (hosts().length > CARDS_MAX ? 'table' : 'cards');
   });
   const targetLabels = useTargetLabels(search, at);
-  const found = createMemo(() => searchHosts(hosts(), search(), targetLabels() ?? undefined));
+  const found = createMemo(() => searchHosts(hosts(), search(), targetLabels()?.labels));
+  const notice = () => fleet().notice() || targetLabels()?.problem;
   const shown = createMemo(() => {
     const name = state();
     return name === null ? found().hosts : found().hosts.filter((host) => fleet().isIn(host, name));
@@ -102,9 +103,9 @@ function Hosts() {
         </Show>
       </div>
       <MomentNotice other={['Top', '/top']}>Alerts and heartbeats of that time are not shown.</MomentNotice>
-      <Show when={fleet().notice()}>
+      <Show when={notice()}>
         <p class="notice" role="status">
-          {fleet().notice()}
+          {notice()}
         </p>
       </Show>
       <Show when={shown().length > 0 && found().unmatched.length > 0}>

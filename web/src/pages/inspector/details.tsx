@@ -1,7 +1,7 @@
 // The context of a machine, and its latest transitions.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import { shortDuration, timeOfDay } from '../../parts/format.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 import type { Source } from './source.ts';
 import { eventName, type Track } from './track.ts';
 

@@ -2,7 +2,7 @@
 import { createMemo, createSignal } from 'solid-js';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { browserNow } from '../../parts/now.ts';
-import { poll } from '../cluster/poll.ts';
+import { poll } from '../../parts/poll.ts';
 import type { Chart, Fault, Message, Source } from './source.ts';
 import { withoutProcess, processOf, type Track } from './track.ts';
 

@@ -6,14 +6,13 @@ import { nextTop, shareScale } from '../../charts/value-scale.ts';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
-import { hostValues } from '../../panels/fleet-queries.ts';
+import { metricLines } from '../../panels/fleet-queries.ts';
 import { count, timeOfDay } from '../../parts/format.ts';
 import { isPromql, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { MOMENT_KEYS, MomentChooser } from '../../parts/moment-chooser.tsx';
 import { browserNow } from '../../parts/now.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { isClusterUnavailable } from '../../store/cluster.ts';
-import { mainQuery } from '../../store/main-queries.ts';
 import { metricOf, metricScale } from '../../store/metrics.ts';
 import { moment } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
@@ -84,22 +83,12 @@ function Top() {
     browserNow() > 0 &&
     serverNow() - (answer()?.atMs ?? 0) > refreshMs(answer()?.terms.window ?? 0) + OLD_MS;
 
-  const writableDisks = (shown: Terms) => (shown.metric.id === 'disk' ? mainQuery(shown.metric, places()) : undefined);
   /** The lines of the sparklines. */
-  const lines = (shown: Terms) =>
-    hostValues({
-      metric: shown.metric.selector,
-      measure: series(),
-      hosts: places().map(hostName).sort(),
-      fn:
-        (series()?.isCounter ?? ['rate', 'increase'].includes(shown.fn))
-          ? shown.window > SPARK_SECONDS
-            ? 'rate'
-            : 'irate'
-          : '',
-      seconds: 10,
-      each: 'host',
-    });
+  function lines(shown: Terms) {
+    const isCounter = series()?.isCounter ?? ['rate', 'increase'].includes(shown.fn);
+    const rate = shown.window > SPARK_SECONDS ? 'rate' : 'irate';
+    return metricLines(shown.metric, places(), { fn: isCounter ? rate : '', measure: series() });
+  }
 
   // Animates bars that change their places.
   createEffect(
@@ -129,9 +118,7 @@ function Top() {
           )}
         </Show>
         <Show when={places().length > 0 && answer()}>
-          {(result) => (
-            <ExploreLink spec={writableDisks(result().terms) ?? lines(result().terms)} when={rankedTime()} />
-          )}
+          {(result) => <ExploreLink spec={lines(result().terms)} when={rankedTime()} />}
         </Show>
         <div class="controls">
           <MetricChooser

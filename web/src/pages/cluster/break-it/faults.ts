@@ -1,7 +1,7 @@
 // Crashes, freezes and heals brokers, and polls their state: `/api/v1/faults` in docs/protocol.md.
 import { createSignal } from 'solid-js';
 import { type Json, messageOf, request } from '../../../parts/api.ts';
-import { poll } from '../poll.ts';
+import { poll } from '../../../parts/poll.ts';
 
 export type Fault = 'crash' | 'freeze' | 'heal';
 export type Condition = 'well' | 'starting' | 'crashed' | 'frozen';

@@ -7,12 +7,12 @@ import { WhatChanged } from '../../../explain/what-changed.tsx';
 import { useKeys } from '../../../frame/keyboard.ts';
 import { hostPath, link } from '../../../frame/address.ts';
 import { ExploreLink, whenOf } from '../../../panels/explore-link.tsx';
-import { hostValues } from '../../../panels/fleet-queries.ts';
+import { metricLines } from '../../../panels/fleet-queries.ts';
 import { count, percent } from '../../../parts/format.ts';
 import { browserNow } from '../../../parts/now.ts';
 import { type Gap, usualStep } from '../../../store/gaps.ts';
 import { createHostRows } from '../../../store/host-rows.ts';
-import { hostName } from '../../../store/host.ts';
+import { metricOf } from '../../../store/metrics.ts';
 import { newestMoment } from '../../../store/newest-moment.ts';
 import { gauge, newest } from '../../../store/points.ts';
 import { serverNow, subscribe } from '../../../stream/connection.ts';
@@ -100,11 +100,7 @@ export function Meanwhile(props: { host: WatchedHost; hostId: string; shard: num
         <span class="muted small">
           CPU <b>{percent(newest(table().columns.get(METRIC)?.values ?? []))}</b>, one row a second
         </span>
-        <ExploreLink
-          spec={hostValues({ metric: METRIC, hosts: [hostName(props.hostId)], fn: '', seconds: 0, each: 'host' })}
-          when={whenOf(view)}
-          about="CPU"
-        />
+        <ExploreLink spec={metricLines(metricOf(METRIC), [props.hostId], { fn: '' })} when={whenOf(view)} about="CPU" />
         <output data-tone={host.waiting() + host.missing() > 0 ? 'warn' : 'ok'}>{proof()}</output>
       </header>
       <LineChart
