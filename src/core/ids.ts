@@ -1,7 +1,7 @@
 // Identifiers. They are branded strings: a HostId cannot be passed where a BrokerId is expected. Input from outside becomes one only
 // through the parsers, which check it; values from our own logs are only cast.
 import { invalidArgument } from './errors.ts';
-import { hostIdFrom, isEscapedId, PLAIN_ID_MAX } from './instances.ts';
+import { hostIdFrom, isEscapedId, NO_HOST, PLAIN_ID_MAX } from './instances.ts';
 
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
@@ -49,7 +49,7 @@ export function parseHostId(text: string, field = 'host_id'): HostId {
 
 /** Takes the name of a host or its id, as people type them. @throws VedetteError INVALID_ARGUMENT that names `field`. */
 export const parseHostName = (text: string, field?: string): HostId =>
-  parseHostId(text === '' || isEscapedId(text) ? text : hostIdFrom(text), field);
+  parseHostId(text === '' || text === NO_HOST || isEscapedId(text) ? text : hostIdFrom(text), field);
 
 /**
  * For a host that reports. Queries use `parseHostId`, so that they still find what release 0.1.0 stored under `.` and `..`.

@@ -26,7 +26,7 @@ const NOW = Date.UTC(2026, 0, 1, 12);
 const SHOP = { url: 'https://shop.test/health', every: '2s', timeout: '1s' };
 const HEALTHY: MemoryService = { answers: 'yes', status: 200, body: '', certificateEndMs: NOW + 90 * DAY_MS };
 
-async function started(brokers = 1, holdsFormats = false) {
+async function started(brokers = 1, holdsFormats = false, shards = 1) {
   /** The messages of alerts, as `RECEIVER STATE: TEXT`. */
   const told: string[] = [];
   const sendMessage: WorldOptions['sendMessage'] = async ({ url }, { body }) => {
@@ -35,7 +35,7 @@ async function started(brokers = 1, holdsFormats = false) {
   };
   const cluster = createWorld({
     brokers,
-    shards: 1,
+    shards,
     replicas: brokers,
     seed: 1,
     heartbeatMs: 200,
@@ -209,7 +209,7 @@ test('results are series of the agent, which end with the check', async () => {
 });
 
 test('availability follows the vote, and says how much of its range is known', async () => {
-  const { cluster, service, call, put, agent } = await started();
+  const { cluster, service, call, put, agent } = await started(1, false, 2);
   for (const name of ['a', 'b']) agent(name);
   agent('c').sees.answers = 'refusal';
   await put('shop', SHOP);

@@ -98,8 +98,8 @@ test("a label's value may have commas, on the command line and in a file", () =>
 
 test('a host may have any name, and may also be given by its id', () => {
   assert.equal(
-    ['web-1', 'büro', 'b~C3~BCro', '(none)', '..'].map((name) => parseHostName(name, 'host-id')),
-    ['web-1', 'b~C3~BCro', 'b~C3~BCro', '~28none~29', '.~2E'],
+    ['web-1', 'büro', 'b~C3~BCro', '(none)', '..', 'vedette/no-host'].map((name) => parseHostName(name, 'host-id')),
+    ['web-1', 'b~C3~BCro', 'b~C3~BCro', '~28none~29', '.~2E', 'vedette/no-host'],
   );
 });
 
