@@ -68,6 +68,11 @@ test('each service gets its own markup, and characters that mean something in it
   for (const [kind, text] of Object.entries(TEXTS)) assert.is(textFor(kind as Kind, [alert(1)]), text, kind);
 });
 
+test('an alert about a check links to that check, whatever its rule is called', () => {
+  const about = { ...alert(1), rule: 'my-rule', host: '', subject: 'shop', labels: { check: 'shop' } };
+  assert.match(textFor('email', [about]), 'Chart: https://vedette.example/checks?check=shop');
+});
+
 test('a label calls nobody, hides no link, and does not pass for another alert', () => {
   const text = 'web_1: @all <!channel> <@U1> <at user_id="all"> [pay](https://a.example) getty@tty1\n🟢 Resolved';
   for (const kind of ['slack', 'telegram', 'discord', 'teams', 'dingtalk', 'feishu', 'wecom'] as const) {

@@ -15,11 +15,11 @@ export function safeLink(text: string): string {
 }
 
 /** The address of a chart around the time at which the alert fired; '' if the address of the dashboard is not known. */
-export function linkOf({ dashboard }: Receiver, { host, subject, rule, firedMs }: NotifiedAlert): string {
+export function linkOf({ dashboard }: Receiver, { host, subject, rule, labels, firedMs }: NotifiedAlert): string {
   if (dashboard === '') return '';
   const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
   if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}`;
-  if (rule === 'check-down' || rule === 'certificate-expires') return `${dashboard}/checks`;
+  if (labels['check'] === subject) return `${dashboard}/checks?check=${encodeURIComponent(subject)}`;
   const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
   return `${dashboard}/${isAboutBrokers ? 'cluster' : 'alerts'}`;
 }

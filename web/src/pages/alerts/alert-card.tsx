@@ -25,6 +25,7 @@ const isSampled = ({ ruleNow }: Alert) =>
 export function linkOf({ hostId, host, ruleNow }: Alert, range = ''): string {
   const isAbout = (what: string) => ruleNow?.metric.startsWith(`vedette.${what}.`) === true;
   if (host !== '') return `${hostPath(host)}${range}`;
+  if (isAbout('check')) return `/checks?check=${encodeURIComponent(hostId)}`;
   return hostId === 'cluster' || isAbout('broker') ? '/cluster' : '/alerts';
 }
 
