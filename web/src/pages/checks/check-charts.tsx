@@ -3,12 +3,13 @@ import { createPageView, TimeControls } from '../../charts/time-controls.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { Panel } from '../../panels/panel.tsx';
 
-export function CheckCharts(props: { name: string; every: string }) {
+export function CheckCharts(props: { name: string; every: string; timeout: string }) {
   const view = createPageView();
   function series(metric: string): string {
     const selector = `${metric}{check=${JSON.stringify(props.name)}}`;
-    // PromQL looks back five minutes, which would leave gaps between rare runs.
-    return /^(?:[5-9]m|\d\d+m|\d+[hd])$/.test(props.every) ? `last_over_time(${selector}[${props.every}])` : selector;
+    const recent = `last_over_time(${selector}[2 * ${props.every} + ${props.timeout}])`;
+    // PromQL looks back five minutes. That would leave gaps between rare runs, and go on with the line of a dead agent.
+    return /^(?:[5-9]m|\d\d+m|\d+[hd])$/.test(props.every) ? recent : `${selector} and ${recent}`;
   }
   return (
     <>

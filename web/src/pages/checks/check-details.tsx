@@ -115,7 +115,7 @@ export function CheckDetails(props: { check: Check; onEdit: () => void; onDelete
         <Show when={props.check.agents.length > 0}>
           <Agents agents={props.check.agents} />
         </Show>
-        <CheckCharts name={props.check.name} every={props.check.every ?? ''} />
+        <CheckCharts name={props.check.name} every={props.check.every ?? ''} timeout={props.check.timeout ?? ''} />
       </Show>
     </div>
   );
