@@ -229,6 +229,22 @@ test('availability follows the vote, and says how much of its range is known', a
   assert.deepEqual([checks[0]?.state, checks[0]?.reason], ['unknown', 'no agent with --run-checks matches zone=moon']);
 });
 
+test('a check that nobody can run is one alert, until an agent runs it; a job that is not due yet is none', async () => {
+  const { cluster, told, call, put, agent, receive } = await started();
+  await receive('web');
+  await call('/api/v1/alerts/rules/check-not-run', 'PUT', { for: '5s' });
+  agent('a');
+  await put('home', SHOP);
+  await put('shop', { ...SHOP, from: { zone: 'moon' } });
+  await put('backup', { heartbeat: '1h' });
+  await cluster.advance(20_000);
+  const text = 'Check shop does not run: no agent with --run-checks matches zone=moon';
+  assert.deepEqual(told, [`web firing: ${text}`]);
+  agent('b', { zone: 'moon' });
+  await cluster.advance(15_000);
+  assert.deepEqual(told, [`web firing: ${text}`, `web ended: ${text}`]);
+});
+
 test('the alert about a certificate outlasts an outage, and ends with a new certificate; a silence holds back the outage', async () => {
   const { cluster, told, service, call, put, agent, receive } = await started();
   agent('a');

@@ -14,7 +14,7 @@ import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
-import { certificateReading, downReading } from './check-readings.ts';
+import { certificateReading, downReading, notRunReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
 import type { Reading } from './readings.ts';
 
@@ -182,6 +182,8 @@ export function createBuiltInReading(
         return receiverReading();
       case 'vedette.check.down':
         return downReading(rule, ports.verdicts());
+      case 'vedette.check.not_run':
+        return notRunReading(rule, ports.verdicts());
       case 'vedette.check.certificate_days':
         return certificateReading(rule, ports.verdicts(), clock.now());
       case 'vedette.cluster.elections': {

@@ -1,7 +1,7 @@
-// The verdicts about checks, as values for alert rules. A check that is unknown has no value, so its alerts stay as they are.
+// The verdicts about checks, as values for alert rules. Without a value, the alert of a check stays as it is.
 import { levelOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
-import { expiryText, type Verdict } from '../../core/checks/vote.ts';
+import { type CheckState, expiryText, type Verdict } from '../../core/checks/vote.ts';
 import type { Millis } from '../../core/ids.ts';
 import { labelOf, matchLabels, matchNames } from '../../core/names.ts';
 import { DAY_MS } from '../../core/units.ts';
@@ -15,15 +15,22 @@ function selected({ hosts, labels }: Rule, verdicts: Verdicts): Verdicts {
   return new Map([...verdicts].filter(([check]) => isNamed(check) && hasLabels({ check })));
 }
 
-export function downReading(rule: Rule, all: Verdicts): Reading {
-  const verdicts = selected(rule, all);
-  const known = [...verdicts].filter(([, { state }]) => state !== 'unknown');
+/** The value is 1 for a check in this state. */
+function stateReading(verdicts: Verdicts, wanted: CheckState, hasValue: (verdict: Verdict) => boolean): Reading {
+  const known = [...verdicts].filter(([, verdict]) => hasValue(verdict));
   return {
-    values: new Map(known.map(([name, { state }]) => [name, Number(state === 'down')])),
+    values: new Map(known.map(([name, { state }]) => [name, Number(state === wanted)])),
     reasons: new Map(known.map(([name, { reason }]) => [name, reason])),
     isGone: (name) => !verdicts.has(name),
   };
 }
+
+export const downReading = (rule: Rule, all: Verdicts): Reading =>
+  stateReading(selected(rule, all), 'down', ({ state }) => state !== 'unknown');
+
+/** A check that waits for a result has no value, so neither an election nor a new check begins or ends an alert. */
+export const notRunReading = (rule: Rule, all: Verdicts): Reading =>
+  stateReading(selected(rule, all), 'unknown', ({ state, awaited }) => state !== 'unknown' || awaited === 0);
 
 export function certificateReading(rule: Rule, all: Verdicts, now: Millis): Reading {
   const verdicts = selected(rule, all);

@@ -3,7 +3,7 @@ import { checkName } from '../../core/alerts/rule.ts';
 import { parseCheck } from '../../core/checks/check.ts';
 import { shownCheck, withSecrets } from '../../core/checks/secrets.ts';
 import { parsePing, parseStoredCheck, type StoredCheck, storedJson } from '../../core/checks/stored-check.ts';
-import { jobVerdict, undecided, type Verdict } from '../../core/checks/vote.ts';
+import { jobVerdict, undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import { needsNewFormats } from '../../core/control/features.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
@@ -36,8 +36,8 @@ export interface ChecksPorts extends StoredDocumentsPorts, Omit<VotesPorts, 'che
   readonly pool: QueryPool;
 }
 
-const NEW = undecided('waiting for its agents');
-const EXCUSED = undecided('waiting for the next call of the job');
+const NEW = waitingFor('its agents');
+const EXCUSED = waitingFor('the next call of the job');
 
 export function createChecks(ports: ChecksPorts): Checks {
   const { state, caughtUp, clock } = ports;

@@ -13,6 +13,7 @@ export const BUILT_IN_METRICS = [
   'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
   'vedette.check.down',
+  'vedette.check.not_run',
   'vedette.check.certificate_days',
   'vedette.cluster.elections',
   'vedette.cluster.leaderless_shards',
@@ -60,6 +61,13 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     threshold: 0.5,
     message: 'Check {host} is down: {reason}',
     why: 'Most of the agents that check this service see it fail, or the job has not called in time.',
+  },
+  'check-not-run': {
+    metric: 'vedette.check.not_run',
+    threshold: 0.5,
+    for: '5m',
+    message: 'Check {host} does not run: {reason}',
+    why: 'Nobody is told if this service fails. Start an agent with --run-checks that has the labels of the check.',
   },
   'certificate-expires': {
     metric: 'vedette.check.certificate_days',

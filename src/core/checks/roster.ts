@@ -23,7 +23,7 @@ import { checkJson, type ServiceCheck } from './check.ts';
 import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
 import type { StoredCheck } from './stored-check.ts';
-import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote } from './vote.ts';
+import { countVotes, NO_FIGURES, undecided, type Verdict, type Vote, waitingFor } from './vote.ts';
 
 type Checks = ReadonlyMap<string, StoredCheck>;
 type Reports = ReadonlyMap<string, vedette.v1.ICheckReport>;
@@ -149,8 +149,7 @@ export function createRoster(startedAt: Millis): Roster {
 
   function withoutAgents({ from }: ServiceCheck, at: Millis): Verdict {
     const matches = matchLabels(from, labelOf);
-    if (at < settledAt || [...runners.values()].some(({ labels }) => matches(labels)))
-      return undecided('waiting for its agents');
+    if (at < settledAt || [...runners.values()].some(({ labels }) => matches(labels))) return waitingFor('its agents');
     if (runners.size === 0) return undecided('no agent with --run-checks is online');
     const labels = Object.entries(from).map(([name, value]) => `${name}=${value}`);
     return undecided(`no agent with --run-checks matches ${labels.join(', ')}`);
@@ -167,7 +166,7 @@ export function createRoster(startedAt: Millis): Roster {
     verdictOf(name, checks, at, now) {
       plan(checks, at);
       const { check, version } = checks.get(name) ?? {};
-      if (check?.kind !== 'service') return undecided('waiting for its agents');
+      if (check?.kind !== 'service') return waitingFor('its agents');
       const { hostIds, size } = teams.get(name) ?? NO_TEAM;
       if (size === 0) return withoutAgents(check, at);
       let awaited = size - hostIds.length;

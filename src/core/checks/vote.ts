@@ -21,7 +21,7 @@ export interface Verdict {
   readonly state: CheckState;
   readonly reason: string;
   readonly agents: readonly Vote[];
-  /** The number of agents whose vote is expected soon. They may be missing in `agents`. */
+  /** The number of votes, or calls of a job, that are expected soon. Their agents may be missing in `agents`. */
   readonly awaited: number;
   readonly durationMs: Millis | null;
   readonly certificateEndMs: Millis | null;
@@ -36,6 +36,9 @@ export const undecided = (reason: string): Verdict => ({
   awaited: 0,
   ...NO_FIGURES,
 });
+
+/** Unknown, but only for now. Other unknown checks need somebody to act. */
+export const waitingFor = (what: string): Verdict => ({ ...undecided(`waiting for ${what}`), awaited: 1 });
 
 export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
   const up = agents.filter(({ state }) => state === 'up');
@@ -70,7 +73,7 @@ const placed = ({ hostId, zone, reason }: Vote): string => `${hostId}${zone === 
 export function jobVerdict(heartbeatMs: Millis, createdMs: Millis, lastPingMs: Millis | null, now: Millis): Verdict {
   const within = durationText(heartbeatMs);
   if (now - (lastPingMs ?? createdMs) <= heartbeatMs)
-    return lastPingMs === null ? undecided('waiting for the first call of the job') : { ...undecided(''), state: 'up' };
+    return lastPingMs === null ? waitingFor('the first call of the job') : { ...undecided(''), state: 'up' };
   const reason =
     lastPingMs === null
       ? `the job has never called, and was due within ${within}`

@@ -12,6 +12,7 @@ const STATES: Readonly<Record<string, string>> = {
   'vedette.broker.clock_in_doubt': 'a broker doubts its clock',
   'vedette.receiver.failing': 'a receiver accepts no messages',
   'vedette.check.down': 'a check is down',
+  'vedette.check.not_run': 'no agent runs a check',
   'vedette.cluster.leaderless_shards': 'a shard has no leader',
   'vedette.cluster.overloaded_brokers': 'a broker is overloaded',
 };
