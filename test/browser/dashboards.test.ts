@@ -106,6 +106,33 @@ test('an annotation appears as text on the charts of its hosts, and on no others
   await shows('.annotation-mark');
 });
 
+test('a label may choose more hosts than an address can name', async () => {
+  const attribute = (key: string, stringValue: string) => ({ key, value: { stringValue } });
+  const gauge = { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] };
+  const resourceMetrics = Array.from({ length: 200 }, (_, at) => ({
+    resource: { attributes: [attribute('host.name', `${'long.'.repeat(18)}${at}`), attribute('cloud.region', 'eu')] },
+    scopeMetrics: [{ metrics: [{ name: 'jobs', gauge }] }],
+  }));
+  const json = { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ resourceMetrics }) };
+  assert.is((await fetch(`${cluster.url}/otlp/v1/metrics`, { method: 'POST', ...json })).status, 200);
+  const isListed = async () => (await send<{ hosts: unknown[] }>('GET', 'hosts')).hosts.length > 200;
+  await until('the hosts are listed', isListed, 30_000);
+  const written = 'sum(jobs{instance=~"$hosts"})';
+  await send('PUT', PATH, { hosts: ['cloud.region=eu'], panels: [{ kind: 'number', query: written }] });
+  await page.goto(`${cluster.url}/${PATH}`);
+  await shows('.result-numbers b', '200');
+  await shows('.dashboard h2', written);
+
+  await press('Hold');
+  await press('What changed?');
+  await page.getByText('200 hosts are too many to name').waitFor();
+  await page.getByText('series compared with').waitFor();
+
+  await page.getByRole('link', { name: 'Open in Explore' }).click();
+  await shows('.explore .result-numbers b', '200');
+  assert.equal([await query(page, 'q'), await query(page, 'hosts')], [written, 'cloud.region=eu']);
+});
+
 test('the list deletes a dashboard', async () => {
   await page.getByRole('link', { name: 'Dashboards' }).click();
   await press(`Delete ${NAME}`);

@@ -1,7 +1,9 @@
 // What the brokers make of a query after a page has filled in `$hosts`.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compileMatchers } from '../../src/core/promql/matchers.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
+import { finish } from '../../src/core/work.ts';
 import { fillHosts, globsPattern, namesPattern, withHostsVariable } from '../../web/src/panels/hosts-variable.ts';
 
 const test = suite('the variable $hosts');
@@ -42,6 +44,16 @@ test('globs and ports match, and an empty search result matches nothing', () => 
   assert.equal(selected(query, globsPattern([])), HOSTS);
   assert.equal(selected(query, namesPattern([])), []);
   assert.equal(selected('up{instance=~"$hosts:9100"}', namesPattern(['a', 'web-1'])), ['web-1:9100']);
+});
+
+test('a query can name thousands of hosts of one domain, and selects no others', () => {
+  const nameOf = (at: number) => `ip-10-0-${at >> 8}-${at % 256}.eu-west-1.compute.internal`;
+  const names = Array.from({ length: 3_000 }, (_, at) => nameOf(at));
+  const expr = parsePromql(fillHosts('up{instance=~"$hosts"}', namesPattern(names)));
+  const matches = finish(compileMatchers(expr.type === 'selector' ? expr.matchers : []));
+  // The answer is known at once, without running a regular expression for each host.
+  const isChosen = (instance: string) => matches({ __name__: 'up', instance });
+  assert.equal([nameOf(0), nameOf(2_999), nameOf(3_000), '0-1'].map(isChosen), [true, true, false, false]);
 });
 
 test('saving adds the variable to each selector, or puts it in the place of a host', () => {

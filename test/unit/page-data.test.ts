@@ -154,7 +154,7 @@ test('a search matches parts of names and labels, or key=value; all words must m
 test('a search takes globs, lists of names, and the labels of exporters', () => {
   const web = ['web-1', 'web-3', 'web-10'].map((name) => hostNamed(name, { role: 'web' }));
   const hosts = [...web, hostNamed('db-1', { role: 'db' }), hostNamed('db-2:9100'), hostNamed('old-db-1')];
-  const ofExporters = new Map([['db-2:9100', [['role', 'db'] as const]]]);
+  const ofExporters = new Map([['db-2:9100', [['role', 'db'] as const, ['cloud_region', 'eu'] as const]]]);
   for (const [search, names] of Object.entries({
     'db-*': 'db-1 db-2:9100',
     '*b-?': 'web-1 web-3 db-1 db-2:9100 old-db-1',
@@ -164,6 +164,7 @@ test('a search takes globs, lists of names, and the labels of exporters', () => 
     'Web-1, db-2': 'web-1 db-2:9100',
     'role=db': 'db-1 db-2:9100',
     'role=db,web *-1': 'web-1 db-1',
+    'cloud.region=eu': 'db-2:9100',
     '(*[': '',
   })) {
     const found = searchHosts(hosts, search, ofExporters).hosts;

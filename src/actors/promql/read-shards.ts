@@ -1,4 +1,5 @@
 // Evaluates a selector over the samples of this broker's shards.
+import { cutText } from '../../core/alerts/text.ts';
 import { invalidArgument, type VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -123,6 +124,6 @@ function createResults(
 const NOTHING: Pick<Samples, 'times' | 'values'> = { times: new Float64Array(0), values: new Float64Array(0) };
 
 function tooMuch({ matchers }: Selection, what: string, hint: string): VedetteError {
-  const text = matchers.map(({ label, op, value }) => `${label}${op}${JSON.stringify(value)}`).join(', ');
+  const text = matchers.map(({ label, op, value }) => `${label}${op}${JSON.stringify(cutText(value, 100))}`).join(', ');
   return invalidArgument('query', `{${text}} selects ${what}: ${hint}`);
 }

@@ -11,12 +11,20 @@ type ValueTest = (value: string) => boolean | Work<boolean>;
 /** Texts between bars, in which special characters are escaped. Grafana writes the values of a variable like this, in parentheses. */
 const LIST = /^(?:[\w :@/%&=,;<>~#!|-]|\\[.\-+*?^$/()[\]{}])*$/;
 
+/** All texts that a list matches, alone or in a group between two texts, as in `web-(1|2):9100`. Null for any other pattern. */
+function choicesOf(pattern: string): Set<string> | null {
+  const group = LIST.test(pattern) ? null : /^([^(|]{0,100})\(([^]*)\)([^)|]{0,100})$/.exec(pattern);
+  const parts = group?.slice(1) ?? ['', pattern, ''];
+  if (!parts.every((part) => LIST.test(part))) return null;
+  const [before = '', list = '', after = ''] = parts.map((part) => part.replaceAll('\\', ''));
+  return new Set(list.split('|').map((choice) => before + choice + after));
+}
+
 function* compileText(pattern: string): Work<ValueTest> {
   if (pattern === '.*') return () => true;
   if (pattern === '.+') return (value) => value !== '';
-  const list = pattern.startsWith('(') && pattern.endsWith(')') ? pattern.slice(1, -1) : pattern;
-  if (LIST.test(list)) {
-    const choices = new Set(list.replaceAll('\\', '').split('|'));
+  const choices = choicesOf(pattern);
+  if (choices !== null) {
     yield 5 * pattern.length;
     return (value) => choices.has(value);
   }

@@ -13,6 +13,8 @@ type Outcome = { readonly answer?: Json<'Explanation'>; readonly problem?: strin
 const SERIES = 30;
 /** A change with a lower score is within the usual spread. */
 const SHOWN_SCORE = 1;
+/** Proxies accept addresses of about 8,000 characters. */
+const HOSTS_LENGTH_MAX = 7_000;
 
 const momentText = (ms: number): string => (day(ms) === day(Date.now()) ? timeOfDay(ms) : dayAndTime(ms));
 const rangeText = (fromMs: number, toMs: number): string => `${momentText(fromMs)} to ${momentText(toMs)}`;
@@ -52,9 +54,11 @@ export function WhatChanged(props: {
 
 function Answer(props: { range: readonly [number, number]; hosts: readonly string[]; onClose: () => void }) {
   const asked = createMemo(() => JSON.stringify([...props.range, props.hosts]));
+  const isTooMany = () => encodeURIComponent(props.hosts.join()).length > HOSTS_LENGTH_MAX;
   const [outcome, { refetch }] = createResource(asked, (): Promise<Outcome> => {
     const [start, end] = props.range;
-    const parameters = { start: String(start), end: String(end), hosts: props.hosts.join(), k: String(SERIES) };
+    const hosts = isTooMany() ? '' : props.hosts.join();
+    const parameters = { start: String(start), end: String(end), hosts, k: String(SERIES) };
     return request('GET /api/v1/explain', { query: parameters }).then(
       (answer) => ({ answer }),
       (error: unknown) => ({ problem: messageOf(error) }),
@@ -71,6 +75,11 @@ function Answer(props: { range: readonly [number, number]; hosts: readonly strin
         </button>
       </header>
       <div class="answer">
+        <Show when={isTooMany()}>
+          <p class="notice" role="status">
+            These are the changes of all hosts, because {count(props.hosts.length, 'host')} are too many to name.
+          </p>
+        </Show>
         <Show when={outcome.loading}>
           <p class="muted">Comparing …</p>
         </Show>

@@ -40,10 +40,11 @@ async function askOne(promql: string, { start, end, step }: Grid, largest: numbe
   const common = { query: promql, largest: `${largest}` };
   const metrics = facts.metrics.slice(0, METRICS_MAX).map((name) => name.replace(/_bucket$/, '_sum'));
   const [answer, ofMetrics] = await Promise.all([
+    // A query that names many hosts does not fit into a URL.
     step === 0 || facts.isRaw
-      ? request('GET /prometheus/api/v1/query', { query: { ...common, time: `${end}` } })
-      : request('GET /prometheus/api/v1/query_range', {
-          query: { ...common, start: `${start}`, end: `${end}`, step: `${step}` },
+      ? request('POST /prometheus/api/v1/query', { form: { ...common, time: `${end}` } })
+      : request('POST /prometheus/api/v1/query_range', {
+          form: { ...common, start: `${start}`, end: `${end}`, step: `${step}` },
         }),
     Promise.all(metrics.map(unitOfMetric)),
   ]);

@@ -12,9 +12,29 @@ const VARIABLE = /(?<!\\)\$(?:hosts\b|\{hosts\})/g;
 const withoutQuotes = (pattern: string): string =>
   pattern.replace(/["'`\n\r]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
 
-/** A regular expression for exactly these names. */
-export const namesPattern = (names: readonly string[]): string =>
-  withoutQuotes(names.map(escaped).join('|')) || '[^\\s\\S]';
+/** A plain list is easier to read in a rule, so only a longer one is shortened. */
+const PLAIN_MAX = 8_000;
+/** Brokers accept a long list in a group only with a short text around it (`partsOfRegex`). */
+const SHARED_MAX = 50;
+
+/** The length of the beginning that all texts share. */
+function sharedLength(texts: readonly string[]): number {
+  const [first = ''] = texts;
+  let length = 0;
+  while (length < Math.min(SHARED_MAX, first.length) && texts.every((text) => text[length] === first[length])) length++;
+  return length;
+}
+
+/** A regular expression for exactly these names. A query has a limited length, so a long list has what they share, such as a domain, only once. */
+export function namesPattern(names: readonly string[]): string {
+  const plain = withoutQuotes(names.map(escaped).join('|')) || '[^\\s\\S]';
+  if (plain.length <= PLAIN_MAX || !names.every((name) => /^[\w.:-]+$/.test(name))) return plain;
+  const start = sharedLength(names);
+  const end = sharedLength(names.map((name) => name.slice(start).split('').reverse().join('')));
+  const [first = ''] = names;
+  const own = names.map((name) => escaped(name.slice(start, name.length - end)));
+  return `${escaped(first.slice(0, start))}(${own.join('|')})${escaped(first.slice(first.length - end))}`;
+}
 
 /** A regular expression for names and globs, which also match with a port. Without any, it matches all hosts. */
 export const globsPattern = (globs: readonly string[]): string =>

@@ -80,7 +80,7 @@ export function createPanelData(
     if (found === null) return null;
     const results = found.results.map((result, at) => ({
       ...result,
-      name: given[at]?.promql === result.promql ? given[at].name : undefined,
+      ...(given[at]?.promql === result.promql && given[at]),
       unit: unit || result.unit,
     }));
     return { ...found, results };

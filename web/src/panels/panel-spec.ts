@@ -5,6 +5,8 @@ import { USUAL_WINDOW, WINDOWS } from '../charts/windows.ts';
 
 export interface PanelQuery {
   readonly promql: string;
+  /** The query before `$hosts` was filled in. Titles and links have this one, because the other may name thousands of hosts. */
+  readonly written?: string | undefined;
   /** The name of its series, in which `{{instance}}` stands for a label. By default, the labels in which they differ. */
   readonly name?: string | undefined;
 }
@@ -25,7 +27,11 @@ export interface PanelSpec {
   readonly kind?: PanelKind | undefined;
   /** A unit of units.ts. By default, it follows from the metadata and the query. */
   readonly unit?: string | undefined;
+  /** The choice of hosts for `$hosts`, as the user has entered it. */
+  readonly hosts?: string | undefined;
 }
+
+export const asWritten = ({ promql, written }: PanelQuery): string => written ?? promql;
 
 /** The window in seconds, or a fixed range in seconds since 1970. */
 export type When = number | readonly [from: number, to: number];
@@ -60,7 +66,8 @@ function timeParameters(when: When): Record<string, string> {
 }
 
 /** The path of Explore with these queries, for `link` or `go`. */
-export function explorePath({ queries, kind, unit }: PanelSpec, when: When = USUAL_WINDOW): string {
-  const all = { ...queryParameters(queries), as: kind === 'chart' ? null : kind, unit, ...timeParameters(when) };
+export function explorePath({ queries, kind, unit, hosts }: PanelSpec, when: When = USUAL_WINDOW): string {
+  const written = queryParameters(queries.map((one) => ({ ...one, promql: asWritten(one) })));
+  const all = { ...written, as: kind === 'chart' ? null : kind, unit, hosts, ...timeParameters(when) };
   return `/explore?${new URLSearchParams(Object.entries(all).flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
 }

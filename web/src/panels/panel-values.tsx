@@ -1,6 +1,7 @@
 // The values of a panel at one time: as a table, or as large numbers.
 import { createMemo, createSignal, For, Index, Show } from 'solid-js';
 import { dayAndSecond } from '../parts/format.ts';
+import { asWritten } from './panel-spec.ts';
 import { inOrder, labelNames, labelOf, type Labels, namedSeries, numberOf, type Result } from './results.ts';
 import { scaleOf } from './units.ts';
 
@@ -97,7 +98,7 @@ export function PanelTable(props: { results: readonly Result[] }) {
                     text={
                       result()
                         .name?.replace(/\{\{.*?\}\}/g, '')
-                        .trim() || (props.results.length > 1 ? result().promql : 'Value')
+                        .trim() || (props.results.length > 1 ? asWritten(result()) : 'Value')
                     }
                   />
                 )}

@@ -7,7 +7,7 @@ import { count } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
 import { PanelChart, type Threshold } from './panel-chart.tsx';
 import { createPanelData, type PanelAnswer, type PanelData } from './panel-data.ts';
-import type { PanelSpec } from './panel-spec.ts';
+import { asWritten, type PanelSpec } from './panel-spec.ts';
 import { momentText, PanelNumbers, PanelTable } from './panel-values.tsx';
 import './panel.css';
 import { numberOf, type Result } from './results.ts';
@@ -80,13 +80,15 @@ export function PanelCards(props: PanelProps & { data: PanelData; isApart?: bool
     return answer === null || answer.results.length === 0 ? [[]] : cardsOf(answer, props.isApart === true);
   });
   const explore = () =>
-    props.isInExplore ? undefined : { queries: props.queries, kind: props.kind, unit: props.unit };
+    props.isInExplore ? undefined : { queries: props.queries, kind: props.kind, unit: props.unit, hosts: props.hosts };
 
   function Card(card: { results: readonly Result[] }) {
     const { answer } = props.data;
     const title = () =>
       props.title ||
-      card.results.map(({ name, promql }) => (name?.includes('{{') === false ? name : promql)).join(', ');
+      (card.results.length > 0 ? card.results : props.queries)
+        .map((result) => (result.name?.includes('{{') === false ? result.name : asWritten(result)))
+        .join(', ');
     const form = createMemo(() => {
       const type = card.results.find(({ series }) => series.length > 0)?.type;
       const kind = answer()?.kind;
@@ -97,8 +99,8 @@ export function PanelCards(props: PanelProps & { data: PanelData; isApart?: bool
           ? 'number'
           : 'chart';
     });
-    const about = ({ name, promql }: Result, text: string) =>
-      card.results.length > 1 ? `${name || promql}: ${text}` : text;
+    const about = (result: Result, text: string) =>
+      card.results.length > 1 ? `${result.name || asWritten(result)}: ${text}` : text;
     const notes = createMemo(() => {
       const found = answer();
       return found === null

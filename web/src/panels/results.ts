@@ -1,4 +1,5 @@
 // The results of queries, and the names of their series.
+import { asWritten, type PanelQuery } from './panel-spec.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -8,10 +9,7 @@ export interface ResultSeries {
   readonly samples: readonly (readonly [time: number, value: string])[];
 }
 
-export interface Result {
-  readonly promql: string;
-  /** The name that the user has given to its series. */
-  readonly name?: string | undefined;
+export interface Result extends PanelQuery {
   /** `samples` are those of a range vector, at their own times. */
   readonly type: 'values' | 'samples' | 'string';
   readonly unit: string;
@@ -59,7 +57,8 @@ export function namedSeries(results: readonly Result[]): NamedSeries[] {
   const taken = new Map<string, number>();
   const withSeries = results.filter(({ series }) => series.length > 0);
   return withSeries.flatMap((result) => {
-    const { series, name = '', promql } = result;
+    const { series, name = '' } = result;
+    const promql = asWritten(result);
     const differing = labelNames(series).filter(
       (label) => new Set(series.map(({ labels }) => labelOf(labels, label))).size > 1,
     );

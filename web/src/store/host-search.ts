@@ -88,7 +88,11 @@ export function searchHosts<Item extends Named>(
   }
   for (const [key, globs] of valuesByKey) {
     const tests = globs.map((glob) => matchGlob(glob.replace(/^"(.*)"$/, '$1')));
-    required.push(({ labels }) => labels.some(([name, value]) => name === key && tests.some((test) => test(value))));
+    // The Collector's attribute `cloud.region` is the label `cloud_region` of its series.
+    const keys = [key, key.replaceAll('.', '_')];
+    required.push(({ labels }) =>
+      labels.some(([name, value]) => keys.includes(name) && tests.some((test) => test(value))),
+    );
   }
   // A single name may be the beginning of another one that the user is typing.
   const isList = listed.length > 1 || text.includes(',');

@@ -179,7 +179,7 @@ export function AlertCard(props: {
 async function queryPoints(query: string, { hostId, labels }: Alert) {
   const end = Math.floor(Date.now() / STEP_MS) * (STEP_MS / 1000);
   const range = { query, start: String(end - SECONDS), end: String(end), step: '10' };
-  const { data } = await request('GET /prometheus/api/v1/query_range', { query: range }).catch(() => ({
+  const { data } = await request('POST /prometheus/api/v1/query_range', { form: range }).catch(() => ({
     data: { result: [] },
   }));
   const isOwn = ([name, value]: [string, string]) => name === '__name__' || labels[name] === value;

@@ -30,7 +30,7 @@ export function createChosenHosts(preset: Accessor<readonly string[]> = () => []
     isReady: () => names() !== null,
     problem: () => problem() || (found()?.hosts.length === 0 ? `No host matches ${text()}.` : ''),
     fill: (queries: readonly PanelQuery[]): PanelQuery[] =>
-      queries.map((one) => ({ ...one, promql: fillQuery(one.promql) })),
+      queries.map((one) => ({ ...one, promql: fillQuery(one.promql), written: one.promql })),
     // An empty parameter would leave the address, and bring back the preset.
     choose: (typed: string) => setQuery({ hosts: typed.trim() || (preset().length > 0 ? '*' : null) }),
   };

@@ -81,8 +81,8 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
   }
   /** save-panel.tsx reads the further parameters. */
   function inExplore(spec: PanelSpec, more: Readonly<Record<string, string>> = {}): string {
-    const chosen = hosts.text() === '' ? {} : { hosts: hosts.text() };
-    return `${explorePath(spec, whenOf(view))}&${new URLSearchParams({ ...chosen, dashboard: name, ...more })}`;
+    const path = explorePath({ ...spec, hosts: hosts.text() }, whenOf(view));
+    return `${path}&${new URLSearchParams({ dashboard: name, ...more })}`;
   }
   const remove = () =>
     confirm(`Delete the dashboard ${name}?`) &&
@@ -194,7 +194,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
                 </Show>
                 <Show when={!follows || hosts.isReady()}>
                   <PageHosts.Provider value={() => (follows ? hosts.names() : [])}>
-                    <Panel {...panel} queries={queries()} view={view} />
+                    <Panel {...panel} queries={queries()} hosts={follows ? hosts.text() : undefined} view={view} />
                   </PageHosts.Provider>
                 </Show>
               </section>

@@ -2,6 +2,7 @@
 import { createSignal } from 'solid-js';
 import { askAll } from '../../panels/ask.ts';
 import type { PanelAnswer } from '../../panels/panel-data.ts';
+import { asWritten } from '../../panels/panel-spec.ts';
 import { duration } from '../../parts/format.ts';
 import { csvOf } from './csv.ts';
 
@@ -14,12 +15,14 @@ export function Download(props: {
   onNotes: (notes: readonly string[]) => void;
 }) {
   const [isBusy, setBusy] = createSignal(false);
-  const queries = () => props.answer?.results.flatMap(({ promql, series }) => (series.length > 0 ? promql : [])) ?? [];
+  const queries = () => props.answer?.results.filter(({ series }) => series.length > 0) ?? [];
 
   async function save({ grid: shown }: PanelAnswer): Promise<void> {
     setBusy(true);
     props.onNotes([]);
-    const { grid, results } = await askAll(queries(), shown, 0);
+    const asked = queries();
+    const texts = asked.map(({ promql }) => promql);
+    const { grid, results } = await askAll(texts, shown, 0);
     setBusy(false);
     const problems = results.flatMap(({ problem }) => (problem === '' ? [] : `No file was saved: ${problem}`));
     if (problems.length > 0) return props.onNotes(problems);
@@ -28,7 +31,8 @@ export function Download(props: {
       ...(grid.step > shown.step ? [longer] : []),
       ...results.flatMap(({ warnings }) => warnings.map((text) => `About the file: ${text}`)),
     ]);
-    const href = URL.createObjectURL(new Blob(csvOf(results), { type: 'text/csv;charset=utf-8' }));
+    const written = results.map((result, at) => ({ ...result, promql: asWritten(asked[at] ?? result) }));
+    const href = URL.createObjectURL(new Blob(csvOf(written), { type: 'text/csv;charset=utf-8' }));
     const time = new Date(Math.floor(grid.end) * 1000).toISOString().replace(/[-:]|\.000/g, '');
     Object.assign(document.createElement('a'), { href, download: `vedette-${time}.csv` }).click();
     setTimeout(() => URL.revokeObjectURL(href), KEPT_MS);

@@ -9,6 +9,8 @@ import { columnsOf, newest } from '../../store/points.ts';
 import type { WriteQuery } from './host-queries.ts';
 
 const SHOWN_AT_FIRST = 8;
+/** A host of the Collector may not report it. Then 100 % is one core. */
+const CORES = 'system.cpu.logical.count';
 
 interface Container {
   readonly name: string;
@@ -25,7 +27,7 @@ const mean = (values: readonly number[]) => {
 
 /** The containers that run at the end of the visible range, ordered by their use in it. */
 function containersIn(table: Table): Container[] {
-  const cores = newest(table.columns.get('system.cpu.logical.count')?.values ?? []) ?? 1;
+  const cores = newest(table.columns.get(CORES)?.values ?? []) ?? 1;
   const memory = new Map(columnsOf(table, 'container.memory.usage').map((column) => [nameOf(column), column.values]));
   return columnsOf(table, 'container.cpu.usage')
     .filter(({ values }) => newest(values.slice(-3)) !== null)
@@ -47,8 +49,10 @@ export function Containers(props: { table: Table; view: TimeView; write: WriteQu
     return values.reduce((most, value) => Math.max(most, value), 0.01);
   });
   const containerNamed = (name: string) => containers().find((container) => container.name === name);
-  const shares = () =>
-    `${props.write('avg', 'container.cpu.usage')} / scalar(${props.write('avg', 'system.cpu.logical.count')})`;
+  function shares(): string {
+    const cpus = props.write('avg', 'container.cpu.usage');
+    return props.table.columns.has(CORES) ? `${cpus} / scalar(${props.write('avg', CORES)})` : cpus;
+  }
   return (
     <Show when={containers().length > 0}>
       <section class="card panel">
@@ -65,7 +69,7 @@ export function Containers(props: { table: Table; view: TimeView; write: WriteQu
           <thead>
             <tr>
               <th>Name</th>
-              <th class="number" title="Of the whole host">
+              <th class="number" title={props.table.columns.has(CORES) ? 'Of the whole host' : 'Of one core'}>
                 CPU
               </th>
               <td />
