@@ -1,26 +1,26 @@
-// The HTTP server: routes with JSON responses, errors in a common format, and the files of the web pages.
+// The HTTP server: admits each request, and passes it to its route, to the files of the web pages, or to the WebSocket server.
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { type Duplex, pipeline, Readable } from 'node:stream';
+import { type Duplex, Readable } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { gunzip, gzip } from 'node:zlib';
 import { assert } from '../../core/assert.ts';
-import { type ErrorCode, errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { cannotListen } from './connection-problem.ts';
-import { limits } from '../../core/limits.ts';
+import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { jsonBytes } from '../../core/text-output.ts';
-import { sizeText, splitAddress } from '../../core/units.ts';
+import { splitAddress } from '../../core/units.ts';
 import { callerLeft } from '../../streams/run-work.ts';
 import type { Caller } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
 import { hasSafeAccess } from '../access/rules.ts';
 import { tokenIn } from '../access/token-header.ts';
 import { compilePath } from '../api/http-path.ts';
-import { type BodyKind, type HttpRequest, isReply, type Route } from '../api/http-route.ts';
+import { type HttpRequest, isReply, type Route } from '../api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from './access.ts';
 import { withoutBasePath } from './base-path.ts';
 import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
+import { cannotListen } from './connection-problem.ts';
+import { readBody } from './http-body.ts';
+import { refuseUpgrade, send, sendError, toVedetteError } from './http-response.ts';
 import { http } from './node-http.ts';
 import type { StaticFiles } from './static-files.ts';
 import { runTransportWork } from './transport-work.ts';
@@ -51,10 +51,6 @@ export interface HttpServerOptions {
   readonly audit?: Audit;
 }
 
-const BODY_BYTES_MAX = 1024 * 1024;
-/** A body is read up to this many times its limit. A sender that is cut off sees a broken connection instead of the status, and tries again. */
-const DISCARD_FACTOR = 16;
-const COMPRESS_BYTES_MIN = 2 * 1024;
 /** The response to plain HTTP on an HTTPS port. Its script opens the same address with https://. */
 const PLAIN_HTTP_ANSWER = [
   'HTTP/1.1 400 Bad Request',
@@ -63,22 +59,6 @@ const PLAIN_HTTP_ANSWER = [
   '',
   "This address needs https://<script>location.protocol = 'https:'</script>\n",
 ].join('\r\n');
-
-const STATUS: Record<ErrorCode, number> = {
-  INVALID_ARGUMENT: 400,
-  NOT_FOUND: 404,
-  ALREADY_EXISTS: 409,
-  FAILED_PRECONDITION: 412,
-  ABORTED: 409,
-  UNAUTHENTICATED: 401,
-  PERMISSION_DENIED: 403,
-  RESOURCE_EXHAUSTED: 429,
-  UNAVAILABLE: 503,
-  DEADLINE_EXCEEDED: 504,
-  UNIMPLEMENTED: 501,
-  DATA_LOSS: 500,
-  INTERNAL: 500,
-};
 
 /** @throws VedetteError FAILED_PRECONDITION if the server cannot listen on the address. */
 export async function startHttpServer({
@@ -251,111 +231,4 @@ function requestUrl(request: IncomingMessage, basePath: string): URL | null {
   const url = new URL(target, 'http://host');
   if (basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
   return url;
-}
-
-async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
-  if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
-  const bytesMax = kind === 'bytes' ? limits.protocols.requestBytesMax : BODY_BYTES_MAX;
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request) {
-    if (!(chunk instanceof Buffer)) continue;
-    bytes += chunk.length;
-    if (bytes <= bytesMax) chunks.push(chunk);
-    else if (bytes > DISCARD_FACTOR * bytesMax) break;
-  }
-  if (bytes > bytesMax) throw tooLarge(bytesMax);
-  if (bytes === 0) return undefined;
-  const sent = Buffer.concat(chunks);
-  const content = request.headers['content-encoding']?.toLowerCase() === 'gzip' ? await unzip(sent, bytesMax) : sent;
-  if (kind === 'bytes') return content;
-  const text = content.toString('utf8');
-  if (kind === 'form') return new URLSearchParams(text);
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw invalidArgument('body', 'the body must be JSON');
-  }
-}
-
-const tooLarge = (bytesMax: number): VedetteError =>
-  new VedetteError('RESOURCE_EXHAUSTED', `the body must not be larger than ${sizeText(bytesMax)}`, { field: 'body' });
-
-function unzip(bytes: Buffer, maxOutputLength: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    gunzip(bytes, { maxOutputLength }, (error, whole) => {
-      if (error === null) resolve(whole);
-      else if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') reject(tooLarge(maxOutputLength));
-      else reject(invalidArgument('body', 'the body is not compressed with gzip, as Content-Encoding says'));
-    });
-  });
-}
-
-/** Encodes `body` as JSON, in which NaN and infinities become null. Bytes, streams and text of another content type are not encoded. */
-function send(
-  request: IncomingMessage,
-  response: ServerResponse,
-  status: number,
-  body: unknown,
-  contentType = 'application/json; charset=utf-8',
-): void {
-  if (body instanceof Readable) return sendStream(response, body, status, contentType);
-  const isText = typeof body === 'string' && !contentType.startsWith('application/json');
-  const plain = body instanceof Uint8Array ? body : Buffer.from(isText ? body : JSON.stringify(body ?? null));
-  response.statusCode = status;
-  response.setHeader('Content-Type', contentType);
-  response.setHeader('Cache-Control', 'no-store');
-  const finish = (bytes: Uint8Array) => {
-    response.setHeader('Content-Length', bytes.length);
-    response.end(request.method === 'HEAD' ? undefined : bytes);
-  };
-  if (plain.length < COMPRESS_BYTES_MIN || !/\bgzip\b/.test(String(request.headers['accept-encoding'] ?? '')))
-    return finish(plain);
-  response.setHeader('Content-Encoding', 'gzip');
-  // Compressed in the background, so that live streams do not wait for it.
-  gzip(plain, { level: 1 }, (error, zipped) => (error === null ? finish(zipped) : response.destroy()));
-}
-
-function sendStream(response: ServerResponse, body: Readable, status: number, contentType: string): void {
-  response.writeHead(status, { 'Content-Type': contentType, 'Cache-Control': 'no-store' });
-  // If one of the two fails, this ends the other. The client sees an incomplete response.
-  pipeline(body, response, () => {});
-}
-
-/** Errors other than VedetteError are bugs, and their text is not sent to clients. */
-const toVedetteError = (error: unknown): VedetteError =>
-  error instanceof VedetteError ? error : new VedetteError('INTERNAL', 'internal error');
-
-function refuseUpgrade(socket: Duplex, error: unknown): void {
-  const failure = toVedetteError(error);
-  const body = JSON.stringify({ error: errorJson(failure) });
-  socket.end(
-    `HTTP/1.1 ${STATUS[failure.code]} ${http.STATUS_CODES[STATUS[failure.code]]}\r\nConnection: close\r\n` +
-      `Content-Type: application/json; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
-  );
-}
-
-function sendError(
-  request: IncomingMessage,
-  response: ServerResponse,
-  error: unknown,
-  describe?: Route['describeError'],
-): void {
-  if (response.headersSent) {
-    response.destroy();
-    return;
-  }
-  const failure = toVedetteError(error);
-  if (failure.code === 'UNAUTHENTICATED') response.setHeader('WWW-Authenticate', 'Bearer');
-  if (failure.retryAfterMs !== undefined)
-    response.setHeader('Retry-After', Math.max(1, Math.ceil(failure.retryAfterMs / 1000)));
-  const { body, contentType } = describe?.(failure.message, request.headers) ?? { body: { error: errorJson(failure) } };
-  send(request, response, statusOf(failure), body, contentType);
-}
-
-/** Senders repeat a request after 429 and 501, although these two can never succeed. */
-function statusOf({ code, field }: VedetteError): number {
-  if (code === 'RESOURCE_EXHAUSTED' && field === 'body') return 413;
-  if (code === 'UNIMPLEMENTED' && field?.startsWith('Content-') === true) return 415;
-  return STATUS[code];
 }

@@ -1,0 +1,49 @@
+// Reads the body of an HTTP request, up to its limit.
+import type { IncomingMessage } from 'node:http';
+import { gunzip } from 'node:zlib';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { sizeText } from '../../core/units.ts';
+import type { BodyKind } from '../api/http-route.ts';
+
+const BODY_BYTES_MAX = 1024 * 1024;
+/** A body is read up to this many times its limit. A sender that is cut off sees a broken connection instead of the status, and tries again. */
+const DISCARD_FACTOR = 16;
+
+export async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
+  if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
+  const bytesMax = kind === 'bytes' ? limits.protocols.requestBytesMax : BODY_BYTES_MAX;
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request) {
+    if (!(chunk instanceof Buffer)) continue;
+    bytes += chunk.length;
+    if (bytes <= bytesMax) chunks.push(chunk);
+    else if (bytes > DISCARD_FACTOR * bytesMax) break;
+  }
+  if (bytes > bytesMax) throw tooLarge(bytesMax);
+  if (bytes === 0) return undefined;
+  const sent = Buffer.concat(chunks);
+  const content = request.headers['content-encoding']?.toLowerCase() === 'gzip' ? await unzip(sent, bytesMax) : sent;
+  if (kind === 'bytes') return content;
+  const text = content.toString('utf8');
+  if (kind === 'form') return new URLSearchParams(text);
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw invalidArgument('body', 'the body must be JSON');
+  }
+}
+
+const tooLarge = (bytesMax: number): VedetteError =>
+  new VedetteError('RESOURCE_EXHAUSTED', `the body must not be larger than ${sizeText(bytesMax)}`, { field: 'body' });
+
+function unzip(bytes: Buffer, maxOutputLength: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    gunzip(bytes, { maxOutputLength }, (error, whole) => {
+      if (error === null) resolve(whole);
+      else if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') reject(tooLarge(maxOutputLength));
+      else reject(invalidArgument('body', 'the body is not compressed with gzip, as Content-Encoding says'));
+    });
+  });
+}

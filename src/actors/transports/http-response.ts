@@ -1,0 +1,94 @@
+// Sends the answer to an HTTP request, or its error in the common format.
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type Duplex, pipeline, Readable } from 'node:stream';
+import { gzip } from 'node:zlib';
+import { type ErrorCode, errorJson, VedetteError } from '../../core/errors.ts';
+import type { Route } from '../api/http-route.ts';
+import { http } from './node-http.ts';
+
+const COMPRESS_BYTES_MIN = 2 * 1024;
+
+const STATUS: Record<ErrorCode, number> = {
+  INVALID_ARGUMENT: 400,
+  NOT_FOUND: 404,
+  ALREADY_EXISTS: 409,
+  FAILED_PRECONDITION: 412,
+  ABORTED: 409,
+  UNAUTHENTICATED: 401,
+  PERMISSION_DENIED: 403,
+  RESOURCE_EXHAUSTED: 429,
+  UNAVAILABLE: 503,
+  DEADLINE_EXCEEDED: 504,
+  UNIMPLEMENTED: 501,
+  DATA_LOSS: 500,
+  INTERNAL: 500,
+};
+
+/** Encodes `body` as JSON, in which NaN and infinities become null. Bytes, streams and text of another content type are not encoded. */
+export function send(
+  request: IncomingMessage,
+  response: ServerResponse,
+  status: number,
+  body: unknown,
+  contentType = 'application/json; charset=utf-8',
+): void {
+  if (body instanceof Readable) return sendStream(response, body, status, contentType);
+  const isText = typeof body === 'string' && !contentType.startsWith('application/json');
+  const plain = body instanceof Uint8Array ? body : Buffer.from(isText ? body : JSON.stringify(body ?? null));
+  response.statusCode = status;
+  response.setHeader('Content-Type', contentType);
+  response.setHeader('Cache-Control', 'no-store');
+  const finish = (bytes: Uint8Array) => {
+    response.setHeader('Content-Length', bytes.length);
+    response.end(request.method === 'HEAD' ? undefined : bytes);
+  };
+  if (plain.length < COMPRESS_BYTES_MIN || !/\bgzip\b/.test(String(request.headers['accept-encoding'] ?? '')))
+    return finish(plain);
+  response.setHeader('Content-Encoding', 'gzip');
+  // Compressed in the background, so that live streams do not wait for it.
+  gzip(plain, { level: 1 }, (error, zipped) => (error === null ? finish(zipped) : response.destroy()));
+}
+
+function sendStream(response: ServerResponse, body: Readable, status: number, contentType: string): void {
+  response.writeHead(status, { 'Content-Type': contentType, 'Cache-Control': 'no-store' });
+  // If one of the two fails, this ends the other. The client sees an incomplete response.
+  pipeline(body, response, () => {});
+}
+
+/** Errors other than VedetteError are bugs, and their text is not sent to clients. */
+export const toVedetteError = (error: unknown): VedetteError =>
+  error instanceof VedetteError ? error : new VedetteError('INTERNAL', 'internal error');
+
+export function refuseUpgrade(socket: Duplex, error: unknown): void {
+  const failure = toVedetteError(error);
+  const body = JSON.stringify({ error: errorJson(failure) });
+  socket.end(
+    `HTTP/1.1 ${STATUS[failure.code]} ${http.STATUS_CODES[STATUS[failure.code]]}\r\nConnection: close\r\n` +
+      `Content-Type: application/json; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
+  );
+}
+
+export function sendError(
+  request: IncomingMessage,
+  response: ServerResponse,
+  error: unknown,
+  describe?: Route['describeError'],
+): void {
+  if (response.headersSent) {
+    response.destroy();
+    return;
+  }
+  const failure = toVedetteError(error);
+  if (failure.code === 'UNAUTHENTICATED') response.setHeader('WWW-Authenticate', 'Bearer');
+  if (failure.retryAfterMs !== undefined)
+    response.setHeader('Retry-After', Math.max(1, Math.ceil(failure.retryAfterMs / 1000)));
+  const { body, contentType } = describe?.(failure.message, request.headers) ?? { body: { error: errorJson(failure) } };
+  send(request, response, statusOf(failure), body, contentType);
+}
+
+/** Senders repeat a request after 429 and 501, but a body that is too large or has the wrong type can never succeed. */
+function statusOf({ code, field }: VedetteError): number {
+  if (code === 'RESOURCE_EXHAUSTED' && field === 'body') return 413;
+  if (code === 'UNIMPLEMENTED' && field?.startsWith('Content-') === true) return 415;
+  return STATUS[code];
+}
