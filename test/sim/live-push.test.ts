@@ -32,11 +32,16 @@ async function setUp(seed = 1) {
   const cluster = await started(seed);
   const { clock } = cluster;
   const connections = new Subject<BrowserConnection>();
+  /** The dashboard's next streams go to these brokers, whichever it chooses. */
+  const nextStreamsAt: string[] = [];
   createDashboard({
     say: () => {},
     warn: () => {},
     seeds: cluster.addresses,
-    clients: cluster.client,
+    clients: (address) => ({
+      ...cluster.client(address),
+      subscribe: (request) => cluster.client(nextStreamsAt.shift() ?? address).subscribe(request),
+    }),
     fetchJson: () => new Promise(() => {}),
     connections,
     processFigures: () => NO_FIGURES,
@@ -51,6 +56,7 @@ async function setUp(seed = 1) {
 
   return {
     cluster,
+    nextStreamsAt,
     /** The rows that were committed so far, as `host@time`. */
     committed,
     browser(subprotocol?: string, hasDatagrams?: boolean) {
@@ -222,6 +228,45 @@ test('browsers that stall, disconnect and return while brokers die get every row
       await cluster.advance(1_000);
     }
     for (const viewer of viewers) assertSame([...viewer.seen, ...rowsOf(viewer.browser)], committed);
+  }
+});
+
+test('a viewer that resumes while the shared stream is at a lagging broker gets every row once', async () => {
+  for (const catchesUpAt of ['the lagging broker', 'another broker']) {
+    const { cluster, browser, report, committed, streams, nextStreamsAt } = await setUp();
+    const [lagging, ...others] = cluster.ids as [BrokerId, ...BrokerId[]];
+    const [behind = '', ahead = ''] = cluster.addresses;
+    const reportFor = async (seconds: number) => {
+      for (let second = 0; second < seconds; second++) {
+        await report();
+        await cluster.advance(1_000);
+      }
+    };
+    nextStreamsAt.push(ahead);
+    const before = browser();
+    before.say(ALL);
+    await cluster.advance(ARRIVAL_MS);
+    await reportFor(1);
+    // This request differs, so it has its own shared stream.
+    const other = { ...ALL, metrics: [CPU.metric] };
+    nextStreamsAt.push(behind);
+    const watcher = browser();
+    watcher.say(other);
+    await cluster.advance(ARRIVAL_MS);
+    for (const id of others) cluster.cut(lagging, id);
+    await reportFor(2);
+    assert.deepEqual(rowsOf(watcher), [], 'the shared stream is behind the cursor');
+    before.close();
+
+    nextStreamsAt.push(catchesUpAt === 'another broker' ? ahead : behind);
+    const after = browser();
+    after.say({ ...other, cursor: cursorOf(before) });
+    await reportFor(1);
+    for (const id of others) cluster.heal(lagging, id);
+    for (let second = 0; streams() > 1 && second < (4 * rejoinAfterMs) / 1_000; second++) await reportFor(1);
+    await reportFor(1);
+    assertSame([...rowsOf(before), ...rowsOf(after)], committed);
+    assert.equal(streams(), 1, `it joins the shared stream after it has caught up at ${catchesUpAt}`);
   }
 });
 

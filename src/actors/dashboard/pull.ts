@@ -6,7 +6,7 @@
 // Invariants
 //   1. The dashboard keeps nothing between two pulls, so each may go to another dashboard.
 //   2. Each data message has a cursor that covers it and nothing later. So an answer may end after any of them, and nothing is lost.
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -17,6 +17,7 @@ import type { BrokerPool } from './broker-pool.ts';
 import { type LiveMessage, parseBrowserMessage, type SubscribeMessage } from './browser-messages.ts';
 import type { LiveQueries } from './live-queries.ts';
 import { createPushWriter } from './push.ts';
+import { isWrongRequest } from './reconnecting-stream.ts';
 import { subscribeRequestOf } from './shared-streams.ts';
 
 export interface PullPorts {
@@ -63,8 +64,7 @@ export function pullRoutes({ pool, queries, clock }: PullPorts): Route[] {
           if (!take(response)) end();
         },
         error(error: unknown) {
-          if (error instanceof VedetteError && ['INVALID_ARGUMENT', 'UNIMPLEMENTED'].includes(error.code))
-            reject(error);
+          if (isWrongRequest(error)) reject(error);
           end();
         },
         complete: end,

@@ -34,7 +34,9 @@ export interface ReconnectingStream {
   close(): void;
 }
 
-const REFUSALS: ReadonlySet<string> = new Set(['INVALID_ARGUMENT', 'UNIMPLEMENTED']);
+/** True if every broker would refuse the request. */
+export const isWrongRequest = (error: unknown): error is VedetteError =>
+  error instanceof VedetteError && ['INVALID_ARGUMENT', 'UNIMPLEMENTED'].includes(error.code);
 
 export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): ReconnectingStream {
   const { clock, random } = ports;
@@ -94,7 +96,7 @@ export function openReconnectingStream<T>(ports: ReconnectingStreamPorts<T>): Re
 
   function lost(error: unknown): void {
     close();
-    if (!(error instanceof VedetteError && REFUSALS.has(error.code))) return sendEvent('upstream.lost');
+    if (!isWrongRequest(error)) return sendEvent('upstream.lost');
     sendEvent('refused');
     ports.refused(error);
   }

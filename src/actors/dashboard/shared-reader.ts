@@ -120,7 +120,10 @@ export class SharedReader implements Source<Push> {
     else this.#catchUp();
   }
 
-  /** Opens a stream for this viewer that ends at the newest shared message, and then switches to the shared stream. */
+  /**
+   * Opens a stream for this viewer that ends at the newest shared message, and then switches to the shared stream. The viewer may be ahead of
+   * that message, if it comes from another dashboard or broker. The broker then ignores the end, and `#rejoinIfFast` tries again later.
+   */
   #catchUp(): void {
     const { stream } = this.#ports;
     const { end, cursor } = stream;
