@@ -6,9 +6,9 @@ import type { Credentials } from '../actors/transports/credentials.ts';
 import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { adminDefinition } from '../actors/transports/grpc/grpc-definitions.ts';
 import type { MemberAddress, NewBroker } from '../actors/api/admin-service.ts';
-import type { StartMode } from '../actors/stores/identity.ts';
+import type { Identity, StartMode } from '../actors/stores/identity.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
-import type { ClusterId } from '../core/ids.ts';
+import { type BrokerId, type ClusterId, parseBrokerId } from '../core/ids.ts';
 import { parseAddresses, parseCount, parsePeers, parsePowerOfTwo } from '../core/units.ts';
 import { createRandom } from '../streams/random.ts';
 import { createRealClock } from '../streams/real-clock.ts';
@@ -18,16 +18,25 @@ import { randomName } from './common/process.ts';
 
 export interface KnownDirectory {
   readonly directory: string;
-  /** The id of its cluster; '' if the broker never knew it. */
-  readonly cluster: string;
+  /** Null if it cannot be read. */
+  readonly identity: Identity | null;
 }
 
 /** The timeout for addresses that do not answer at all. */
 const SAME_CLUSTER_TIMEOUT_MS = 2_000;
 
+/** Release 0.1.0 read an unquoted `01` in a configuration file as a number, and stored the id `1`. That file must still start its broker. */
+function asStored(id: string, stored: readonly string[]): string {
+  const number = String(Number(id));
+  return number !== 'NaN' && !stored.includes(id) && stored.includes(number) ? number : id;
+}
+
+export const brokerIdOf = (values: Values, identity: Identity | null): BrokerId =>
+  asStored(parseBrokerId(values.text('id'), 'id'), identity === null ? [] : [identity.broker]) as BrokerId;
+
 /**
  * Checks the flags at once. The returned function may send a request to the running cluster.
- * @param known an existing data directory, or null. Not used with --peers.
+ * @param known an existing data directory, or null.
  */
 export function chooseStartMode(
   values: Values,
@@ -39,7 +48,7 @@ export function chooseStartMode(
   if (peers !== undefined && join !== undefined)
     throw invalidArgument('join', 'use either --peers to create a cluster, or --join to join an existing one');
   if (peers !== undefined) {
-    const mode = foundingMode(values, self, peers);
+    const mode = foundingMode(values, self, peers, Object.keys(known?.identity?.founding.members ?? {}));
     return () => Promise.resolve(mode);
   }
   if (known !== null) {
@@ -60,8 +69,9 @@ export function chooseStartMode(
   return () => askToJoin(addresses, credentials, self);
 }
 
-function foundingMode(values: Values, { id, grpc }: NewBroker, peers: string): StartMode {
-  const members = parsePeers(peers, 'peers');
+function foundingMode(values: Values, { id, grpc }: NewBroker, peers: string, founders: readonly string[]): StartMode {
+  const written = Object.entries(parsePeers(peers, 'peers'));
+  const members = Object.fromEntries(written.map(([peer, address]) => [asStored(peer, founders), address]));
   if (members[id] === undefined)
     throw invalidArgument('peers', `--peers must include ${id}; it has only ${Object.keys(members).join(', ')}`);
   if (members[id] !== grpc)
@@ -108,8 +118,9 @@ async function askToJoin(addresses: readonly string[], credentials: Credentials,
 async function checkSameCluster(
   addresses: readonly string[],
   credentials: Credentials,
-  { directory, cluster }: KnownDirectory,
+  { directory, identity }: KnownDirectory,
 ): Promise<void> {
+  const cluster = identity?.cluster ?? '';
   const clients = createMonitorClients(credentials);
   const requests = addresses.map((address) =>
     clients.get(address).listBrokers({ deadlineMs: SAME_CLUSTER_TIMEOUT_MS }),

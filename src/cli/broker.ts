@@ -29,7 +29,7 @@ import { sendMessage } from '../actors/transports/notifications/send-message.ts'
 import { startHttpServer } from '../actors/transports/http-server.ts';
 import { reduce } from '../core/compute/reduce.ts';
 import { invalidArgument, VedetteError } from '../core/errors.ts';
-import { type ClusterId, parseBrokerId } from '../core/ids.ts';
+import type { ClusterId } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseStorageUrl } from '../core/storage-url.ts';
 import { localAddress, parseAddress, parseDuration, parseHostNames, parseSize, splitAddress } from '../core/units.ts';
@@ -38,7 +38,7 @@ import { createRandom } from '../streams/random.ts';
 import type { Wire } from '../streams/wire.ts';
 import type { Clock } from '../streams/clock.ts';
 import { createRealClock } from '../streams/real-clock.ts';
-import { chooseStartMode } from './broker-start.ts';
+import { brokerIdOf, chooseStartMode } from './broker-start.ts';
 import { retentionOf } from './common/retention.ts';
 import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
@@ -107,7 +107,10 @@ export const brokerCommand: Command = {
 
 async function runBroker(values: Values): Promise<number> {
   limitHeapGrowth();
-  const id = parseBrokerId(values.text('id'), 'id');
+  const directory = values.text('data');
+  const realDisk = createNodeDisk();
+  const stored = readIdentity(realDisk, directory);
+  const id = brokerIdOf(values, stored);
   const grpcAddress = parseAddress(values.text('grpc'), 'grpc');
   const httpAddress = parseAddress(values.text('http'), 'http');
   // Behind NAT and in containers, others reach this broker at other addresses than it listens on.
@@ -119,18 +122,16 @@ async function runBroker(values: Values): Promise<number> {
     splitAddress(advertised.http).host,
     ...parseHostNames(values.optional('public-host') ?? '', 'public-host'),
   ];
-  const directory = values.text('data');
-  const realDisk = createNodeDisk();
   const self = { id, ...advertised, zone: values.optional('zone') ?? '' };
   const isKnown = holdsIdentity(realDisk, directory);
-  const cluster = readIdentity(realDisk, directory)?.cluster ?? '';
+  const cluster = stored?.cluster ?? '';
   if (grpcAddress === httpAddress)
     throw invalidArgument('http', `--grpc and --http both use ${grpcAddress}; change one of them`);
   checkExposure(values, { grpc: grpcAddress, http: httpAddress });
   const credentials = credentialsOf(values, 'broker');
   const { certificates } = credentials;
   const certificateExpiresMs = () => certificates?.expiresMs() ?? null;
-  const chooseMode = chooseStartMode(values, credentials, self, isKnown ? { directory, cluster } : null);
+  const chooseMode = chooseStartMode(values, credentials, self, isKnown ? { directory, identity: stored } : null);
   // Check the certificate before joining. Otherwise the cluster could add a member that it cannot reach.
   if (certificates !== null && !isKnown && values.optional('join') !== undefined) checkNames(certificates, [self.grpc]);
   const storage = parseStorageUrl(values.text('storage'));

@@ -10,6 +10,7 @@ import { type ClusterProcess, startCluster } from '../support/cluster-process.ts
 import { freePortBase, holdPort } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
+import { startVedette } from '../support/vedette-process.ts';
 
 const test = suite('up');
 const NAMES = ['broker-1', 'agent', 'fleet', 'dashboard'];
@@ -228,6 +229,21 @@ test('a broker refuses a data directory that is not its own, with one line, and 
     assert.is(err.trimEnd().split('\n').length, 1, err);
   }
   assert.not(existsSync(fresh));
+});
+
+test('a broker with `id: 01` in its file opens the data that release 0.1.0 stored for the id 1', async () => {
+  const base = await freePortBase(2);
+  const [grpc, http] = [`127.0.0.1:${base + 1}`, `127.0.0.1:${base + 2}`];
+  const folder = tempDirectory('broker');
+  const config = join(folder, 'broker.yaml');
+  const rest = `grpc: ${grpc}\nhttp: ${http}\ndata: ${folder}/data\nshards: 1\nreplicas: 1\n`;
+  for (const id of ['1', '01']) {
+    writeFileSync(config, `id: ${id}\npeers:\n  ${id}: ${grpc}\n${rest}`);
+    const broker = startVedette('broker', '--config', config);
+    await until('it is ready, or refuses', () => broker.child.exitCode !== null || /\bready\b/.test(broker.output()));
+    broker.child.kill();
+    assert.is(await broker.closed, 0, broker.output());
+  }
 });
 
 test.run();
