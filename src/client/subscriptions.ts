@@ -25,7 +25,10 @@ export interface SubscribeOptions {
   readonly maxRateHz?: number;
   /** Also delivers the events of hosts, alerts and brokers. */
   readonly events?: boolean;
-  /** After a longer interruption, the subscription reports a gap and begins anew, instead of catching up. */
+  /**
+   * If the last update is older than this when the subscription resumes, it reports a gap and begins anew, instead of catching up. It is at
+   * least `backfillMs`, because a new beginning would otherwise repeat rows.
+   */
   readonly catchUpMs?: number;
 }
 
@@ -121,7 +124,7 @@ export function createSubscriptions(ports: Pick<LinkPorts, 'transports' | 'force
     const { id, request, cursor, heardAt, catchUpMs } = subscription;
     if (!subscriptions.has(id)) return;
     if (heardAt !== null && Date.now() - heardAt > catchUpMs)
-      return beginAnew(subscription, 'the interruption was longer than catchUpMs');
+      return beginAnew(subscription, 'the last update is older than catchUpMs');
     subscription.decode = createDecoder(subscription.repeats);
     link?.send({ ...request, op: 'subscribe', id, cursor: cursor || null });
   }
@@ -181,8 +184,8 @@ export function createSubscriptions(ports: Pick<LinkPorts, 'transports' | 'force
   }
 
   return {
-    subscribe: ({ cursor, catchUpMs, delivery = 'every', ...request } = {}) =>
-      observe({ ...request, delivery }, cursor, catchUpMs),
+    subscribe: ({ cursor, catchUpMs = Number.POSITIVE_INFINITY, delivery = 'every', ...request } = {}) =>
+      observe({ ...request, delivery }, cursor, Math.max(catchUpMs, request.backfillMs ?? 0)),
     watchTopK: (query) => observe({ ...query, kind: 'topk' }),
     watchAggregate: (query) => observe({ ...query, kind: 'aggregate' }),
     status: status.asObservable(),

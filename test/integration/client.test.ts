@@ -148,6 +148,10 @@ test('a subscription gets each sample once, through a cut before its first row, 
   const agentRows: Sample[] = [];
   client.subscribe({ metrics: ['number'] }).subscribe((update) => updates.push(update));
   client.subscribe({ hosts: ['web-1'], metrics: [METRIC] }).subscribe((update) => agentRows.push(...samplesOf(update)));
+  // To begin anew with this backfill would repeat the first numbers.
+  const recent: Sample[] = [];
+  const impatient = client.subscribe({ metrics: ['number'], backfillMs: 600_000, catchUpMs: 1 });
+  impatient.subscribe((update) => recent.push(...samplesOf(update)));
   await until('rows arrive', () => agentRows.length > 0);
 
   network.pass('nothing');
@@ -168,10 +172,14 @@ test('a subscription gets each sample once, through a cut before its first row, 
   network.allowAll();
   await until('the WebSocket is back', () => status?.transport === 'websocket' && status.state === 'live');
   sent.push(await write('number'));
-  await until('all numbers have arrived', () => numbers().includes(written));
+  await until('all numbers have arrived', () => numbers().includes(written) && recent.at(-1)?.value === written);
   client.close();
   assert.is(status?.state, 'idle');
   assert.equal(numbers(), sent);
+  assert.equal(
+    recent.map(({ value }) => value),
+    sent,
+  );
   const times = agentRows.map(({ timeMs }) => timeMs);
   const stored = await vedette.rows('web-1', { metrics: [METRIC], start: times[0] ?? 0 });
   assert.equal(times, stored.timestamps.slice(0, times.length));

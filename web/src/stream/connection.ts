@@ -26,7 +26,7 @@ export interface SubscriptionHandlers {
  * A subscription that has had no data for longer than this and its `backfillMs`, as after the sleep of a laptop, starts anew. It would take a
  * while to receive everything since.
  */
-const CATCH_UP_MIN_MS = 30_000;
+const CATCH_UP_MS = 30_000;
 
 const latencies = createLatencyWindow();
 const [latency, setLatency] = createSignal<Quantiles | null>(null);
@@ -87,10 +87,8 @@ export function subscribe(options: Options, handlers: SubscriptionHandlers): () 
   }
 
   function start() {
-    if (!('kind' in options)) {
-      const catchUpMs = Math.max(CATCH_UP_MIN_MS, options.backfillMs);
-      return client.subscribe({ catchUpMs, ...options }).subscribe({ next: receive, error });
-    }
+    if (!('kind' in options))
+      return client.subscribe({ catchUpMs: CATCH_UP_MS, ...options }).subscribe({ next: receive, error });
     return options.kind === 'topk'
       ? client.watchTopK(options).subscribe({ next: (result) => handlers.top?.(result), error })
       : client.watchAggregate(options).subscribe({ next: (result) => handlers.aggregate?.(result), error });
