@@ -1,4 +1,4 @@
-// The connection to the dashboard: which transport is in use, and what happens when it breaks.
+// The connection to the dashboard: it chooses the transport, and connects again when that breaks.
 //
 //                 ┌──── it never answers ────▶ pull ── it fails ──▶ short wait ──▶ start
 //                 │                              │

@@ -192,7 +192,7 @@ function balanceLeaders(zones: readonly Placement[]): BrokerId[][] {
 }
 
 /**
- * Returns a leader for each shard, so that `brokers` lead as equal numbers of shards as their replicas allow.
+ * Returns a leader for each shard, so that the shards are spread over `brokers` as evenly as their replicas allow.
  * @param first the leaders to begin with. They stay unless a move helps.
  */
 export function evenLeaders(

@@ -1,4 +1,4 @@
-// What holds for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
+// The rules for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
 // The callers pass `visit` from the yaml package, because an agent loads that package only if it must.
 import type { Document, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
 

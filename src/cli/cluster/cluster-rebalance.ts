@@ -1,4 +1,4 @@
-// `vedette cluster rebalance`: transfers the leadership of shards until the brokers lead equally many. Replicas stay where they are.
+// `vedette cluster rebalance`: transfers the leadership of shards until each broker leads about as many as the others. Replicas stay where they are.
 import type { ClusterStatus } from '../../actors/api/admin-service.ts';
 import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
 import { statusFromProto } from '../../actors/transports/grpc/admin-codec.ts';

@@ -1,4 +1,4 @@
-// What may follow at each place of a command line. The scripts of all shells are made from this list.
+// Lists the words and flags that may follow at each place of a command line. The scripts of all shells are made from this list.
 import { type Command, type Flag, flagsOf } from '../common/flags.ts';
 import { usagesOf } from '../common/usages.ts';
 

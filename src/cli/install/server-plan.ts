@@ -2,6 +2,7 @@
 // that the plan does not name. So the plan has only those that the user gave, and those that a new service needs.
 import { isIP } from 'node:net';
 import type { Identity } from '../../actors/stores/identity.ts';
+import { parseBasePath } from '../../actors/transports/base-path.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { parseBrokerId } from '../../core/ids.ts';
 import {
@@ -83,9 +84,7 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const publicText = given.optional('public-host') ?? dashboard?.optional('public-host') ?? '';
   const publicHosts = parseHostNames(publicText, 'public-host');
   const browserHost = publicHosts[0] ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
-  const basePath = (given.optional('base-path') ?? dashboard?.optional('base-path') ?? '')
-    .replace(/^\/?/, '/')
-    .replace(/\/?$/, '/');
+  const basePath = parseBasePath(given.optional('base-path') ?? dashboard?.optional('base-path') ?? '');
   return {
     flags: {
       broker: { id, ...addresses, certs, ...cluster, ...passed('broker') },
@@ -99,7 +98,7 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
     ),
     local,
     advertised: advertise,
-    url: `https://${addressOf(browserHost, splitAddress(listen).port)}${basePath}`,
+    url: `https://${addressOf(browserHost, splitAddress(listen).port)}${basePath}/`,
   };
 }
 

@@ -84,7 +84,7 @@ async function installServer(services: Services, given: Values): Promise<number>
   const valuesOf = (role: Role, flags: Settings) => valuesFrom(services[role].command, flags);
   const facts = factsOf(services, given);
   const plan = planServer(given, facts);
-  // Everything is checked first, so that a wrong flag leaves no half of a server.
+  // Everything is checked first, so that a wrong flag does not leave half a server.
   const makesCertificates = needsCertificates(plan);
   const plans: Plan[] = [];
   for (const role of ORDER) {
@@ -149,11 +149,10 @@ function factsOf(services: Services, given: Values): ServerFacts {
       `the broker's data is in ${before}, not in ${data}. Stop the broker and move that directory, or leave out --data`,
       { field: 'data' },
     );
-  const certificateDirectory = CERTIFICATE_DIRECTORY;
   return {
     hostname: hostname() || 'localhost',
     address: ownAddress(),
-    certificateDirectory,
+    certificateDirectory: CERTIFICATE_DIRECTORY,
     installed,
     data,
     identity,
