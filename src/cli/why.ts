@@ -10,7 +10,7 @@ import { shorten, sparkline } from './common/figures-text.ts';
 import type { Command, Values } from './common/flags.ts';
 import { type Paint, paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
-import { periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
+import { type Period, periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
 import { withNearestHost } from './common/nearest-host.ts';
 
 export const whyCommand: Command = {
@@ -40,21 +40,15 @@ async function runWhy(values: Values): Promise<number> {
   const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
   const id = parseHostName(host, 'words');
   return askCluster(values, async (ask) => {
-    const { hostId, state, stateSince, lastSeen } = await ask('GET /api/v1/hosts/{id}', { params: { id } }).catch(
-      async (error: unknown) => Promise.reject(await withNearestHost(error, host, ask)),
+    const found = await ask('GET /api/v1/hosts/{id}', { params: { id } }).catch(async (error: unknown) =>
+      Promise.reject(await withNearestHost(error, host, ask)),
     );
-    const isGone = untilMs === null && state === 'offline';
-    const lastMs = isGone ? lastSeen : untilMs;
-    // Rows may be newer than the last heartbeat.
-    const endMs = isGone ? Math.max(lastSeen, stateSince ?? 0) : untilMs;
-    const range =
-      lastMs === null
-        ? { start: `-${since}` }
-        : { start: `${Math.round(lastMs - sinceMs)}`, end: `${Math.round(endMs ?? lastMs)}` };
-    const answer = await ask('GET /api/v1/explain', { query: { hosts: hostId, ...range, k, onset: 'find' } });
+    const range = searchedRange(found, { since, sinceMs, untilMs }, /^\d/.test(values.optional('until') ?? ''));
+    const answer = await ask('GET /api/v1/explain', { query: { hosts: found.hostId, ...range, k, onset: 'find' } });
     const { stdout } = process;
+    const isGone = untilMs === null && found.state === 'offline';
     const period = isGone ? `the ${since} before it went offline` : text;
-    const view = { host, period, isOver: endMs !== null };
+    const view = { host, period, isOver: isGone || untilMs !== null };
     stdout.write(
       values.switch('json')
         ? jsonLine(answer)
@@ -62,6 +56,26 @@ async function runWhy(values: Values): Promise<number> {
     );
     return 0;
   });
+}
+
+/** A smaller error of a clock is within the time between two rows. */
+const SKEW_MIN_MS = 1_000;
+
+/**
+ * Rows have the times of the host's clock, so the range moves with its error.
+ * @param isHostTime true if the end is written as a date and time, which people copy from charts and notifications.
+ */
+export function searchedRange(
+  host: Pick<Json<'Host'>, 'state' | 'stateSince' | 'lastSeen' | 'clockSkewMs'>,
+  { since, sinceMs, untilMs }: Pick<Period, 'since' | 'sinceMs' | 'untilMs'>,
+  isHostTime: boolean,
+): Period['range'] {
+  const skewMs = isHostTime || Math.abs(host.clockSkewMs) < SKEW_MIN_MS ? 0 : host.clockSkewMs;
+  if (untilMs === null && host.state !== 'offline' && skewMs === 0) return { start: `-${since}` };
+  const lastMs = untilMs ?? host.lastSeen;
+  // Rows may be newer than the last heartbeat.
+  const endMs = untilMs ?? Math.max(lastMs, host.stateSince ?? 0);
+  return { start: `${Math.round(lastMs - sinceMs + skewMs)}`, end: `${Math.round(endMs + skewMs)}` };
 }
 
 export interface WhyView {
@@ -86,7 +100,11 @@ export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: numb
   const { host, period, isOver } = view;
   const notes = answer.complete ? [] : [paint('yellow', `Incomplete: ${answer.incompleteReason}`)];
   if (answer.changes.length === 0)
-    return [printable(`${host} has too few samples in ${period} to compare them with the time before.`), ...notes];
+    return [
+      printable(`${host} has too few samples in ${period}, or in the time before, to compare the two.`),
+      'If it has only just begun to report, try a shorter --since.',
+      ...notes,
+    ];
   const sentence = changeSentence(inOrderOfInterest(answer.changes), isOver);
   const title =
     sentence === ''

@@ -302,7 +302,7 @@ export const diskParsers: readonly Parser[] = [
       ])
         parse(file);
       const process = parseProcessStat(file);
-      if (process !== null) programName(process);
+      if (process !== null) programName(process, () => '');
       parseCgroupIo(file, () => true);
       filesystemsAmong(parseMounts(file));
       new SteadyCounters(file).sum('all', ['sda'], 'bytes');

@@ -5,7 +5,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { paintFor } from '../../src/cli/common/paint.ts';
-import { whyLines } from '../../src/cli/why.ts';
+import { searchedRange, whyLines } from '../../src/cli/why.ts';
 import { VedetteError } from '../../src/core/errors.ts';
 import { seriesName } from '../../src/core/explain/sentences.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
@@ -81,6 +81,23 @@ test('a program that has just begun is named first, and a steady one or an idle 
   assert.match(lines[4] ?? '', /^CPU of pg_dump in backup.service +▁{10}│█{5} +0 cores +6.1 cores +305$/);
 });
 
+test("`vedette why` searches by the host's own clock", async () => {
+  const cluster = await started();
+  const clockSkewMs = -20 * 60_000;
+  await commit(cluster, rowsOf('db-3', ONSET + clockSkewMs, [-340, 60], [[program('cpu', 'pg_dump'), step(0, 6.1)]]));
+  const host = { state: 'online', lastSeen: NOW, stateSince: NOW - 3_600_000, clockSkewMs } as const;
+  const period = { since: '5m', sinceMs: 300_000, untilMs: null };
+  for (const range of [
+    searchedRange(host, period, false),
+    searchedRange({ ...host, state: 'offline', stateSince: NOW + 15_000 }, period, false),
+    searchedRange(host, { ...period, untilMs: NOW }, false),
+    searchedRange(host, { ...period, untilMs: NOW + clockSkewMs }, true),
+  ]) {
+    const found = await explain(cluster, `hosts=db-3&onset=find&${new URLSearchParams(range).toString()}`);
+    assert.equal([notable(found), found.startMs], [[['CPU of pg_dump', 0, 6.1]], ONSET + clockSkewMs]);
+  }
+});
+
 test('memory is new only if it did not come out of `other`, and a leak is dated from its beginning', async () => {
   const cluster = await started();
   const other = (second: number) => (second < -100 ? 900 : second < 10 ? 1_000 : 600) * MIB;
@@ -118,7 +135,9 @@ test("an exporter's counters are compared as rates, across gaps, NaN and resets"
     queue_length: (second) => (second % 45 === 0 ? NONE : step(2, 30)(second)),
     up: step(1, 0),
   };
-  const series = Object.keys(courses).map((name) => fromPromqlLabels({ __name__: name }).series);
+  const series = Object.keys(courses).map(
+    (name) => fromPromqlLabels({ __name__: name, ...(name === 'up' ? { job: 'shop' } : {}) }).series,
+  );
   const seconds = Array.from({ length: 25 }, (_, at) => 15 * at - 300).filter((second) => second !== -60);
   const samples = seconds.flatMap((second) =>
     Object.entries(courses)
@@ -132,7 +151,7 @@ test("an exporter's counters are compared as rates, across gaps, NaN and resets"
     ['http_request_duration_seconds_sum', 0.1, 3],
     ['http_requests_total', 2, 40],
     ['queue_length', 2, 30],
-    ['up', 1, 0],
+    ['up in shop', 1, 0],
     ['http_errors_total', 0, 6.4],
   ]);
   assert.equal([answer.seriesCompared, answer.changes[1]?.unit], [9, '/s']);

@@ -1,5 +1,5 @@
 // The programs that the real collector reports for a made-up /proc.
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
@@ -122,7 +122,7 @@ test('processes are grouped by name and by unit or container, and the rest of th
 });
 
 test('any bytes work as a name, and the threads of the kernel lose their numbers', () => {
-  const { start, burn, after, busy } = machine();
+  const { host, start, burn, after, busy } = machine();
   const names = ['a) S 1 (b', 'two\nlines', 'Web Content', '', 'other', Buffer.of(0x61, 0xff, 0x62)];
   const all = [
     ...[...names, Buffer.from('データベース').subarray(0, 15), Buffer.from('aデータベース').subarray(0, 15)].map(
@@ -133,6 +133,7 @@ test('any bytes work as a name, and the threads of the kernel lose their numbers
     ),
     start('python3'),
   ];
+  symlinkSync('/opt/a) S 1 (b', `${host.root}/proc/${all[0]?.pid}/exe`);
   after();
   for (const process of all) burn(process, 20);
   const plain = [
@@ -151,6 +152,24 @@ test('any bytes work as a name, and the threads of the kernel lose their numbers
     kswapd: 0.2,
     python3: 0.2,
   });
+});
+
+test('a program that sets its own title does not show its arguments', () => {
+  const { host, start, burn, after, busy } = machine();
+  const titles = [
+    'sync -pHunter2',
+    'sync root s3cre',
+    'tmux: server',
+    'Import Pw=abc',
+    ' job[1] t0ken',
+    'my long backup ',
+  ];
+  const all = titles.map((title) => start(title));
+  symlinkSync('/usr/bin/perl', `${host.root}/proc/${all[0]?.pid}/exe`);
+  symlinkSync('/opt/my long backup tool (deleted)', `${host.root}/proc/${all[5]?.pid}/exe`);
+  after();
+  for (const process of all) burn(process, 20);
+  assert.equal(busy(), { sync: 0.4, tmux: 0.2, Import: 0.2, 'job[1]': 0.2, 'my long backup ': 0.2 });
 });
 
 test('children that no scan sees count for their parent', () => {

@@ -9,7 +9,7 @@ import { isProgram } from './programs.ts';
 type Series = Pick<Change, 'metric' | 'labels'>;
 
 /** Labels that do not tell the series of a host apart. */
-const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM, 'job'];
+const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM];
 const NAME_LENGTH_MAX = 100;
 
 /** The disk I/O of a unit or a container. */
@@ -20,14 +20,15 @@ const isPlaceIo = ({ metric, labels }: Series): boolean =>
 const isUserOfMore = (change: Change): boolean =>
   change.during > change.before && (isPlaceIo(change) || (isProgram(change) && !isOther(change.labels)));
 
-/** `CPU of pg_dump in backup.service`, or the metric with the values of its labels. */
+/** `CPU of pg_dump in backup.service`, or the metric with the values of its labels: `up in node` for the job `node`. */
 export function seriesName(series: Series): string {
   const { metric, labels } = series;
   const place = placeName(labels);
-  if (!isProgram(series))
-    return [metric, ...Object.entries(labels).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value))].join(
-      ' ',
-    );
+  if (!isProgram(series)) {
+    const { job, ...others } = labels;
+    const values = Object.entries(others).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value));
+    return [metric, ...values, ...(job === undefined ? [] : ['in', job])].join(' ');
+  }
   const program = isOther(labels) ? 'other programs' : labels[PROGRAM_NAME];
   return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === '' ? '' : ` in ${place}`}`;
 }

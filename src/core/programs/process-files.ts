@@ -34,10 +34,21 @@ export function parseProcessStat(text: string): ProcessStat | null {
   return close >= 0 && Number.isFinite(stat.ownTicks + stat.childTicks + stat.residentPages) ? stat : null;
 }
 
-/** The name as valid Unicode. Threads of the kernel lose their numbers: `kworker/3:1` is `kworker`, and `kswapd0` is `kswapd`. */
-export function programName({ rawName, isKernelThread }: ProcessStat): string {
-  const name = isKernelThread ? rawName.replace(/\/[^]*|[-_:]?\d+$/, '') : rawName;
-  if (name === '') return '(unnamed)';
+/** Such as `Web Content`. */
+const CAPITALIZED_WORDS = /^[A-Z][a-z]+(?: [A-Z][a-z]*)* ?$/;
+
+/**
+ * The name as valid Unicode. Threads of the kernel lose their numbers: `kworker/3:1` is `kworker`, and `kswapd0` is `kswapd`.
+ * A program that sets its own title often puts its arguments there, which may hold a password. So only the first word of a title is kept.
+ * @param executable returns the path of the program's file, or '' if it cannot be read.
+ */
+export function programName({ rawName, isKernelThread }: ProcessStat, executable: () => string): string {
+  const name = decodeName(isKernelThread ? rawName.replace(/\/[^]*|[-_:]?\d+$/, '') : rawName);
+  const isWhole = !name.includes(' ') || CAPITALIZED_WORDS.test(name) || executable().includes(`/${name}`);
+  return (isWhole ? name : name.trimStart().replace(/:? [^]*/, '')) || '(unnamed)';
+}
+
+function decodeName(name: string): string {
   const bytes = Uint8Array.from(name, (character) => character.charCodeAt(0));
   // The kernel cuts long names, also within a character. As a stream, the decoder holds such a rest back.
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes, { stream: name.length === NAME_BYTES_MAX });

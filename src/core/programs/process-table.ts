@@ -15,6 +15,8 @@ export interface ProcessFiles {
   stat(pid: number): string;
   /** Another file of the process; '' if it cannot be read. */
   read(pid: number, name: 'cgroup' | 'statm'): string;
+  /** The path of its program; '' if it cannot be read. */
+  executable(pid: number): string;
   /** The process has ended. */
   forget(pid: number): void;
 }
@@ -170,7 +172,7 @@ export class ProcessTable {
   #describe(task: Task, stat: ProcessStat, isRenamed: boolean): void {
     const { pid, placedAt, foundAt, measuredPages } = task;
     if (isRenamed || this.#scan - placedAt > Math.min(PLACE_SCANS, placedAt - foundAt)) {
-      const name = isRenamed ? programName(stat) : task.identity.name;
+      const name = isRenamed ? programName(stat, () => this.#files.executable(pid)) : task.identity.name;
       const text = stat.isKernelThread ? '' : this.#files.read(pid, 'cgroup');
       // A process that has just ended keeps its place.
       const cgroup = text === '' ? task.identity.cgroup : parseOwnerCgroup(text);

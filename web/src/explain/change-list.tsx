@@ -13,7 +13,7 @@ const RESOURCES = new Map([
   ['process.memory.usage', 'memory'],
 ]);
 /** Labels that do not tell the series of a host apart. */
-const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__', 'job'];
+const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__'];
 
 /** A program is named first, and then its resource. Other series have their metric first. */
 function namesOf({ metric, labels }: Change): { readonly title: string; readonly detail: string } {

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { limits } from '../../../core/limits.ts';
 import type { ProcessFiles } from '../../../core/programs/process-table.ts';
-import { readText } from '../host/files.ts';
+import { readText, targetOf } from '../host/files.ts';
 
 /** Sockets and the queue need descriptors, too. */
 const DESCRIPTORS_SHARE = 0.25;
@@ -31,6 +31,7 @@ export function openProcessFiles(root: string): ProcessFiles {
   return {
     stat: (pid) => read(pid, 'stat'),
     read,
+    executable: (pid) => targetOf(`${root}/proc/${pid}/exe`),
     forget(pid) {
       const descriptor = kept.get(pid);
       if (descriptor !== undefined) closeSync(descriptor);
