@@ -73,8 +73,9 @@ export function searchedRange(
   const skewMs = isHostTime || Math.abs(host.clockSkewMs) < SKEW_MIN_MS ? 0 : host.clockSkewMs;
   if (untilMs === null && host.state !== 'offline' && skewMs === 0) return { start: `-${since}` };
   const lastMs = untilMs ?? host.lastSeen;
-  // Rows may be newer than the last heartbeat.
-  const endMs = untilMs ?? Math.max(lastMs, host.stateSince ?? 0);
+  // Rows may be newer than the last heartbeat, whose time is stored only now and then.
+  const newestMs = host.state === 'offline' ? (host.stateSince ?? 0) : lastMs + limits.shard.lastSeenEveryMs;
+  const endMs = untilMs ?? Math.max(lastMs, newestMs);
   return { start: `${Math.round(lastMs - sinceMs + skewMs)}`, end: `${Math.round(endMs + skewMs)}` };
 }
 

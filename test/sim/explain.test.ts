@@ -85,7 +85,7 @@ test("`vedette why` searches by the host's own clock", async () => {
   const cluster = await started();
   const clockSkewMs = -20 * 60_000;
   await commit(cluster, rowsOf('db-3', ONSET + clockSkewMs, [-340, 60], [[program('cpu', 'pg_dump'), step(0, 6.1)]]));
-  const host = { state: 'online', lastSeen: NOW, stateSince: NOW - 3_600_000, clockSkewMs } as const;
+  const host = { state: 'online', lastSeen: NOW - 25_000, stateSince: NOW - 3_600_000, clockSkewMs } as const;
   const period = { since: '5m', sinceMs: 300_000, untilMs: null };
   for (const range of [
     searchedRange(host, period, false),
@@ -95,6 +95,7 @@ test("`vedette why` searches by the host's own clock", async () => {
   ]) {
     const found = await explain(cluster, `hosts=db-3&onset=find&${new URLSearchParams(range).toString()}`);
     assert.equal([notable(found), found.startMs], [[['CPU of pg_dump', 0, 6.1]], ONSET + clockSkewMs]);
+    assert.ok(found.endMs >= NOW + clockSkewMs, 'the newest rows are searched, too');
   }
 });
 

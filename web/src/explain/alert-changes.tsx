@@ -3,7 +3,25 @@ import { For, Show } from 'solid-js';
 import { hostPath, link } from '../frame/address.ts';
 import type { Json } from '../parts/api.ts';
 import { timeOfDay } from '../parts/format.ts';
+import { alertsOf } from '../store/alerts.ts';
 import './explain.css';
+
+/** The sentence of the host's newest alert that has one. The link in a notification opens the host's page. */
+export function HostChanges(props: { hostId: string }) {
+  const newest = () =>
+    alertsOf(props.hostId)
+      .filter(({ explanation }) => explanation?.text)
+      .sort((a, b) => b.firedMs - a.firedMs)[0];
+  return (
+    <Show when={newest()}>
+      {(alert) => (
+        <div class="host-changes">
+          <AlertChanges alert={alert()} />
+        </div>
+      )}
+    </Show>
+  );
+}
 
 export function AlertChanges(props: { alert: Json<'Alert'> }) {
   return (

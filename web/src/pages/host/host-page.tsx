@@ -5,6 +5,7 @@ import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { HeatChart } from '../../charts/heat-chart.tsx';
 import { LineChart } from '../../charts/line-chart.tsx';
 import { createPageView, TIME_KEYS, TimeControls } from '../../charts/time-controls.tsx';
+import { HostChanges } from '../../explain/alert-changes.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { go, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
@@ -146,6 +147,7 @@ function HostView(props: { id: string }) {
         </section>
       </Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
+      <HostChanges hostId={props.id} />
       <Show when={rejectionText(source.host()) || duplicates()}>
         {(text) => (
           <p class="notice" role="status">
