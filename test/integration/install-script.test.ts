@@ -32,6 +32,13 @@ test('the commands download the program with the token, and install an agent', (
   });
 });
 
+test('the download trusts the authority of the cluster, or the public certificate of a proxy', () => {
+  const download = 'case "$*" in *download*) tar czf download -C .. vedette && printf 200;; esac';
+  const usesOwnAuthority = 'echo "$* $CURL_CA_BUNDLE" | grep -q ca.crt';
+  assert.is(runScript(`${usesOwnAuthority} || exit 60; ${download}`).status, 0);
+  assert.is(runScript(`${usesOwnAuthority} && exit 60; ${download}`).status, 0);
+});
+
 test('if the dashboard refuses the download, the commands show its answer and stop', () => {
   assert.equal(runScript('printf "no archive" > download; printf 404'), { status: 1, stdout: 'no archive\n' });
 });

@@ -21,10 +21,13 @@ export function installScript({ brokers, processors, authority }: Install, token
     const prepare = authority === null ? [] : ['mkdir -p -m 700 .vedette', ...secrets('.vedette')];
     return [...prepare, `npx vedette ${agent}${flags('.vedette')}`].join('\n');
   }
-  const curl = authority === null ? 'curl' : 'echo "Authorization: Bearer $(cat token)" | curl --cacert ca.crt -H @-';
+  const curl = authority === null ? 'curl' : 'echo "Authorization: Bearer $(cat token)" | curl -H @-';
+  // A proxy, or the dashboard itself, may have a public certificate. With `ca.crt`, the curl of some systems trusts no other authority.
+  const trust = authority === null ? [] : [`curl -s "${origin}/healthz" > /dev/null || export CURL_CA_BUNDLE=ca.crt`];
   return [
     `(set -e; work=$(mktemp -d "$PWD/vedette.XXXXXX"); cd "$work"; trap 'rm -rf "$work"' EXIT`,
     ...secrets('.'),
+    ...trust,
     `answer=$(${curl} -# -w '%{http_code}' -o download "${origin}/download/$(uname -m)")`,
     '[ "$answer" = 200 ] || { cat download; echo; exit 1; }',
     'tar xzf download',
