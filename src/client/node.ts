@@ -24,7 +24,13 @@ export function connect(url: string | URL, options: ConnectOptions = {}): Client
   const pool = { keepAlive: true, timeout: IDLE_MS };
   const [plain, secure] = [new HttpAgent(pool), new HttpsAgent({ ...pool, ca })];
   return createClient(url, options, (token) => ({
-    send: (request) => send(request, request.url.startsWith('https:') ? secure : plain),
+    async send(request) {
+      const response = await send(request, request.url.startsWith('https:') ? secure : plain);
+      // The server's own advice names VEDETTE_TOKEN, which only commands read.
+      if (response.status === 401 && !token)
+        throw new ApiError('UNAUTHENTICATED', 'a token is needed; pass it as the option token', 'token');
+      return response;
+    },
     openSocket(url, subprotocol) {
       const socket = new WebSocket(url, subprotocol, {
         ca,

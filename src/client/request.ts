@@ -133,6 +133,9 @@ function answerOf({ status, contentType, body }: HttpResponse, url: string): unk
     throw new ApiError(message.code, message.message ?? message.code, message.field);
   if (typeof message === 'string')
     throw new ApiError(errorType === 'timeout' ? 'DEADLINE_EXCEEDED' : (CODES[status] ?? 'INTERNAL'), message);
+  // Both the dashboard and nginx name HTTPS in their answer to plain HTTP.
+  if (status === 400 && url.startsWith('http:') && /https/i.test(text()))
+    throw new ApiError('FAILED_PRECONDITION', `${url} does not speak plain HTTP; try https://`, 'url');
   // A proxy answers like this while the dashboard is down.
   if (status >= 502) throw new ApiError('UNREACHABLE', `${url} is not available (HTTP ${status})`);
   throw new ApiError(

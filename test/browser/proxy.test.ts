@@ -158,6 +158,10 @@ test('the page says why its connection is refused, and why its script is missing
   await page.goto(urlOf('withoutPort'));
   await cornerSays(page, /connection refused/);
   assert.match(await page.locator('.notice').innerText(), /does not match Host.*proxy_set_header Host \$http_host/);
+  await page.goto(`${urlOf('withoutPort')}/login`);
+  await page.getByLabel('Token').fill(token);
+  await page.getByRole('button', { name: 'Log in' }).click();
+  await page.getByRole('alert').getByText('proxy_set_header Host $http_host').waitFor();
   await page.setExtraHTTPHeaders({ Authorization: `Bearer ${token}` });
   await page.goto(urlOf('atOtherPath').replace('/vedette', '/other/'));
   await page.getByText(/start the dashboard with that path in --base-path/).waitFor();
@@ -197,6 +201,9 @@ test('a program reads with a token and a private authority, and is told which of
   assert.is(rows[0]?.hostId, 'web-1');
   assert.match((await failureOf(firstValueFrom(connect(url, { token }).subscribe()))).message, 'the option ca');
   assert.is((await failureOf(firstValueFrom(connect(url, { ca }).subscribe()))).code, 'UNAUTHENTICATED');
+  assert.match((await failureOf(connect(url, { ca }).hosts())).message, 'the option token');
+  assert.match((await failureOf(connect(`http://127.0.0.1:${base + 3}`).hosts())).message, 'try https://');
+  assert.match((await failureOf(connect(url.replace('https', 'http')).hosts())).message, 'try https://');
 });
 
 test.run();

@@ -1,8 +1,11 @@
-// The dashboard's copy of the tokens, when no broker can confirm in time that it is current.
+// The dashboard's copy of the tokens, when no broker can confirm in time that it is current, or the brokers refuse to give it.
 import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
+import { loginProblemOf } from '../../src/actors/access/tokens.ts';
 import { createKnownTokens } from '../../src/actors/dashboard/known-tokens.ts';
+import { createGate } from '../../src/actors/transports/access.ts';
+import type { VedetteError } from '../../src/core/errors.ts';
 import { limits } from '../../src/core/limits.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
@@ -29,6 +32,21 @@ test('a later entry revokes a token; a broker that is behind, or names no entry,
   }
   tokens.stop();
   assert.deepEqual(counts, [1, 0, 0, 0]);
+});
+
+test('if the brokers refuse the token of the dashboard itself, its callers are told so', async () => {
+  const tokens = createKnownTokens({
+    pool: { brokers: [{ id: 'b1', grpcAddress: 'b1:1', httpAddress: 'b1:2' }] },
+    fetchJson: () => Promise.resolve({ status: 403, body: {} }),
+    clock: createVirtualClock(),
+    warn() {},
+  });
+  await setImmediate();
+  tokens.stop();
+  await assert.rejects(createGate({ tokens, needsTokens: true }).check('any', 'from here'), (error: VedetteError) => {
+    assert.match(error.message, /the brokers refuse this dashboard.*without VEDETTE_TOKEN/);
+    return loginProblemOf(error) === 'refused';
+  });
 });
 
 test.run();

@@ -14,9 +14,21 @@ export type Token = Json<'KnownTokens'>['tokens'][number];
 export interface Tokens {
   /** False until the process has received the tokens from the cluster. */
   readonly areLoaded: boolean;
+  /** True if the brokers have refused to give this dashboard the tokens. */
+  readonly areRefused?: boolean;
   readonly all: readonly Token[];
   /** Emits when a token was added or revoked. */
   readonly changes: Observable<void>;
+}
+
+export const REFUSED_DASHBOARD =
+  'logins cannot be checked, because the brokers refuse this dashboard. Start it without VEDETTE_TOKEN if it has its certificate from ' +
+  '"vedette certs init", or else with a token of the role dashboard';
+
+/** The id of the text with which web/login.html explains a refusal. */
+export function loginProblemOf({ code, field }: VedetteError): string {
+  if (code === 'UNAUTHENTICATED') return 'wrong';
+  return field === 'dashboard' ? 'refused' : field === 'Origin' ? 'origin' : 'later';
 }
 
 const FORMAT = /^vedette_([a-z0-9]+)_[\w-]{20,100}$/;

@@ -5,7 +5,7 @@ import { Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Json } from '../api/table/json.ts';
-import type { Token, Tokens } from '../access/tokens.ts';
+import { REFUSED_DASHBOARD, type Token, type Tokens } from '../access/tokens.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import type { FetchJson } from './cluster-routes.ts';
 
@@ -22,6 +22,7 @@ const REFUSALS = new Set([401, 403]);
 export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensPorts): Tokens & { stop(): void } {
   const changes = new Subject<void>();
   let latest: Json<'KnownTokens'> | null = null;
+  let areRefused = false;
   let turn = 0;
   let timer: Timer | null = null;
   let stopped = false;
@@ -32,10 +33,8 @@ export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensP
     if (broker === undefined) return false;
     const query = latest === null ? '' : `?version=${latest.version}`;
     const { status, body } = await fetchJson(broker.httpAddress, `/api/v1/tokens/known${query}`);
-    if (REFUSALS.has(status))
-      warn(
-        'logins cannot be checked: this dashboard needs its certificate from "vedette certs init", or a token with the role dashboard',
-      );
+    areRefused = REFUSALS.has(status);
+    if (areRefused) warn(REFUSED_DASHBOARD);
     if (status !== OK) return false;
     const answer = body as Json<'KnownTokens'>;
     if (answer.version === '') return false;
@@ -60,6 +59,9 @@ export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensP
   return {
     get areLoaded() {
       return latest !== null;
+    },
+    get areRefused() {
+      return areRefused;
     },
     get all() {
       return latest?.tokens ?? none;

@@ -3,7 +3,7 @@
 import { VedetteError } from '../../core/errors.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
 import { sessionCookie } from '../access/token-header.ts';
-import type { Token } from '../access/tokens.ts';
+import { loginProblemOf, type Token } from '../access/tokens.ts';
 import { type Reply, reply, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
 
@@ -38,8 +38,7 @@ export function loginRoutes({ check, isEncrypted, basePath = '' }: LoginPorts): 
         const { role } = await check(written, caller.name);
         if (!mayCall(role, 'viewer')) return backToLogin('agent');
       } catch (error) {
-        if (error instanceof VedetteError && error.code === 'UNAUTHENTICATED') return backToLogin('wrong');
-        if (error instanceof VedetteError) return backToLogin('later');
+        if (error instanceof VedetteError) return backToLogin(loginProblemOf(error));
         throw error;
       }
       // Without a fragment here, browsers keep that of the login page, which names the problem of an earlier attempt.

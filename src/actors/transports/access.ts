@@ -19,7 +19,7 @@ import { limits } from '../../core/limits.ts';
 import { type Access, type Caller, type CertificateRole, checkRole } from '../api/caller.ts';
 import { GRPC_ACCESS } from '../access/rules.ts';
 import { bearerIn, type Headers, tokenIn } from '../access/token-header.ts';
-import { findToken, hostsOf, type Token, type Tokens } from '../access/tokens.ts';
+import { findToken, hostsOf, REFUSED_DASHBOARD, type Token, type Tokens } from '../access/tokens.ts';
 import type { BodyKind } from '../api/http-route.ts';
 import { roleIn } from './certificates.ts';
 import { isLoopback } from './loopback.ts';
@@ -79,7 +79,12 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
   async function findOrDelay(tokenText: string, from: string): Promise<Token> {
     const found = findToken(tokens, tokenText);
     if (found !== null) return found;
-    if (!tokens.areLoaded) throw unavailable('tokens cannot be checked yet, because no broker has answered');
+    if (!tokens.areLoaded)
+      throw tokens.areRefused === true
+        ? new VedetteError('UNAVAILABLE', REFUSED_DASHBOARD, { field: 'dashboard' })
+        : unavailable(
+            "tokens cannot be checked yet, because no broker has answered. If this lasts, see this server's log",
+          );
     if (waiting >= wrongTokensMax) {
       warn?.(`too many wrong tokens, also ${from}`);
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many wrong tokens', { retryAfterMs: wrongTokenDelayMs });

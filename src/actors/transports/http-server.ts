@@ -13,6 +13,7 @@ import type { Caller } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
 import { hasSafeAccess } from '../access/rules.ts';
 import { tokenIn } from '../access/token-header.ts';
+import { loginProblemOf } from '../access/tokens.ts';
 import { compilePath } from '../api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from './access.ts';
@@ -84,8 +85,16 @@ export async function startHttpServer({
   });
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    checkOrigin(request);
     const url = requestUrl(request, basePath);
+    try {
+      checkOrigin(request);
+    } catch (error) {
+      // The login page has no script that could show the error.
+      const refusal = toVedetteError(error);
+      if (url?.pathname !== '/login' || refusal.field !== 'Origin' || !wantsPage(request)) throw error;
+      response.writeHead(303, { Location: `${basePath}/login${url.search}#${loginProblemOf(refusal)}` }).end();
+      return;
+    }
     if (url === null) throw invalidArgument('path', 'the request has no valid path');
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
     const matching = patterns.flatMap(({ route, match }) => {
@@ -154,7 +163,7 @@ export async function startHttpServer({
       await gate.admit('viewer', callOf(request));
       return false;
     } catch (error) {
-      if (!/\btext\/html\b/.test(request.headers.accept ?? '')) throw error;
+      if (!wantsPage(request)) throw error;
       response.statusCode = 303;
       const next = encodeURIComponent(basePath + url.pathname + url.search);
       response.setHeader('Location', `${basePath}/login?next=${next}${loginProblem(request, error)}`);
@@ -197,10 +206,11 @@ export async function startHttpServer({
   };
 }
 
+const wantsPage = ({ headers }: IncomingMessage): boolean => /\btext\/html\b/.test(headers.accept ?? '');
+
 /** The URL fragment with which the login page explains why a browser that had logged in must do so again. */
 function loginProblem({ headers }: IncomingMessage, error: unknown): string {
-  if (tokenIn(headers) === undefined) return '';
-  return toVedetteError(error).code === 'UNAUTHENTICATED' ? '#wrong' : '#later';
+  return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
 }
 
 function serverFor(certificates: Certificates | null, listener: RequestListener) {
