@@ -72,16 +72,26 @@ function areFlags(args: readonly string[], flags: Flags): boolean {
   return takesValue ? second !== undefined && areFlags(args.slice(2), flags) : areFlags(args.slice(1), flags);
 }
 
-/** Returns the command of the first word that has only flags before it. */
+/** True if the argument may be a flag that takes the next one as its value. */
+const isUnknownFlag = (arg: string, flags: Flags): boolean =>
+  /^-[^=]*$/.test(arg) && !Object.hasOwn(flags, arg.replace(/^-+/, ''));
+
+/**
+ * Returns the command of the first word that has only flags before it. After a flag that this command does not know, the word may be that
+ * flag's value, as in `--certs certs hosts`. So a later word is preferred.
+ */
 async function firstAfterFlags(
   args: readonly string[],
   load: (word: string) => Promise<Command> | undefined,
 ): Promise<{ readonly command: Command; readonly at: number } | null> {
+  let found = null;
   for (const [at, word] of args.entries()) {
     const command = await load(word);
-    if (command !== undefined && areFlags(args.slice(0, at), command.flags)) return { command, at };
+    if (command === undefined || !areFlags(args.slice(0, at), command.flags)) continue;
+    found = { command, at };
+    if (!isUnknownFlag(args[at - 1] ?? '', command.flags)) break;
   }
-  return null;
+  return found;
 }
 
 /** Flags may stand before the command. @throws VedetteError INVALID_ARGUMENT */

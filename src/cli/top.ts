@@ -15,11 +15,19 @@ import { programLines } from './top-programs.ts';
 import { stableOrder, type TopAnswer, type TopView, type Trend, topLines } from './top-screen.ts';
 
 const STEP = '15s';
+/** They count only if no host reports a metric of that name. */
+const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
+  ['cpu', 'system.cpu.utilization'],
+  ['memory', 'system.memory.utilization'],
+  ['disk', DISK_USE],
+  ['load', 'system.cpu.load_average.1m'],
+]);
 
 export const topCommand: Command = {
   name: 'top',
   summary: 'show the hosts with the highest values of a metric, or the busiest programs, live or in the past',
   words: 'METRIC',
+  choices: [...SHORT_NAMES.keys()],
   details:
     'METRIC is the name of a metric, or cpu, memory, disk or load. With disk, a host counts with its fullest writable file system.',
   flags: {
@@ -39,13 +47,6 @@ export const topCommand: Command = {
 };
 
 const REFRESH_MS = 1_000;
-/** They count only if no host reports a metric of that name. */
-const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
-  ['cpu', 'system.cpu.utilization'],
-  ['memory', 'system.memory.utilization'],
-  ['disk', DISK_USE],
-  ['load', 'system.cpu.load_average.1m'],
-]);
 
 /** A mean of all file systems would hide a full one. Sums and counts are not about one of them. */
 const rankedMetric = (metric: string, fn: string): string =>

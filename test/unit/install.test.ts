@@ -146,6 +146,7 @@ test('a server needs no flags: it listens everywhere, and names its address', ()
   assert.is(flags.agent['brokers'], '127.0.0.1:7411');
   assert.is(server({ address: 'fd00::1' }).url, 'https://[fd00::1]:8080/');
   assert.is(server({ 'public-host': 'mon.example', listen: '0.0.0.0:8443' }).url, 'https://mon.example:8443/');
+  assert.is(server({ 'public-host': 'mon.example', listen: '127.0.0.1:8080' }).url, 'https://127.0.0.1:8080/');
   assert.throws(() => server({ address: '10.0.0.1:7411' }), /without a port/);
   assert.throws(() => server({ listen: '10.0.0.1:7511' }), /--http and --listen both use port 7511/);
 });

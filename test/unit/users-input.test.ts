@@ -148,6 +148,10 @@ test('flags may stand before the command, and an unknown word gets advice that h
     return `${command.name}: ${args.join(' ')}`;
   };
   assert.equal(await call('--brokers top --json hosts list'), 'hosts: --brokers top --json list');
+  assert.equal(await call('--brokers b:1 --certs certs hosts'), 'hosts: --brokers b:1 --certs certs');
+  assert.equal(await call('--certs certs install agent'), 'install agent: --certs certs agent');
+  assert.equal(await call('--programs top agent'), 'top: --programs agent');
+  assert.equal(await call('--typo certs init'), 'certs: --typo init');
   assert.equal(await call('install --data broker agent'), 'install agent: --data broker agent');
   assert.equal(await call('cluster help'), 'cluster: --help');
   assert.equal(await call('why help'), 'why: help');
@@ -197,6 +201,7 @@ test('bash, zsh and fish complete commands, subcommands, flags and their values'
     'vedette cluster config get --jso': '--json',
     'vedette install agent --host-': '--host-id',
     'vedette scenario run --mode l': 'live',
+    'vedette top mem': 'memory',
     'vedette bench fai': 'failover',
     'vedette alerts check some-fi': 'some-file',
     'vedette agent --data some-f': 'some-folder',

@@ -15,18 +15,20 @@ import { openService, printFlag, type Service } from './service.ts';
 
 /** @param role the first argument. The command has the flags of that role. */
 export async function installCommand(role: string | undefined): Promise<Command> {
-  const about = {
-    name: 'install',
-    summary: 'run a whole server, or an agent, a broker or a dashboard, as services of this host',
-  };
   if (role === SERVER) return (await import('./server.ts')).serverCommand();
   if (!isRole(role))
-    return { ...about, words: CHOICES.join('|'), flags: { print: printFlag }, run: () => Promise.reject(noRole(role)) };
+    return {
+      name: 'install',
+      summary: 'run a whole server, or an agent, a broker or a dashboard, as services of this host',
+      words: CHOICES.join('|'),
+      flags: { print: printFlag },
+      run: () => Promise.reject(noRole(role)),
+    };
   const service = await openService(role);
   const { flags, config } = service.command;
   return {
-    ...about,
     name: `install ${role}`,
+    summary: `run ${role === 'agent' ? 'an' : 'a'} ${role} as a service of this host`,
     words: '',
     flags: { ...flags, print: printFlag },
     ...(config === undefined ? {} : { config }),

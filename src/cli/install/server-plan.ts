@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import type { Identity } from '../../actors/stores/identity.ts';
 import { parseBasePath } from '../../actors/transports/base-path.ts';
+import { isLoopback } from '../../actors/transports/loopback.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { parseBrokerId } from '../../core/ids.ts';
 import {
@@ -83,7 +84,9 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
       : { brokers: others === undefined ? local : `${local},${others}` };
   const publicText = given.optional('public-host') ?? dashboard?.optional('public-host') ?? '';
   const publicHosts = parseHostNames(publicText, 'public-host');
-  const browserHost = publicHosts[0] ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
+  // On the loopback, a public name belongs to a proxy, whose port is not known.
+  const publicHost = isLoopback(hostOf(listen)) ? undefined : publicHosts[0];
+  const browserHost = publicHost ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
   const basePath = parseBasePath(given.optional('base-path') ?? dashboard?.optional('base-path') ?? '');
   return {
     flags: {

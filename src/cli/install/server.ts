@@ -56,6 +56,7 @@ export async function serverCommand(): Promise<Command> {
     flags: {
       ...OWN_FLAGS,
       ...Object.fromEntries(passedOn),
+      shards: { value: 'N', help: 'number of shards of a new cluster, a power of two (default 16)' },
       'host-id': { value: 'ID', help: "this host's name in the dashboard (default: its hostname)" },
       'public-host': { value: 'NAME,…', help: 'further names of the dashboard, for its certificate' },
       print: printFlag,

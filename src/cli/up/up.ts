@@ -45,7 +45,7 @@ export const upCommand: Command = {
       value: 'N',
       default: '3',
       variable: 'VEDETTE_BROKER_COUNT',
-      help: 'number of brokers; the variable is VEDETTE_BROKER_COUNT',
+      help: 'number of brokers',
     },
     shards: { value: 'N', default: '16', help: 'number of shards, a power of two' },
     replicas: { value: 'N', default: '3', help: 'replicas per shard' },
