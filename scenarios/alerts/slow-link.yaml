@@ -3,7 +3,7 @@
 name: queries become slow
 cluster: { shards: 4, replicas: 1 }
 workload: { hosts: 2, metrics: 1, every: 5s }
-for: 150s
+for: 170s
 steps:
   - { at: 1s, fault: network, target: "broker-1<->broker-2", delay: 400ms }
   - { at: 2s, fault: load, kind: queries, target: broker-1, rate: 0.5, range: 10m }
