@@ -423,7 +423,10 @@ test('an alert is acknowledged on its card, and a host is silenced on its page',
   await card.getByText('It <i>reports</i>.').waitFor();
   const links = await card.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
   // The link to the host has a range once the alert says what has changed.
-  assert.equal([...new Set(links.map((link) => link?.split('?')[0]))], ['/hosts/web-2', 'https://example.com/alive', '/explore']);
+  assert.equal(
+    [...new Set(links.map((link) => link?.split('?')[0]))],
+    ['/hosts/web-2', 'https://example.com/alive', '/explore'],
+  );
   await card.getByRole('button', { name: 'Acknowledge' }).click();
   await card.getByText('acknowledged by a local user').waitFor();
   await card.getByRole('link').first().click();

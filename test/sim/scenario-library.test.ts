@@ -5,13 +5,10 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadScenario } from '../../scenarios/engine/run-files.ts';
-import { reportText } from '../../scenarios/engine/run/report.ts';
 import { simulate } from '../../scenarios/engine/world/simulate.ts';
-import { scenarioFiles } from '../support/scenario-files.ts';
+import { assertPasses, scenarioFiles } from '../support/scenario-files.ts';
 
 const files = await scenarioFiles();
-
-const textOf = (report: Parameters<typeof reportText>[0]) => reportText(report, (text) => text);
 
 test('every file leads an editor to the schema, and has a comment before its first field', () => {
   assert.ok(files.length >= 20);
@@ -23,17 +20,13 @@ test('every file leads an editor to the schema, and has a comment before its fir
   }
 });
 
-for (const { file } of files.filter(({ isRun }) => !isRun))
+for (const { file } of files.filter(({ isQuick }) => !isQuick))
   test(`${file} parses (it is too long to run here)`, async () => {
     await loadScenario(file);
   });
 
-for (const { file, scenario } of files.filter(({ isRun }) => isRun))
-  test(`${file} passes`, async () => {
-    const report = await simulate(scenario);
-    assert.is(report.verdict, 'passed', textOf(report));
-    assert.ok(report.expectations.length > 0, 'it expects something');
-  });
+for (const { file, scenario } of files.filter(({ isQuick }) => isQuick))
+  test(`${file} passes`, () => assertPasses(scenario));
 
 test('runs with the same seed are equal', async () => {
   const scenario = await loadScenario('scenarios/leader-crash.yaml');
