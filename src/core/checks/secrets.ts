@@ -1,4 +1,4 @@
-// The secrets of a check: the login and the query of its URL, the parts of its path that are no plain words, and the values of its headers.
+// The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, and the values of its headers.
 // Only the agents that run a check get them. Their results never repeat them (probe.ts).
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
@@ -7,8 +7,11 @@ import { type Check, checkJson } from './check.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 const HIDDEN = '…';
-/** Such as `v2`, `health` or `index.html`. */
-const isPlain = (segment: string): boolean => segment.length < 6 || /^[a-z._-]{1,16}$/.test(segment);
+/** Any other word could be a secret, as the name of a topic is at ntfy. */
+const WELL_KNOWN =
+  /^[_.]?(health([zy]|[_-]?check)?|read(yz?|iness)|live(z|ness)?|status|metrics|version|actuator|index|robots|favicon|well-known)(\.[a-z]{3,4})?$/;
+/** A short part, such as `v2` or `api`, is no secret either. */
+const isPlain = (segment: string): boolean => segment.length < 6 || WELL_KNOWN.test(segment);
 
 /** `https://…@example.com/hooks/…?…` */
 function shownUrl(text: string): string {
