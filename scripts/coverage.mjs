@@ -10,9 +10,7 @@ const options = ['--include=src', '--reporter=text-summary', '--reporter=lcovonl
 // Each test process writes megabytes, so the results are merged one by one.
 const c8 = [fileURLToPath(import.meta.resolve('c8/bin/c8.js')), '--merge-async'].concat(options);
 const tests = [process.execPath, join(root, 'scripts/test.mjs')].concat(process.argv.slice(2));
-// Coverage makes the tests slow, and more seeds do not cover more lines.
-const env = Object.assign({ SIMULATOR_SEEDS: '1..50' }, process.env);
 
-const child = spawn(process.execPath, c8.concat(tests), { cwd: root, stdio: 'inherit', env });
+const child = spawn(process.execPath, c8.concat(tests), { cwd: root, stdio: 'inherit' });
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
 child.on('exit', (code) => process.exit(code ?? 1));

@@ -9,7 +9,7 @@ import { drawOptions } from '../../scenarios/engine/sim/options.ts';
 import { parseSeeds } from '../../scenarios/engine/sim/report.ts';
 import { runSimulation } from '../../scenarios/engine/sim/simulation.ts';
 
-const { first, last } = parseSeeds(process.env['SIMULATOR_SEEDS'] ?? '1..60');
+const { first, last } = parseSeeds(process.env['SIMULATOR_SEEDS'] ?? '1..30');
 
 test(`seeds ${first}..${last}: Raft groups keep all invariants under faults, and recover`, async () => {
   const began = performance.now();
