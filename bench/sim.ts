@@ -85,7 +85,7 @@ function measureChart(seconds: number): number {
   };
   const at = 1000;
   const answer = { from: b, to: a, at } as const;
-  step({ type: 'xstate.after.electionTimeout.raft.follower', at } as unknown as RaftEvent);
+  step({ type: 'xstate.after.followerTimeout.raft.follower', at } as unknown as RaftEvent);
   step({ type: 'preVoteReply', ...answer, term: 1, granted: true });
   step({ type: 'voteReply', ...answer, term: 1, granted: true });
   if (snapshot.context.leadership === null) throw new Error('the chart was not elected');

@@ -97,7 +97,7 @@ function anyEvent(random: Random, { term, commit, durable, log }: Situation, at:
     { type: 'peer.closed', peer: from, at },
     { type: 'peer.opened', peer: from, at },
     { type: 'append.sent', peer: from, term, lastIndex, bytes: 4000, at },
-    { type: 'xstate.after.electionTimeout.raft.follower', at },
+    { type: 'xstate.after.followerTimeout.raft.follower', at },
     { type: 'xstate.after.electionTimeout.raft.candidate', at },
     { type: 'nobody.knows.this', at },
   ];
