@@ -57,28 +57,30 @@ function findOnPath(programs) {
   return undefined;
 }
 
-/** Finds a program in PATH, or installs it. If that fails, prints the command to install it. */
-function ensure(name) {
+/** True if its variable names the program, or now does because it is in PATH. */
+function locate(name) {
   const need = NEEDS[name];
   if (need === undefined) {
     process.stderr.write('✘ a test needs ' + name + ', which scripts/test.mjs does not know\n');
     process.exit(1);
   }
-  if (process.env[need.variable]) return;
-  if (findOnPath(need.programs) === undefined) installPackage(name, need.debian);
-  process.env[need.variable] = findOnPath(need.programs);
+  const path = process.env[need.variable] || findOnPath(need.programs);
+  if (path !== undefined) process.env[need.variable] = path;
+  return path !== undefined;
 }
 
-function installPackage(name, debian) {
-  const command = 'apt-get update && apt-get install -y --no-install-recommends ' + debian;
+/** Installs all programs at once. If that fails, prints the command to install them. */
+function install(names) {
+  const packages = Array.from(new Set(names.map((name) => NEEDS[name].debian))).join(' ');
+  const command = 'apt-get update && apt-get install -y --no-install-recommends ' + packages;
   if (process.getuid && process.getuid() === 0 && findOnPath(['apt-get']) !== undefined) {
-    process.stderr.write('  installing ' + debian + ' …\n');
+    process.stderr.write('  installing ' + packages + ' …\n');
     const env = Object.assign({}, process.env, { DEBIAN_FRONTEND: 'noninteractive' });
     const result = spawnSync('sh', ['-c', command], { encoding: 'utf8', env, maxBuffer: 64 * 1024 * 1024 });
-    if (result.status === 0 && findOnPath(NEEDS[name].programs) !== undefined) return;
+    if (result.status === 0 && names.every(locate)) return;
     process.stderr.write(result.stdout + result.stderr);
   }
-  process.stderr.write('✘ The tests need ' + name + ', and it is not on PATH. Type:\n');
+  process.stderr.write('✘ The tests need programs that are not on PATH: ' + names.join(', ') + '. Type:\n');
   process.stderr.write("  sudo sh -c '" + command + "'\n");
   process.exit(1);
 }
@@ -89,10 +91,13 @@ function chosenFiles() {
     .filter((file) => isChosen(file, words));
 }
 
+const needed = new Set();
 for (const file of chosenFiles()) {
   const needs = /^\/\/ needs: (.+)$/m.exec(readFileSync(join(root, file), 'utf8'));
-  if (needs !== null) needs[1].trim().split(/\s+/).forEach(ensure);
+  if (needs !== null) for (const name of needs[1].trim().split(/\s+/)) needed.add(name);
 }
+const missing = Array.from(needed).filter((name) => !locate(name));
+if (missing.length > 0) install(missing);
 
 const runner = spawn(process.execPath, ['--import', 'tsx', join(root, 'test/run.ts')].concat(words), {
   cwd: root,
