@@ -1,1 +1,10 @@
-export function isChosen(file: string, words: readonly string[]): boolean;
+export interface TestFile {
+  readonly path: string;
+  readonly level: 'quick' | 'full' | 'slow';
+  readonly needs: readonly string[];
+  readonly watchdogSeconds: number;
+  readonly mayRetry: boolean;
+}
+
+export function optionOf(args: readonly string[], name: string): string | undefined;
+export function chooseTests(root: string, directory: string, args: readonly string[]): TestFile[];

@@ -1,13 +1,13 @@
-// `npm test`: sets up what is missing, and runs the tests. Words after `--` select the files whose path contains one of them. Must run on old
-// versions of Node, like setup.mjs.
+// `npm test`: sets up what is missing, and runs the tests with test/run.ts, which explains the arguments. Must run on old versions of
+// Node, like setup.mjs.
 //
 // A test file lists the programs that it needs in a comment: `// needs: chromium redis-server`. They are installed if they are missing.
 import './setup.mjs';
 import { spawn, spawnSync } from 'child_process';
-import { accessSync, constants, readdirSync, readFileSync } from 'fs';
+import { accessSync, constants } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
-import { isChosen } from './test-files.mjs';
+import { chooseTests } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const words = process.argv.slice(2);
@@ -85,17 +85,7 @@ function install(names) {
   process.exit(1);
 }
 
-function chosenFiles() {
-  return readdirSync(join(root, 'test'), { recursive: true })
-    .map((name) => join('test', String(name)))
-    .filter((file) => isChosen(file, words));
-}
-
-const needed = new Set();
-for (const file of chosenFiles()) {
-  const needs = /^\/\/ needs: (.+)$/m.exec(readFileSync(join(root, file), 'utf8'));
-  if (needs !== null) for (const name of needs[1].trim().split(/\s+/)) needed.add(name);
-}
+const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
 

@@ -5,20 +5,18 @@
 //     killed together with all processes that it started.
 //   - The last line is `N passed, N failed`: single tests, summed over files. A file that crashed or hung counts as failed itself.
 //
-// Arguments select the files whose path contains one of them. `--in=DIR` takes the files from DIR instead of test/.
+// Words and `--level` select the files (scripts/test-files.mjs). `--in=DIR` takes them from DIR instead of test/. With `--retry`, a file that
+// has failed runs once more at the end, alone, unless its marks forbid it. If it passes then, it counts as passed, and is named as flaky.
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isChosen } from '../scripts/test-files.mjs';
+import { chooseTests, optionOf, type TestFile } from '../scripts/test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const words = process.argv.slice(2).filter((word) => !word.startsWith('--in='));
-const directory = resolve(
-  process.argv.find((word) => word.startsWith('--in='))?.slice('--in='.length) ?? join(root, 'test'),
-);
+const args = process.argv.slice(2);
+const directory = resolve(optionOf(args, 'in') ?? join(root, 'test'));
 const AT_ONCE = 2;
-const WATCHDOG_SECONDS = 60;
 /** With coverage, everything takes longer. */
 const SLOWDOWN = process.env['NODE_V8_COVERAGE'] === undefined ? 1 : 3;
 /** The time to print what is open, before the process is killed. */
@@ -43,18 +41,8 @@ interface End {
 
 const running = new Set<ChildProcess>();
 
-function discover(): string[] {
-  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .map((name) => join(directory, name))
-    .filter((file) => isChosen(relative(root, file), words));
-  // Long files start first, so that none runs alone at the end.
-  return files.sort((a, b) => watchdogOf(b) - watchdogOf(a) || (a < b ? -1 : 1));
-}
-
-function watchdogOf(file: string): number {
-  const stated = /^\/\/ watchdog: (\d+)s$/m.exec(readFileSync(file, 'utf8'))?.[1];
-  return SLOWDOWN * (stated === undefined ? WATCHDOG_SECONDS : Number(stated));
-}
+const watchdogOf = (file: TestFile): number => SLOWDOWN * file.watchdogSeconds;
+const nameOf = (file: TestFile): string => relative(directory, file.path);
 
 /** Checks the text of a file for suites that never run, and skipped tests. Null if there are none. */
 function findUnrunTests(file: string): string | null {
@@ -76,14 +64,18 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   }
 }
 
-function runProcess(file: string): Promise<End> {
+function runProcess(file: TestFile): Promise<End> {
   const openHandles = join(root, 'test/support/open-handles.ts');
-  const child = spawn(process.execPath, ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file], {
-    cwd: root,
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, FORCE_COLOR: '0' },
-    detached: true,
-  });
+  const child = spawn(
+    process.execPath,
+    ['--enable-source-maps', '--import', 'tsx', '--import', openHandles, file.path],
+    {
+      cwd: root,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, FORCE_COLOR: '0' },
+      detached: true,
+    },
+  );
   running.add(child);
   let output = '';
   let hung = false;
@@ -118,9 +110,9 @@ function runProcess(file: string): Promise<End> {
   });
 }
 
-async function runFile(file: string): Promise<Result> {
+async function runFile(file: TestFile): Promise<Result> {
   const began = Date.now();
-  const warning = findUnrunTests(file);
+  const warning = findUnrunTests(file.path);
   const end: End = warning === null ? await runProcess(file) : { output: '', code: null, signal: null, hung: false };
   const { total, passed } = parseSummary(end.output);
   const problem = warning ?? problemOf(end, total, passed, watchdogOf(file));
@@ -154,27 +146,32 @@ function parseSummary(output: string): { total: number; passed: number } {
   return { total: number('Total'), passed: number('Passed') };
 }
 
-function report(file: string, { passed, failed, seconds, output }: Result): void {
+function report(file: TestFile, { passed, failed, seconds, output }: Result): void {
   const mark = failed === 0 ? '✔' : '✘';
   const failures = failed === 0 ? '' : `, ${failed} failed`;
-  const name = relative(directory, file).padEnd(44);
+  const name = nameOf(file).padEnd(44);
   process.stdout.write(`${mark} ${name} ${String(passed).padStart(4)} passed${failures}  ${seconds.toFixed(1)} s\n`);
   // Also show other output of the tests, such as seeds and rates.
   for (const line of output.split('\n')) if (/^(seed|# )/.test(line)) process.stdout.write(`    ${line}\n`);
   if (failed > 0) process.stdout.write(`${output}\n`);
 }
 
-const files = discover();
-let passed = 0;
-let failed = 0;
-const queue = [...files];
-async function work(): Promise<void> {
-  for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-    const result = await runFile(file);
-    passed += result.passed;
-    failed += result.failed;
-    report(file, result);
+// Long files start first, so that none runs alone at the end.
+const files = chooseTests(root, directory, args).sort(
+  (a, b) => b.watchdogSeconds - a.watchdogSeconds || (a.path < b.path ? -1 : 1),
+);
+const results = new Map<TestFile, Result>();
+const hasFailed = (file: TestFile): boolean => results.get(file)?.failed !== 0;
+
+async function runAll(queue: TestFile[], atOnce: number): Promise<void> {
+  async function work(): Promise<void> {
+    for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+      const result = await runFile(file);
+      results.set(file, result);
+      report(file, result);
+    }
   }
+  await Promise.all(Array.from({ length: atOnce }, work));
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -183,10 +180,15 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.exit(130);
   });
 }
-await Promise.all(Array.from({ length: AT_ONCE }, work));
-if (files.length === 0) {
-  process.stdout.write(`no test file matches ${words.join(' ')}\n`);
-  failed = 1;
-}
-process.stdout.write(`${passed} passed, ${failed} failed\n`);
+await runAll([...files], AT_ONCE);
+const retried = args.includes('--retry') ? files.filter((file) => hasFailed(file) && file.mayRetry) : [];
+if (retried.length > 0) process.stdout.write(`once more, alone: ${retried.map(nameOf).join(' ')}\n`);
+await runAll([...retried], 1);
+
+for (const file of retried) if (!hasFailed(file)) process.stdout.write(`flaky: ${nameOf(file)}\n`);
+for (const file of files.filter(hasFailed)) process.stdout.write(`failed: ${nameOf(file)}\n`);
+if (files.length === 0) process.stdout.write(`no test file matches ${args.join(' ')}\n`);
+const sum = (count: 'passed' | 'failed'): number => [...results.values()].reduce((all, one) => all + one[count], 0);
+const failed = files.length === 0 ? 1 : sum('failed');
+process.stdout.write(`${sum('passed')} passed, ${failed} failed\n`);
 process.exit(failed === 0 ? 0 : 1);

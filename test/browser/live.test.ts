@@ -1,3 +1,4 @@
+// retry: never
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 600s
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';

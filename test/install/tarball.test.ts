@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 600s
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

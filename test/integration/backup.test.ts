@@ -1,3 +1,4 @@
+// retry: never
 // watchdog: 150s
 // Running brokers are saved, and restored at another address.
 import { createHash } from 'node:crypto';

@@ -1,3 +1,4 @@
+// level: slow
 // Gives the same rule file and the same samples to Prometheus and to a broker, and compares what their Alertmanagers hold.
 // needs: prometheus promtool alertmanager
 // watchdog: 300s

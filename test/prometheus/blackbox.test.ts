@@ -1,3 +1,4 @@
+// level: slow
 // Runs the same checks with vedette and with Prometheus's blackbox exporter, against servers on loopback. docs/checks.md lists the differences.
 // needs: blackbox-exporter
 import { strict as assert } from 'node:assert';

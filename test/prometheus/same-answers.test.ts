@@ -1,3 +1,4 @@
+// level: slow
 // Sends the same samples to Prometheus and to a cluster, and compares what they answer to the same queries.
 //
 // Debian's Prometheus is version 2, whose ranges include their left edge. So no sample, step of a subquery, or step of a query is ever exactly

@@ -1,3 +1,4 @@
+// level: slow
 // Twenty hours of untidy samples, of which nearly all have left memory.
 // needs: prometheus
 // watchdog: 600s

@@ -1,3 +1,4 @@
+// level: slow
 // Sends a day of rows on to VictoriaMetrics, which is stopped and started again in between. None may be missing.
 // needs: victoria-metrics
 // watchdog: 240s

@@ -1,3 +1,4 @@
+// level: slow
 // Connections to real Redis servers: how they fail and recover.
 // needs: redis-server
 // watchdog: 120s

@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // Every failure of Redis, in every kind of deployment, with 100 hosts that continue to report. Each time, samples must be acknowledged, queries
 // must succeed, and the brokers must report the problem. Within a minute after Redis is back, it must have all rows of its TTL again.
 //

@@ -1,3 +1,4 @@
+// level: slow
 // needs: redis-server
 import { rowStoreContract } from '../contract/row-store-contract.ts';
 import { startCluster } from '../support/redis-cluster.ts';

@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // Writes the rows of a shard to real Redis servers that fail over or restart without data. `npm run test:redis` tries every failure with complete
 // brokers.
 // needs: redis-server

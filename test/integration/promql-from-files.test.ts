@@ -1,3 +1,4 @@
+// level: slow
 // PromQL over real files gives the answers of a real Prometheus.
 // needs: prometheus
 // watchdog: 120s

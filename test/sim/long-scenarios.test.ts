@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 400s
 // The scenarios in scenarios/ that take minutes of simulated time pass.
 import { test } from 'uvu';

@@ -1,4 +1,6 @@
-// Runs the test runner on files that hang, crash, or have no tests.
+// level: slow
+// watchdog: 180s
+// Runs the test runner on files that hang, crash, have no tests, or fail by chance.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -13,15 +15,14 @@ const HEAD = "import { test } from 'uvu';\nimport * as assert from 'uvu/assert';
 const ONE = "test('a', () => {});\ntest.run();";
 
 /** Runs these files, given as name and text. They are written inside the repository, so that they can import its packages. */
-function run(files: Readonly<Record<string, string>>) {
+function run(files: Readonly<Record<string, string>>, ...args: string[]) {
   mkdirSync('dist', { recursive: true });
   const directory = mkdtempSync(join('dist', 'test-runner-'));
   try {
     for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, `${name}.test.ts`), text);
-    const { status, stdout } = spawnSync(process.execPath, ['--import', 'tsx', 'test/run.ts', `--in=${directory}`], {
-      encoding: 'utf8',
-    });
-    return { status, stdout, last: stdout.trimEnd().split('\n').at(-1) };
+    const words = ['--import', 'tsx', 'test/run.ts', `--in=${directory}`, ...args];
+    const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+    return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1) };
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -85,6 +86,57 @@ test('passed tests are counted, and processes that a test file started are kille
   assert.ok(pid > 0, stdout);
   const stat = () => readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   await until('the process is gone or a zombie', async () => /^$| Z /.test(await stat()));
+});
+
+test('slow files run only if their level is asked for, or if a word matches no others', () => {
+  const files = {
+    'raft-one': `${HEAD}${ONE}`,
+    'raft-more': `// level: full\n${HEAD}${ONE}`,
+    'raft-many': `// level: slow\n${HEAD}${ONE}`,
+  };
+  const ran = (...args: string[]) => [...run(files, ...args).stdout.matchAll(/✔ raft-(\w+)/g)].map(([, name]) => name);
+  assert.equal(ran().sort(), ['more', 'one']);
+  assert.equal(ran('raft-').sort(), ['more', 'one']);
+  assert.equal(ran('raft-many'), ['many']);
+  assert.equal(ran('--level=quick'), ['one']);
+  assert.equal(ran('--level=slow'), ['many']);
+});
+
+test('a misspelt mark stops the run, so that no file is left out by it', () => {
+  const { status, stderr } = run({ typo: `// level: long\n${HEAD}${ONE}` });
+  assert.is(status, 1);
+  assert.match(stderr, 'typo.test.ts: "// level: long" is no mark; write full or slow');
+});
+
+const FAILS_ONCE = `${HEAD}import { existsSync, writeFileSync } from 'node:fs';
+test('b', () => {
+  const note = new URL(\`\${import.meta.url}.ran\`);
+  const hasRun = existsSync(note);
+  writeFileSync(note, '');
+  assert.ok(hasRun);
+});
+${ONE}`;
+
+test('with --retry, a file that passes its second run is named as flaky, and the run passes', () => {
+  const { status, stdout } = run({ chance: FAILS_ONCE, steady: `${HEAD}${ONE}` }, '--retry');
+  assert.match(stdout, /\nflaky: chance\.test\.ts\n3 passed, 0 failed\n$/);
+  assert.is(status, 0);
+  assert.is(run({ chance: FAILS_ONCE }).last, '1 passed, 1 failed');
+});
+
+test('simulations and marked files get no second run, and a file that fails twice has failed', () => {
+  const { status, stdout, last } = run(
+    {
+      crashes: `// retry: never\n${FAILS_ONCE}`,
+      simulation: `import '../../scenarios/engine/sim/report.ts';\n${FAILS_ONCE}`,
+      broken: `${HEAD}test('b', () => assert.is(1, 2));\n${ONE}`,
+    },
+    '--retry',
+  );
+  assert.match(stdout, '\nonce more, alone: broken.test.ts\n');
+  assert.not.match(stdout, 'flaky: ');
+  assert.is(last, '3 passed, 3 failed');
+  assert.is(status, 1);
 });
 
 test('if no file matches the words, the run fails', () => {

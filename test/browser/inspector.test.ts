@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 400s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // History files on a real disk: crashes at any moment, retention, SQL.
 // watchdog: 180s
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // watchdog: 150s
 // `vedette cluster recover` after two of three brokers and their disks are lost permanently.
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// level: slow
 // `vedette up --storage` and `vedette storage`, with a real Redis.
 // needs: redis-server
 // watchdog: 150s

@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // watchdog: 600s
 // Runs scenario files on real processes. The same files also pass in simulated time.
 // needs: redis-server

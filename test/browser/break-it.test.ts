@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 180s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 240s
 // The command `vedette scenario`.
 import { rejects } from 'node:assert/strict';

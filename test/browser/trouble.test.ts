@@ -1,3 +1,4 @@
+// level: slow
 // watchdog: 240s
 // needs: chromium
 // The pages show when the brokers or the dashboard do not respond.

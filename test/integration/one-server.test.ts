@@ -1,3 +1,5 @@
+// retry: never
+// level: slow
 // watchdog: 300s
 // The recipe of docs/install.md: one server grows to three. The services are real processes, started by this test instead of systemd.
 import { once } from 'node:events';
