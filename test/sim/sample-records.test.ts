@@ -10,8 +10,8 @@ import { createBatchSplit } from '../../src/actors/ingest/batch-split.ts';
 import { hostMetricsRoutes } from '../../src/actors/queries/host-metrics.ts';
 import { nameWarnings } from '../../src/actors/queries/name-warnings.ts';
 import type { ProposalOutcome, RefusedSamples, RowProposal } from '../../src/actors/shard/row-proposal.ts';
-import { readIdentity } from '../../src/actors/stores/identity.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import type { SampleRecord, SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId, ClusterId, HostId } from '../../src/core/ids.ts';
@@ -151,28 +151,8 @@ test('samples survive a killed leader, an installed snapshot, a move and a resto
   await cluster.until('it serves alone', isReady(cluster, FOUR));
   assert.equal(valuesAt(cluster, FOUR), { a: sent });
   assert.equal([...shardAt(cluster, FOUR).series.hosts.keys()], ['h']);
-  assert.equal(formatsAt(cluster, FOUR)?.enabled, ['samples', 'alerts']);
+  assert.equal(formatsAt(cluster, FOUR)?.enabled, FEATURES);
   assert.equal(cluster.failures, []);
-});
-
-test('new formats stay off until the last member allows them, even if it is down, and then stay on', async () => {
-  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 4 });
-  for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === THREE });
-  await cluster.until('all brokers are ready', allReady(cluster));
-  cluster.crash(THREE);
-  await cluster.advance(2_000);
-  const obstacles = ['broker-3 runs with --hold-formats'];
-  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: ['samples', 'alerts'], obstacles });
-  assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, []);
-
-  cluster.start(THREE);
-  await cluster.until('all have switched', () =>
-    cluster.ids.every((id) => formatsAt(cluster, id)?.pending.length === 0),
-  );
-  cluster.crash(THREE);
-  cluster.start(THREE, { fresh: true, holdsFormats: true });
-  await cluster.until('all brokers are ready', allReady(cluster));
-  assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, ['samples', 'alerts']);
 });
 
 test('a snapshot with a format that is too new stops the broker, and stays as it is', async () => {

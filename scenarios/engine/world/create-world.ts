@@ -100,7 +100,7 @@ export function createWorld(options: WorldOptions): World {
       ...(options.history === true ? { history: aroundHistory(createMemoryHistory(node.parts, retentionMs)) } : {}),
       heartbeatMs: options.heartbeatMs ?? 50,
       skewMs: change.skewMs ?? 0,
-      holdsFormats: change.holdsFormats === true,
+      formats: { holdsFormats: change.holdsFormats === true, readsFormats: change.readsFormats },
       ownRows: options.ownRows === true,
       ...(rows === null ? {} : { redis: memoryRedis(rows, options.redis === 'read') }),
       ...(options.remoteWrite === undefined ? {} : { remoteWrite: options.remoteWrite }),

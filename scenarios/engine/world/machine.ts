@@ -63,7 +63,7 @@ export interface MachinePorts
   readonly memoryBytes: number;
   readonly heartbeatMs: Millis;
   readonly skewMs: Millis;
-  readonly holdsFormats: boolean;
+  readonly formats: Pick<BrokerPorts, 'holdsFormats' | 'readsFormats'>;
   readonly ownRows: boolean;
   readonly snapshotOptions?: Partial<SnapshotLimits>;
   readonly crash: () => void;
@@ -155,7 +155,7 @@ function assembleProcess(
     newSecret: () => `${machine.id}-secret-that-is-long-${clock.monotonic()}`,
     newClusterId: () => `cluster-${machine.id}-${machine.starts}` as ClusterId,
     memoryBytes: ports.memoryBytes,
-    holdsFormats: ports.holdsFormats,
+    ...ports.formats,
     freeMemory: machine.memoryFaults.wrap(() => Number.POSITIVE_INFINITY),
     compute: createInlinePool(reduce),
     raft: { heartbeatMs, electionMinMs: 5 * heartbeatMs, electionMaxMs: 10 * heartbeatMs, closedConnectionHint: true },

@@ -15,6 +15,7 @@ import type { LinkFaults } from '../../../src/actors/faults/link-faults.ts';
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
 import type { RemoteWriteTarget } from '../../../src/actors/protocols/remote-writers.ts';
 import type { StartMode } from '../../../src/actors/stores/identity.ts';
+import type { Feature } from '../../../src/core/control/features.ts';
 import type { VedetteError } from '../../../src/core/errors.ts';
 import type { BrokerId, Millis } from '../../../src/core/ids.ts';
 import type { SnapshotLimits } from '../../../src/core/limits.ts';
@@ -71,6 +72,8 @@ export interface StartChange {
   readonly skewMs?: Millis;
   /** Starts the broker with --hold-formats. */
   readonly holdsFormats?: boolean;
+  /** Starts a broker that says it can read only these formats, as an older release does. */
+  readonly readsFormats?: readonly Feature[];
   /** How the broker starts; default: `found` for a founder, `restart` for the others. */
   readonly startMode?: StartMode;
   /** Called instead of `crash` when a disk fault kills the process. */

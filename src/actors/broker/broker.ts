@@ -1,5 +1,6 @@
 // A broker, and the ports that it needs.
 import type { Observable } from 'rxjs';
+import type { Feature } from '../../core/control/features.ts';
 import type { VedetteError } from '../../core/errors.ts';
 import type { Histogram } from '../../core/histogram.ts';
 import type { Alerts } from '../alerts/alerts.ts';
@@ -68,6 +69,8 @@ export interface BrokerPorts {
   readonly certificateExpiresMs?: () => Millis | null;
   /** If true, the cluster turns on no new formats while this broker is a member. */
   readonly holdsFormats?: boolean;
+  /** The formats that the broker says it can read; default: all. Simulations use it to stand in for an older release. */
+  readonly readsFormats?: readonly Feature[] | undefined;
   /** Sends alert notifications. */
   readonly sendMessage: SendMessage;
   /** Logs at the info level. */

@@ -74,8 +74,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const lifecycle = createLifecycle({ id, clusterId: () => cluster.value, clock, inspector });
   const { fail, state } = lifecycle;
 
-  const isHeld = ports.holdsFormats === true;
-  const features = createFeatureSwitch({ self: id, identity, isHeld, peers: () => peers, say, fail });
+  const formats = { isHeld: ports.holdsFormats === true, readable: ports.readsFormats };
+  const features = createFeatureSwitch({ self: id, identity, ...formats, peers: () => peers, say, fail });
   const peers: Peers = createPeers({
     self: id,
     members: new Map(Object.entries(memberList.members) as [BrokerId, string][]),

@@ -1,6 +1,5 @@
 // The state of the cluster as this broker sees it, in the JSON format of /api/v1/cluster/….
 import type { AgreedEvent } from '../../core/control/agreed-events.ts';
-import { FEATURES } from '../../core/control/features.ts';
 import type { Retention } from '../../core/history/retention.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { isMemberOf, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
@@ -26,7 +25,7 @@ export interface ClusterView {
 export interface ClusterViewPorts {
   readonly self: BrokerId;
   readonly control: ControlGroup;
-  readonly features: Pick<FeatureSwitch, 'obstacles'>;
+  readonly features: Pick<FeatureSwitch, 'pending' | 'obstacles'>;
   readonly directory: Directory;
   readonly layouts: Pick<Layouts, 'current'>;
   readonly storage: () => ClusterStatus['storage'];
@@ -109,9 +108,8 @@ export function createClusterView({
   }
 
   function formats(): NonNullable<ClusterStatus['formats']> {
-    const pending = FEATURES.filter((feature) => !control.features.has(feature));
-    const obstacles = pending.length === 0 ? [] : features.obstacles(control.state.brokers.keys());
-    return { enabled: [...control.features], pending, obstacles };
+    const obstacles = features.obstacles(control.state.brokers.keys());
+    return { enabled: [...control.features], pending: features.pending(), obstacles };
   }
 
   return {

@@ -15,7 +15,7 @@ import {
   encodeControlEntry,
   isControlEntry,
 } from '../../core/control/control-state.ts';
-import { type Feature, FEATURES } from '../../core/control/features.ts';
+import type { Feature } from '../../core/control/features.ts';
 import type { BrokerId, ClusterId, LogIndex, Millis } from '../../core/ids.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -147,14 +147,10 @@ export function createControlGroup(ports: ControlGroupPorts): ControlGroup {
   }
 
   function nextFeatures(): ControlChange | null {
-    const missing = FEATURES.filter((feature) => !state.features.has(feature));
     const [member] = state.brokers.values();
-    if (missing.length === 0 || member === undefined) return null;
-    // After a recovery, identity.json may have a feature whose entry was lost.
-    const due =
-      features.obstacles(state.brokers.keys()).length === 0
-        ? missing
-        : missing.filter((feature) => features.enabled.has(feature));
+    if (member === undefined) return null;
+    // After a recovery, identity.json may have a feature whose entry was lost. It is due, too.
+    const due = features.allowedBy(state.brokers.keys()).filter((feature) => !state.features.has(feature));
     // The announcement changes nothing. With it, an older broker that has just been added can apply the entry, too.
     return due.length === 0 ? null : { announced: factsToProto(member), features: due };
   }

@@ -3,6 +3,8 @@
 //   every member's hello says that it can read them ─▶ entry of the control group ─▶ identity.json ─▶ a new hello to all brokers
 //                                                       a hello says that they are on ───▲
 //
+// Each feature is switched by itself. Those that are on stay on, whatever keeps the others off.
+//
 // Invariants
 //   1. The leader waits for every member, also for learners, and for those that are leaving or cannot be reached. A new cluster does not
 //      wait for missing founders, because they have no data to protect.
@@ -19,8 +21,12 @@ export interface FeatureSwitch {
   forHello(): BrokerFeatures;
   /** Records features that the cluster has turned on. */
   adopt(features: Iterable<string>): void;
-  /** The reasons why the remaining features must stay off: one for each member that is in the way. */
+  /** The features that this broker can read, and that are still off. */
+  pending(): Feature[];
+  /** The reasons why pending features must stay off: one for each member that is in the way. */
   obstacles(members: Iterable<BrokerId>): string[];
+  /** The features that are on, and those that none of these members keeps off. */
+  allowedBy(members: Iterable<BrokerId>): Feature[];
   /** The features that a new cluster starts with. */
   atFounding(): readonly Feature[];
 }
@@ -29,26 +35,35 @@ export interface FeatureSwitchPorts {
   readonly self: BrokerId;
   readonly identity: Pick<IdentityStore, 'identity' | 'setFeatures'>;
   readonly isHeld: boolean;
+  /** Default: all features. */
+  readonly readable?: readonly Feature[] | undefined;
   readonly peers: () => Pick<Peers, 'views' | 'repeatHello'>;
   readonly say: (message: string) => void;
   /** Called if identity.json could not be written. */
   readonly fail: (error: unknown) => void;
 }
 
-export function createFeatureSwitch({ self, identity, isHeld, peers, say, fail }: FeatureSwitchPorts): FeatureSwitch {
+export function createFeatureSwitch(ports: FeatureSwitchPorts): FeatureSwitch {
+  const { self, identity, isHeld, readable = FEATURES, peers, say, fail } = ports;
   const enabled = new Set(identity.identity.features);
-  const forHello = (): BrokerFeatures => ({ readable: FEATURES, enabled: [...enabled], isHeld });
+  const forHello = (): BrokerFeatures => ({ readable, enabled: [...enabled], isHeld });
+  const pending = (): Feature[] => readable.filter((feature) => !enabled.has(feature));
 
-  function obstacleAt(id: BrokerId): string[] {
+  /** The reason why this member keeps one of these features off, if it does. */
+  function obstacleAt(id: BrokerId, wanted: readonly Feature[]): string[] {
+    if (wanted.length === 0) return [];
     const view = peers().views.find((peer) => peer.id === id);
     if (id !== self && (view?.cluster ?? null) === null)
       return [`${id} has not connected to ${self} since ${self} started`];
     const features = id === self ? forHello() : view?.features;
-    if (unreadable(FEATURES, features).length > 0) return [`${id} runs an older version`];
+    if (unreadable(wanted, features).length > 0) return [`${id} runs an older version`];
     return features?.isHeld === true ? [`${id} runs with --hold-formats`] : [];
   }
 
-  const obstacles = (members: Iterable<BrokerId>): string[] => [...members].flatMap(obstacleAt);
+  function allowedBy([...members]: Iterable<BrokerId>): Feature[] {
+    const isAllowed = (feature: Feature): boolean => members.every((id) => obstacleAt(id, [feature]).length === 0);
+    return readable.filter((feature) => enabled.has(feature) || isAllowed(feature));
+  }
 
   return {
     enabled,
@@ -66,10 +81,12 @@ export function createFeatureSwitch({ self, identity, isHeld, peers, say, fail }
         say(`the cluster uses new formats (${added.join(', ')}). Older versions cannot open its data`);
       peers().repeatHello();
     },
-    obstacles,
+    pending,
+    obstacles: (members) => [...members].flatMap((id) => obstacleAt(id, pending())),
+    allowedBy,
     atFounding() {
       const heard = peers().views.flatMap(({ id, cluster }) => (cluster === null ? [] : [id]));
-      return obstacles([self, ...heard]).length === 0 ? FEATURES : [];
+      return allowedBy([self, ...heard]);
     },
   };
 }

@@ -328,11 +328,10 @@ function parse(text: string, path: string): Stored {
     throw unfit(
       `${path} was written by an earlier version of vedette that is no longer supported: start with an empty directory`,
     );
-  if (
-    (typeof format === 'number' && format > FORMAT_WITH_FEATURES) ||
-    (isStored(found) && !found.features.every(isFeature))
-  )
-    throw unfit(`${path} was written by a newer version of vedette: start that version`);
+  const newer = `${path} was written by a newer version of vedette: start that version`;
+  if (typeof format === 'number' && format > FORMAT_WITH_FEATURES) throw unfit(newer);
+  const unknown = isStored(found) ? found.features.filter((feature) => !isFeature(feature)) : [];
+  if (unknown.length > 0) throw unfit(`${newer}. This one cannot read the formats ${unknown.join(', ')}`);
   if (isStored(found)) return found;
   throw new VedetteError('DATA_LOSS', `${path} is damaged: missing or invalid ${invalidFields(found).join(', ')}`);
 }

@@ -49,7 +49,9 @@ function overloadLine({ overloaded = [] }: ClusterStatus): string {
 
 function formatsLine({ formats }: ClusterStatus): string {
   if (formats === undefined || formats.obstacles.length === 0) return '';
-  return paint('yellow', `new formats (${formats.pending.join(', ')}) are off: ${formats.obstacles.join('; ')}\n`);
+  const { enabled, pending, obstacles } = formats;
+  const inUse = enabled.length === 0 ? '' : `formats in use: ${enabled.join(', ')}\n`;
+  return `${inUse}${paint('yellow', `new formats (${pending.join(', ')}) are off: ${obstacles.join('; ')}\n`)}`;
 }
 
 function fullDisksLine({ fullDisks = [] }: ClusterStatus): string {

@@ -23,10 +23,13 @@ export interface BrokerFeatures {
 export const unreadable = (features: readonly string[], broker: BrokerFeatures | undefined): string[] =>
   features.filter((feature) => broker?.readable.includes(feature) !== true);
 
-/** The error for a field that cannot be stored until the cluster has turned on its feature. */
-export const needsNewFormats = (field: string, what = field): VedetteError =>
+/** The error for a field that cannot be stored until the cluster has turned on this feature. */
+export const needsFormat = (feature: Feature, field: string, what = field): VedetteError =>
   new VedetteError(
     'FAILED_PRECONDITION',
-    `${what} needs the new formats, because older brokers cannot read it. Upgrade every broker; "vedette cluster status" names those that are in the way`,
+    `${what} needs the new formats, because older brokers cannot read it: the format "${feature}" is off. Upgrade every broker, and start none with --hold-formats; "vedette cluster status" names those that are in the way`,
     { field },
   );
+
+/** The same for the feature `alerts`, and only for it. */
+export const needsNewFormats = (field: string, what = field): VedetteError => needsFormat('alerts', field, what);

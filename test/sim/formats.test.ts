@@ -1,0 +1,94 @@
+// The switch to formats that older brokers cannot read: whole brokers on virtual time.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { World } from '../../scenarios/engine/world/world.ts';
+import { readIdentity } from '../../src/actors/stores/identity.ts';
+import { type Feature, FEATURES } from '../../src/core/control/features.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { allReady } from '../support/scenes.ts';
+
+const test = suite('formats');
+const [ONE, TWO, THREE] = [1, 2, 3].map((n) => `broker-${n}`) as [BrokerId, BrokerId, BrokerId];
+const formatsAt = (cluster: World, id: BrokerId) => cluster.broker(id).view.status().formats;
+const storedAt = (cluster: World, id: BrokerId) => readIdentity(cluster.disk(id), '/data')?.features;
+const allUse = (cluster: World, features: readonly Feature[]) => () =>
+  cluster.ids.every((id) => formatsAt(cluster, id)?.enabled.join() === features.join());
+/** The formats of a release that lacks only the last one. */
+const [OLD, NEW] = [FEATURES.slice(0, -1), FEATURES.slice(-1)];
+
+async function restart(cluster: World, id: BrokerId, how: Parameters<World['start']>[1] = {}): Promise<void> {
+  cluster.crash(id);
+  cluster.start(id, how);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  await cluster.advance(1_000);
+}
+
+test('new formats stay off until the last member allows them, even if it is down, and then stay on', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 4 });
+  for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === THREE });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  cluster.crash(THREE);
+  await cluster.advance(2_000);
+  const obstacles = ['broker-3 runs with --hold-formats'];
+  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: FEATURES, obstacles });
+  assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, []);
+
+  cluster.start(THREE);
+  await cluster.until('all have switched', () =>
+    cluster.ids.every((id) => formatsAt(cluster, id)?.pending.length === 0),
+  );
+  cluster.crash(THREE);
+  cluster.start(THREE, { fresh: true, holdsFormats: true });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, FEATURES);
+});
+
+test('a held format leaves the others on, and a broker can go back until the switch, but not after it', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 5 });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: OLD });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  await restart(cluster, ONE, { holdsFormats: true });
+  await restart(cluster, TWO);
+  const obstacles = ['broker-1 runs with --hold-formats', 'broker-3 runs an older version'];
+  assert.equal(formatsAt(cluster, TWO), { enabled: OLD, pending: NEW, obstacles });
+
+  await restart(cluster, THREE);
+  for (const id of cluster.ids) assert.equal(storedAt(cluster, id), OLD);
+  await restart(cluster, THREE, { readsFormats: OLD });
+  await restart(cluster, ONE);
+  assert.equal(formatsAt(cluster, TWO), { enabled: OLD, pending: NEW, obstacles: obstacles.slice(1) });
+
+  await restart(cluster, THREE);
+  await cluster.until('all have switched', allUse(cluster, FEATURES));
+  assert.equal(cluster.failures, []);
+  cluster.crash(THREE);
+  cluster.start(THREE, { fresh: true, readsFormats: OLD });
+  const refusal = `broker-3 runs an older version of vedette, which cannot read the formats of this cluster (${NEW.join()})`;
+  await cluster.until('it is refused', () => cluster.warnings.some((warning) => warning.includes(refusal)));
+});
+
+test('a format is turned on when all members can read it, although one cannot read the next', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 6 });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: id === THREE ? [] : FEATURES });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(formatsAt(cluster, ONE)?.enabled, []);
+  await restart(cluster, THREE, { readsFormats: OLD });
+  await cluster.until('the older formats are on', allUse(cluster, OLD));
+  assert.equal(formatsAt(cluster, ONE)?.obstacles, ['broker-3 runs an older version']);
+});
+
+test('a directory with a format of a newer version is refused, and the message names the format', async () => {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 7 });
+  cluster.start(ONE);
+  await cluster.until('it is ready', allReady(cluster));
+  cluster.crash(ONE);
+  const file = cluster.disk(ONE).open('/data/identity.json', 'readWrite');
+  const stored: object = JSON.parse(new TextDecoder().decode(file.readSync(0, file.size())));
+  const text = JSON.stringify({ ...stored, features: [...FEATURES, 'future'] }).padEnd(file.size());
+  file.writeSync(new TextEncoder().encode(text), 0);
+  file.close();
+  assert.throws(() => cluster.start(ONE), /written by a newer version of vedette.*cannot read the formats future$/);
+});
+
+test.run();
