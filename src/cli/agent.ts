@@ -18,6 +18,7 @@ import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
 import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
+import { hostLabels } from './common/host-labels.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { protectData } from './common/protect-data.ts';
 
@@ -159,22 +160,6 @@ export function reportsPrograms(values: Values): boolean {
   // Tools that know YAML 1.1 write `off` in a configuration file as `false`.
   if (/^(?:on|off|true|false)$/i.test(text)) return /^(?:on|true)$/i.test(text);
   throw invalidArgument('programs', `--programs must be on or off, not ${JSON.stringify(text)}`);
-}
-
-/** A label ends at a comma that another `name=` follows, unless that comma is in quotes or braces. */
-const LABEL = /[\s,]*([^=,]+)=\s*(?:"([^"]*,[^"]*)"|((?:\{[^{}]*\}|[^])*?))\s*(?:,(?=[\s,]*[^=,]+=)|,*$)/y;
-
-/** @throws VedetteError INVALID_ARGUMENT */
-export function hostLabels(text: string): Record<string, string> {
-  const labels = new Map<string, string>();
-  for (let at = 0; /[^\s,]/.test(text.slice(at)); at = LABEL.lastIndex) {
-    LABEL.lastIndex = at;
-    const [, name, quoted, plain = ''] = LABEL.exec(text) ?? [];
-    if (name === undefined)
-      throw invalidArgument('--label', `--label: ${JSON.stringify(text.slice(at).split(',')[0])} should be name=value`);
-    labels.set(name.trim(), quoted ?? plain);
-  }
-  return Object.fromEntries(labels);
 }
 
 async function loadChecks() {

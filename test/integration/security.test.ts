@@ -234,14 +234,14 @@ test('each role is refused every gRPC method that it does not need', async () =>
   const forAll = 'Check List Watch ServerReflectionInfo ListBrokers';
   const reads =
     'GetMetrics StreamMetrics BatchGetMetrics Aggregate TopK Explain Prometheus ListHosts Subscribe GetStatus ListNodes GetConfig';
-  const reports = 'ReportMetrics Write Export SyncChecks';
+  const reports = 'ReportMetrics Write Export';
   const changes = 'OpenSession AddBroker SetConfig RemoveBroker TransferLeadership ForgetHost TakeSnapshot';
   const allowed: Record<string, string> = {
     nobody: 'Check List Watch',
     viewer: `${forAll} ${reads}`,
-    agent: `${forAll} ${reports}`,
+    agent: `${forAll} ${reports} SyncChecks`,
     dashboard: `${forAll} ${reads} ${reports}`,
-    admin: `${forAll} ${reads} ${reports} ${changes}`,
+    admin: `${forAll} ${reads} ${reports} SyncChecks ${changes}`,
   };
   const session = connect(`https://${grpc}`, { ca: certificatesOf(null).current.ca });
   session.unref();
@@ -384,6 +384,52 @@ test('an agent reports only for the hosts of its token', async () => {
   assert.is(await greet('web-1'), 'accepted');
   assert.is(await greet('db-1'), 'this token reports for web-*, not for db-1');
   clients.close();
+});
+
+test('a dashboard passes on the samples, annotations and calls of an agent, but its own token only reports samples', async () => {
+  const [agent, own] = [await create({ role: 'agent' }), await create({ role: 'dashboard' })];
+  await ask(admin.token, broker, '/api/v1/checks/backup', 'PUT', { heartbeat: '25h' });
+  const statuses = async (token: string, address: string) => [
+    (await ask(token, address, '/otlp/v1/metrics', 'POST', { resourceMetrics: [] })).status,
+    (await ask(token, address, '/api/v1/annotations', 'POST', { text: 'deployed' })).status,
+    (await ask(token, address, '/api/v1/checks/backup/ping', 'POST', {})).status,
+  ];
+  assert.equal(await statuses(agent.token, dashboard), [200, 200, 200]);
+  for (const address of [broker, dashboard]) assert.equal(await statuses(own.token, address), [200, 403, 403]);
+});
+
+test('an agent gets the secrets of a check only for the labels that its token is bound to', async () => {
+  const connection = ['--brokers', grpc, '--certs', directory, '--token', admin.token];
+  const flags = ['--role', 'agent', '--hosts', 'web-*', '--label', 'region=eu-*', '--json'];
+  const { token } = JSON.parse(await run('tokens', 'create', ...flags, ...connection)) as Created;
+  assert.match(await run('tokens', 'list', ...connection), 'region=eu-*');
+  const checks = { eu: { region: 'eu-1' }, us: { region: 'us' }, db: { role: 'db' }, any: {} };
+  for (const [name, from] of Object.entries(checks))
+    await ask(admin.token, broker, `/api/v1/checks/${name}`, 'PUT', { url: `http://127.0.0.1:9/?${name}`, from });
+  const clients = createMonitorClients(withToken(token));
+  let sequence = 0;
+  const namesFor = (labels: Record<string, string>) =>
+    clients
+      .get(grpc)
+      .syncChecks({ hostId: 'web-1', agentId: 'a', sequence: ++sequence, labels })
+      .then(
+        ({ checks }) => checks.map(({ name }) => name ?? '').toSorted((a, b) => a.localeCompare(b)),
+        (error: VedetteError) => error.message,
+      );
+  const claimed = { region: 'eu-1', role: 'db' };
+  await until('it has its checks', async () => (await namesFor(claimed)).length > 0, 30_000);
+  assert.equal(await namesFor(claimed), ['any', 'eu']);
+  const refusal = 'this token runs checks only for agents with --label region=eu-*, and this agent has';
+  assert.is(await namesFor({ region: 'us' }), `${refusal} region=us`);
+  assert.is(await namesFor({ role: 'db' }), `${refusal} no such label`);
+  clients.close();
+  for (const name of Object.keys(checks)) await ask(admin.token, broker, `/api/v1/checks/${name}`, 'DELETE');
+  for (const wrong of [
+    { role: 'viewer', labels: { region: 'eu' } },
+    { role: 'agent', labels: { region: '' } },
+    { role: 'agent', labels: { region: 'x'.repeat(5_000) } },
+  ])
+    assert.is((await ask(admin.token, broker, '/api/v1/tokens', 'POST', wrong)).status, 400);
 });
 
 test('an agent whose token names no hosts cannot report for a broker', () => {

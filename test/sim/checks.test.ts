@@ -356,6 +356,15 @@ test('only the agents get the secrets of a check, and a change need not repeat t
   await assert.rejects(cluster.broker('broker-1' as BrokerId).service.syncChecks(asked, caller), /not for a/);
 });
 
+test('a token is not bound to labels while older brokers could ignore them', async () => {
+  const create = (world: Awaited<ReturnType<typeof started>>, labels: object) =>
+    world.call('/api/v1/tokens', 'POST', { role: 'agent', labels });
+  await create(await started(), { region: 'eu' });
+  const held = await started(1, true);
+  await assert.rejects(create(held, { region: 'eu' }), /a token with labels needs the new formats/);
+  await create(held, {});
+});
+
 test('a wrong check is refused with its field, and so is any check during an upgrade', async () => {
   const { put } = await started();
   const wrong: [object, RegExp][] = [

@@ -8,7 +8,8 @@ import { pathToFileURL } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parse } from 'yaml';
-import { agentCommand, hostLabels } from '../../src/cli/agent.ts';
+import { agentCommand } from '../../src/cli/agent.ts';
+import { hostLabels } from '../../src/cli/common/host-labels.ts';
 import { parseHostName } from '../../src/core/ids.ts';
 import { credentialFlags } from '../../src/cli/common/connect.ts';
 import { type Command, helpOf, parseFlags } from '../../src/cli/common/flags.ts';
@@ -256,7 +257,7 @@ test('durations, sizes, addresses and counts are parsed, and errors name the fla
 test('an internal error is one line with its place in the source code', async () => {
   const built = pathToFileURL('dist/src/').href;
   const program = `
-    const [{ hostLabels }, { fail }] = await Promise.all(['cli/agent.js', 'cli/common/process.js'].map((path) => import('${built}' + path)));
+    const [{ hostLabels }, { fail }] = await Promise.all(['cli/common/host-labels.js', 'cli/common/process.js'].map((path) => import('${built}' + path)));
     try { hostLabels(null); } catch (error) { fail(error); }`;
   const failure = async (stack: string) => {
     const env = { ...process.env, VEDETTE_STACK: stack };
@@ -270,7 +271,7 @@ test('an internal error is one line with its place in the source code', async ()
   const place = /^vedette: internal error at src\/cli\/agent\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
   assert.ok(place, line);
   assert.match(readFileSync('src/cli/agent.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '', /text\.slice/);
-  assert.match(trace, `\n    at hostLabels (${resolve('src/cli/agent.ts')}:`);
+  assert.match(trace, `\n    at hostLabels (${resolve('src/cli/common/host-labels.ts')}:`);
 });
 
 test('a full disk, or any error after the process was ready, exits with code 1, so that it may be restarted', async () => {

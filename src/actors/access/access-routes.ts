@@ -11,7 +11,7 @@ import { route } from '../api/route.ts';
 export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | 'audit'>, clock: Clock): Route[] {
   return [
     route('GET /api/v1/tokens', () => ({
-      tokens: tokens.all.map(({ id, role, name, hosts, createdMs }) => ({ id, role, name, hosts, createdMs })),
+      tokens: tokens.all.map(({ hash: _, ...shown }) => shown),
     })),
     route('POST /api/v1/tokens', async ({ body }) => {
       const token = await tokens.create(body);

@@ -2,7 +2,9 @@
 import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
 import type { AuditRecord } from '../../core/control/audit-log.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
-import { describeError } from '../../core/errors.ts';
+import { needsFormat } from '../../core/control/features.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
+import { checkHostLabels } from '../../core/frame-check.ts';
 import type { LogIndex } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createStoredDocuments, type StoredDocumentsPorts } from '../control/stored-documents.ts';
@@ -28,7 +30,7 @@ export interface ClusterAccess {
 }
 
 export interface ClusterAccessPorts extends StoredDocumentsPorts {
-  readonly state: Pick<ControlState, 'documents' | 'audit' | 'cluster'>;
+  readonly state: Pick<ControlState, 'documents' | 'audit' | 'cluster' | 'features'>;
   /** Emits when the state of the control group has changed. */
   readonly changes: Observable<void>;
   readonly index: () => LogIndex;
@@ -38,6 +40,13 @@ export interface ClusterAccessPorts extends StoredDocumentsPorts {
 }
 
 const ID_LENGTH = 8;
+
+function checkBoundLabels(labels: Readonly<Record<string, string>>): void {
+  checkHostLabels(labels, 'labels');
+  const empty = Object.keys(labels).find((name) => labels[name] === '');
+  if (empty !== undefined)
+    throw invalidArgument('labels', `the label ${empty} is empty; give it a value or a glob, such as eu or eu-*`);
+}
 
 export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
   const { state, change, changes, newSecret, clock, warn } = ports;
@@ -66,10 +75,15 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
         // Shared, because every open stream subscribes to this.
         share(),
       ),
-      async create({ role, name = '', hosts = [] }) {
+      async create({ role, name = '', hosts = [], labels = {} }) {
+        const isBound = Object.keys(labels).length > 0;
+        checkBoundLabels(labels);
+        if (isBound && !state.features.has('token-labels'))
+          throw needsFormat('token-labels', 'labels', 'a token with labels');
         const id = hashOf(newSecret()).slice(0, ID_LENGTH);
         const token = `vedette_${id}_${newSecret()}`;
-        await documents.put('token', id, { role, name, hosts, hash: hashOf(token), createdMs: clock.now() }, 0);
+        const rights = { role, hosts, ...(isBound && { labels }) };
+        await documents.put('token', id, { ...rights, name, hash: hashOf(token), createdMs: clock.now() }, 0);
         return { id, token };
       },
       revoke: (id) => documents.remove('token', id),

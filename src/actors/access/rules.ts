@@ -10,8 +10,8 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': 'any-token',
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'any-token',
 
-  '/vedette.v1.MonitorService/ReportMetrics': 'agent',
-  '/vedette.v1.MonitorService/Write': 'agent',
+  '/vedette.v1.MonitorService/ReportMetrics': 'samples',
+  '/vedette.v1.MonitorService/Write': 'samples',
   '/vedette.v1.MonitorService/ListBrokers': 'any-token',
   '/vedette.v1.MonitorService/GetMetrics': 'viewer',
   '/vedette.v1.MonitorService/StreamMetrics': 'viewer',
@@ -23,7 +23,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.MonitorService/ListHosts': 'viewer',
   '/vedette.v1.MonitorService/Subscribe': 'viewer',
 
-  '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export': 'agent',
+  '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export': 'samples',
 
   '/vedette.v1.RaftService/Peer': 'broker',
   '/vedette.v1.RaftService/InstallSnapshot': 'broker',

@@ -1,8 +1,10 @@
 // Tokens identify callers. A token is `vedette_ID_SECRET`; the cluster stores only its hash.
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
+import { labelsOf } from '../../core/alerts/fields.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
+import { labelOf, matchLabels } from '../../core/names.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
@@ -55,10 +57,10 @@ const areHosts = (value: unknown): value is readonly string[] =>
 
 /** Parses a token as the control group stores it. @throws VedetteError INVALID_ARGUMENT */
 export function parseToken(id: string, document: unknown): Token {
-  const { role, name = '', hosts, hash, createdMs } = fieldsOf(document);
+  const { role, name = '', hosts, labels, hash, createdMs } = fieldsOf(document);
   const isHash = typeof hash === 'string' && HASH.test(hash);
   if (isRole(role) && isName(name) && areHosts(hosts) && isHash && typeof createdMs === 'number')
-    return { id, role, name, hosts, hash, createdMs };
+    return { id, role, name, hosts, ...(labels !== undefined && { labels: labelsOf(labels) }), hash, createdMs };
   throw invalidArgument('token', `${id} is not a token`);
 }
 
@@ -81,4 +83,25 @@ export function hostCheck(hosts: readonly string[]): (host: string) => void {
     if (isAllowed(instanceName(host)) || isAllowed(formerHostId(host))) return;
     throw new VedetteError('PERMISSION_DENIED', `this token reports for ${hosts.join(', ')}, not for ${host}`);
   };
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+/**
+ * Returns those of an agent's labels that its token is bound to. The others are dropped, because the agent could make them up.
+ * @throws VedetteError PERMISSION_DENIED if it lacks one of them, or has another value.
+ */
+export function vouchedLabels(stated: Labels, bound: Labels): Labels {
+  return Object.fromEntries(
+    Object.entries(bound).map(([name, pattern]) => {
+      const value = labelOf(stated, name) ?? '';
+      if (matchLabels({ [name]: pattern }, labelOf)(stated)) return [name, value];
+      const has = value === '' ? 'no such label' : `${name}=${value}`;
+      throw new VedetteError(
+        'PERMISSION_DENIED',
+        `this token runs checks only for agents with --label ${name}=${pattern}, and this agent has ${has}`,
+        { field: 'labels' },
+      );
+    }),
+  );
 }

@@ -15,13 +15,23 @@ export const SESSION_COOKIE = 'vedette-session';
  * - `anyone`: no token is needed. Only for health checks and logging in.
  * - `any-token`: viewers, agents and admins.
  * - `viewer`: reads. Admins may do it, too.
- * - `agent`: reports metrics. Admins may do it, too.
+ * - `samples`: reports metrics. Agents and admins may do it, and dashboards for their callers.
+ * - `agent`: runs checks, reports jobs, and annotates. Admins may do it, too.
  * - `dashboard`: requests of dashboards to brokers.
  * - `broker`: requests between the brokers of a cluster.
  * - `join`: adds a broker. Admins may do it, and the new broker itself.
  * - `admin`: changes the cluster.
  */
-export type Access = 'anyone' | 'any-token' | 'viewer' | 'agent' | 'dashboard' | 'broker' | 'join' | 'admin';
+export type Access =
+  | 'anyone'
+  | 'any-token'
+  | 'viewer'
+  | 'samples'
+  | 'agent'
+  | 'dashboard'
+  | 'broker'
+  | 'join'
+  | 'admin';
 
 /**
  * Brokers and dashboards need no token if their certificate is from the cluster's own authority. A dashboard with any other certificate
@@ -39,6 +49,7 @@ const EVERYTHING: readonly Access[] = [
   'anyone',
   'any-token',
   'viewer',
+  'samples',
   'agent',
   'dashboard',
   'broker',
@@ -48,13 +59,13 @@ const EVERYTHING: readonly Access[] = [
 
 const ALLOWED: Readonly<Record<CallerRole, readonly Access[]>> = {
   viewer: ['anyone', 'any-token', 'viewer'],
-  agent: ['anyone', 'any-token', 'agent'],
-  admin: ['anyone', 'any-token', 'viewer', 'agent', 'join', 'admin'],
+  agent: ['anyone', 'any-token', 'samples', 'agent'],
+  admin: ['anyone', 'any-token', 'viewer', 'samples', 'agent', 'join', 'admin'],
   broker: EVERYTHING,
   local: EVERYTHING,
-  // A dashboard reads for viewers, and passes on the samples of agents. It passes on the changes of an admin with the admin's token.
-  dashboard: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard'],
-  guest: ['anyone', 'any-token', 'viewer', 'agent', 'dashboard', 'broker', 'join'],
+  // A dashboard reads for viewers, and passes on the samples of agents. It passes on everything else with its caller's token.
+  dashboard: ['anyone', 'any-token', 'viewer', 'samples', 'dashboard'],
+  guest: ['anyone', 'any-token', 'viewer', 'samples', 'agent', 'dashboard', 'broker', 'join'],
 };
 
 export const mayCall = (role: CallerRole, access: Access): boolean => ALLOWED[role].includes(access);
@@ -65,6 +76,8 @@ export interface Caller {
   readonly name: string;
   /** The hosts that an agent may report for: names and globs. Empty: all. */
   readonly hosts: readonly string[];
+  /** The labels that an agent's token is bound to; missing if there are none. */
+  readonly labels?: Readonly<Record<string, string>>;
   /** The id of the token; null if there was none. */
   readonly tokenId: string | null;
   /** The name of the token; missing if it has none. */
@@ -79,7 +92,7 @@ export interface Caller {
 export const localCaller: Caller = { role: 'local', name: 'this process', hosts: [], tokenId: null, tokenText: null };
 
 /** The role that the error message asks for, for kinds of access that are not named after a role. */
-const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', join: 'admin' };
+const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', samples: 'agent', join: 'admin' };
 
 /** @throws VedetteError PERMISSION_DENIED if the caller may not do this. */
 export function checkRole({ role, name, tokenId, isProxied }: Caller, access: Access): void {

@@ -11,6 +11,8 @@ export interface CallContext {
   readonly remoteAddress: string;
   /** The hosts that the caller may report for: names and globs. Missing or empty: all. */
   readonly hosts?: readonly string[];
+  /** The labels that the caller's token is bound to. */
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   /** Aborted when the caller has left. */
   readonly signal?: AbortSignal | undefined;
 }

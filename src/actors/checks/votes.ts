@@ -6,8 +6,9 @@ import { unavailable } from '../../core/errors.ts';
 import { checkHostLabels } from '../../core/frame-check.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { hostCheck } from '../access/tokens.ts';
+import { hostCheck, vouchedLabels } from '../access/tokens.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 
@@ -60,9 +61,12 @@ export function createVotes({ checks, isLeading, leader, slackMs, clock }: Votes
       if (found === null) throw noLeader();
       return { votes: JSON.stringify([...found]) };
     },
-    async syncChecks(request, { hosts = [], forwarded, signal }) {
-      hostCheck(hosts)(parseHostId(request.hostId, 'host_id'));
-      checkHostLabels(request.labels, 'labels');
+    async syncChecks(stated, { hosts = [], labels: bound, forwarded, signal }) {
+      hostCheck(hosts)(parseHostId(stated.hostId, 'host_id'));
+      checkHostLabels(stated.labels, 'labels');
+      // The leader does not see the token of a call that is passed on.
+      const request = vedette.v1.SyncChecksRequest.create(stated);
+      if (bound !== undefined) request.labels = vouchedLabels(stated.labels, bound);
       const current = roster();
       if (current !== null) return current.hear(request, checks(), clock.monotonic());
       const client = forwarded ? null : leader();

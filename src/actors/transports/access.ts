@@ -119,6 +119,7 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
         role,
         name,
         hosts: hostsOf(token),
+        ...(token.labels && { labels: token.labels }),
         tokenId: id,
         tokenText,
         ...(token.name !== '' && { tokenName: token.name }),

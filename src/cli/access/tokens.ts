@@ -7,6 +7,7 @@ import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
+import { hostLabels } from '../common/host-labels.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import type { Json } from '../../actors/api/table/json.ts';
@@ -29,6 +30,11 @@ export const tokensCommand: Command = {
     },
     name: { value: 'TEXT', help: 'create: who gets the token; shown in the list and in the audit log' },
     hosts: { value: 'ID,…', help: 'create: the hosts that an agent may report for, such as web-*; default: all' },
+    label: {
+      value: 'NAME=VALUE',
+      repeats: true,
+      help: "create: binds an agent's token to a label, such as region=eu; only these labels then count for the from of checks",
+    },
     json: { help: 'print JSON, as the HTTP API does' },
   },
   async run(values) {
@@ -53,11 +59,24 @@ async function create(ask: AskBrokers, values: Values): Promise<Created> {
   const role = values.optional('role');
   if (role === undefined) throw invalidArgument('role', 'which role? --role viewer, --role agent or --role admin');
   const hosts = (values.optional('hosts') ?? '').split(',').filter((host) => host !== '');
-  // The brokers check the role.
-  const body = { role, name: values.optional('name'), hosts } as Json<'NewToken'>;
+  const label = values.optional('label');
+  // The brokers check the role. Older ones refuse the field `labels`, even if it is empty.
+  const body = {
+    role,
+    name: values.optional('name'),
+    hosts,
+    ...(label !== undefined && { labels: boundLabels(label) }),
+  } as Json<'NewToken'>;
   const created = await ask('POST /api/v1/tokens', { body });
   if (role === 'agent' && hosts.length === 0) hint('This token may report for every host. To limit it, use --hosts');
   return created;
+}
+
+/** An empty variable in a script must not create a token that is bound to nothing. */
+function boundLabels(text: string): Record<string, string> {
+  const labels = hostLabels(text);
+  if (Object.keys(labels).length > 0) return labels;
+  throw invalidArgument('label', '--label is empty; write NAME=VALUE, such as region=eu');
 }
 
 async function list(ask: AskBrokers): Promise<Listed> {
@@ -77,12 +96,17 @@ function textOf(answer: object): string {
   const { tokens } = answer as Listed;
   if (tokens.length === 0) return 'There are no tokens.\n';
   return table(
-    ['id', 'role', 'name', 'hosts', 'created'],
-    tokens.map(({ id, role, name, hosts, createdMs }) => [
+    ['id', 'role', 'name', 'hosts', 'labels', 'created'],
+    tokens.map(({ id, role, name, hosts, labels = {}, createdMs }) => [
       cell(id),
       cell(role),
       cell(name || '–'),
       cell(hosts.join(', ') || (role === 'agent' ? 'all' : '–')),
+      cell(
+        Object.entries(labels)
+          .map((label) => label.join('='))
+          .join(', ') || '–',
+      ),
       cell(new Date(createdMs).toLocaleString('sv')),
     ]),
   );

@@ -9,11 +9,16 @@ const role = z.enum(TOKEN_ROLES);
 const shortText = (maxLength: number) =>
   text.refine(({ length }) => length <= maxLength, `a text of at most ${maxLength} characters`).meta({ maxLength });
 
+const labels = z
+  .record(text, text)
+  .describe('The only labels of an agent that count for the `from` of checks. Values are names or globs.');
+
 const Token = z.object({
   id: text,
   role,
   name: text.describe('Says who has the token; may be empty.'),
   hosts: texts.describe("The hosts that an agent may report for: names and globs. Empty: all but the brokers' own."),
+  labels: labels.exactOptional(),
   createdMs: time,
 });
 
@@ -22,10 +27,15 @@ const NewToken = z
     role,
     name: shortText(TOKEN_NAME_LENGTH_MAX).exactOptional(),
     hosts: z.array(shortText(TOKEN_HOST_LENGTH_MAX).min(1)).max(TOKEN_HOSTS_MAX).exactOptional(),
+    labels: labels.exactOptional(),
   })
   .refine(({ role, hosts = [] }) => role === 'agent' || hosts.length === 0, {
     path: ['hosts'],
     error: 'left out, because only tokens of agents can name hosts',
+  })
+  .refine(({ role, labels = {} }) => role === 'agent' || Object.keys(labels).length === 0, {
+    path: ['labels'],
+    error: 'left out, because only tokens of agents can be bound to labels',
   });
 
 const KnownTokens = z.object({

@@ -68,7 +68,7 @@ const federate = {
   answerType: 'text/plain',
 } as const;
 
-const write = { at: 'both', access: 'agent', whyOpen: 'Agents report samples.', bodyKind: 'bytes' } as const;
+const write = { at: 'both', access: 'samples', whyOpen: 'Agents report samples.', bodyKind: 'bytes' } as const;
 
 export const protocols = {
   'GET /prometheus/api/v1/query': instant,

@@ -216,6 +216,7 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
     forwarded: call.metadata.get('vedette-forwarded').includes('1'),
     remoteAddress: call.getPeer(),
     hosts: callers.get(call.metadata)?.hosts ?? [],
+    labels: callers.get(call.metadata)?.labels,
   };
 }
 
