@@ -97,6 +97,8 @@ export const limits = {
     deadlineMs: 8_000,
     /** The time that a broker has to catch up with the control group before a read. */
     readDeadlineMs: 2_000,
+    /** Before it lists documents, a broker waits for `access.catchUpMs`, and on slow links for up to this much more. Then the list says that it may be old. */
+    listSlackMaxMs: 1_000,
     /** The timeout of `vedette cluster snapshot`. */
     snapshotDeadlineMs: 60_000,
     /** Backoff between attempts. */

@@ -12,3 +12,9 @@ export const hideSecrets = (text: string): string =>
 /** Quotes a text that was meant as an address. It may be a malformed URL, so all that could be a login or a query is left out. */
 export const quotedAddress = (text: string): string =>
   JSON.stringify(text.replace(/^([a-z+]+:\/\/)?.*@/is, '$1…@').replace(/\?.*/s, '?…'));
+
+const SECRET_FIELDS: ReadonlySet<string> = new Set(['url', 'secret', 'password', 'token']);
+
+/** The body of a request, for the audit log. */
+export const jsonWithoutSecrets = (body: unknown): string =>
+  JSON.stringify(body, (field, value: unknown) => (SECRET_FIELDS.has(field) ? '…' : value));

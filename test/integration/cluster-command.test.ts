@@ -79,7 +79,7 @@ function fakeBroker(grpc: string) {
     transfer: async () => {},
   };
   const view = { status, nodes, node: (id: string) => nodes().find((one) => one.id === id), ring: () => ({}) };
-  return { admin, view, access: {}, documents: {} } as unknown as Broker;
+  return { admin, view, access: {}, alerts: {}, documents: {} } as unknown as Broker;
 }
 
 async function setUp(changes: Partial<AdminService> = {}) {

@@ -133,6 +133,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const recording: Required<Json<'NewRecordingRule'>> = {
     promql: 'vector(1)',
     every: '1h',
+    version: 0,
     labels: { a: 'b' },
     prometheus,
   };
@@ -146,6 +147,8 @@ async function manageAlerts({ call }: Client): Promise<void> {
   await call('POST /api/v1/alerts/test', { body: { metric: METRIC, threshold: 0, since: '5m' } });
   await call('POST /api/v1/silences', { body: silence });
   await call('PUT /api/v1/silences/{id}', { params: { id: params.name }, body: { rules: ['own'], for: '1h' } });
+  await call('GET /api/v1/silences/{id}', { params: { id: params.name } });
+  await call('GET /api/v1/alerts/receivers/{name}', { params });
   await call('PUT /api/v1/recording-rules/{name}', { params, body: recording });
   await call('GET /api/v1/recording-rules/{name}', { params });
   await until(

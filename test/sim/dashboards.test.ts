@@ -130,9 +130,7 @@ test('annotations are found by time and by host, and a repeated request adds not
 test("an agent's token annotates only its own hosts", async () => {
   const cluster = await started(1, 1, 1);
   const { documents, service } = cluster.broker(FIRST);
-  const post = annotationRoutes(documents, createLocalPool(service), cluster.clock).find(
-    ({ method }) => method === 'POST',
-  );
+  const post = annotationRoutes(documents, createLocalPool(service)).find(({ method }) => method === 'POST');
   const caller = { ...localCaller, hosts: ['web-*', 'db-?'] };
   const request = { params: {}, query: new URLSearchParams(), headers: {}, caller };
   const annotate = (...hosts: string[]) =>
@@ -151,7 +149,7 @@ test('both wait for the new formats, and survive restarts of one broker after an
   await rejects(annotate({ text: 'a' }), /an annotation needs the new formats/);
   cluster.crash(THIRD);
   cluster.start(THIRD, { holdsFormats: false });
-  await cluster.until('the formats are on', () => cluster.broker(FIRST).documents.hasNewFormats());
+  await cluster.until('the formats are on', () => cluster.broker(FIRST).documents.state.features.has('alerts'));
 
   const saved = await save('a', { panels: [UP] });
   await annotate({ text: 'in the snapshot' });

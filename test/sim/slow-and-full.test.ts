@@ -33,7 +33,7 @@ const createToken = (world: World, at: BrokerId) =>
 async function revokeEverywhere(world: World): Promise<void> {
   for (const at of world.ids) {
     const { id } = await createToken(world, controlLeader(world));
-    await settled(world, tokensOf(world, at).revoke(id));
+    await settled(world, tokensOf(world, at).remove(id));
     const isKnown = (broker: BrokerId) => tokensOf(world, broker).all.some((token) => token.id === id);
     await world.until(`no broker knows the token that ${at} revoked`, () => !world.ids.some(isKnown), 5_000);
   }

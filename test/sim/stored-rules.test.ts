@@ -1,7 +1,7 @@
 // What an older version has stored stays visible, even if this version would not accept it.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createStoredDocuments } from '../../src/actors/control/stored-documents.ts';
+import { type DocumentPorts, openStore } from '../../src/actors/control/document-store.ts';
 import { createDocuments } from '../../src/core/control/documents.ts';
 import { invalidArgument } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
@@ -33,17 +33,13 @@ test('rules that were stored under higher limits stay listed, and show their err
 test('each version of a document is parsed once, and one that cannot be read gets one warning', () => {
   const documents = createDocuments();
   const [parsed, warnings]: [string[], string[]] = [[], []];
-  const stored = createStoredDocuments({
-    state: { documents },
-    change: async () => 0,
-    caughtUp: async () => {},
-    warn: (message) => warnings.push(message),
-  });
-  const rules = stored.parsed('rule', (name) => {
+  const ports = { state: { documents }, warn: (message: string) => warnings.push(message) };
+  const read = (name: string) => {
     parsed.push(name);
     if (name === 'new') throw invalidArgument('colour', 'a rule has no field "colour"');
     return name;
-  });
+  };
+  const rules = openStore({ name: 'rule', read }, ports as unknown as DocumentPorts).all;
   for (const [at, name] of ['a', 'new', 'b', 'a'].entries()) {
     documents.change(at + 1, { kind: 'rule', name, version: documents.get('rule', name)?.version ?? 0, body: '{}' });
     rules();

@@ -3,28 +3,27 @@ import { firstValueFrom, race, Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { changed, type Route } from '../api/http-route.ts';
-import { completenessOf } from '../control/stored-documents.ts';
+import { documentRoutes } from '../control/document-routes.ts';
+import { completenessOf } from '../control/document-store.ts';
 import type { ClusterAccess } from './cluster-access.ts';
-import { hashOf, type Tokens } from './tokens.ts';
+import { hashOf, tokenKind, type Tokens } from './tokens.ts';
 import { route } from '../api/route.ts';
 
 export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | 'audit'>, clock: Clock): Route[] {
   return [
-    route('GET /api/v1/tokens', () => ({
-      tokens: tokens.all.map(({ hash: _, ...shown }) => shown),
-    })),
+    ...documentRoutes(tokenKind, {
+      completeness: () => tokens.completeness(),
+      list: () => tokens.all.map(({ hash: _, ...token }) => token),
+      remove: (id) => tokens.remove(id),
+    }),
     route('POST /api/v1/tokens', async ({ body }) => {
       const token = await tokens.create(body);
       return changed(token, `created the token ${token.id}: ${JSON.stringify(body)}`);
     }),
-    route('DELETE /api/v1/tokens/{id}', async ({ params: { id } }) => {
-      await tokens.revoke(id);
-      return changed({ id }, `revoked the token ${id}`);
-    }),
     route('GET /api/v1/tokens/known', async ({ query }) => {
       const callerVersion = query.get('version');
       if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock);
-      const { complete: isCurrent } = await completenessOf(tokens.caughtUp, clock);
+      const { complete: isCurrent } = await completenessOf({ caughtUp: tokens.caughtUp, clock });
       const version = versionOf(tokens);
       return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent, index: tokens.index() };
     }),

@@ -1,28 +1,16 @@
 // Describes the changes that admins make, for the audit log.
+import { jsonWithoutSecrets } from '../../core/secrets.ts';
 
-/** Fields that the audit log does not show. The URL of a receiver contains its password. */
-const SECRETS: ReadonlySet<string> = new Set(['url', 'secret', 'password', 'token']);
-
-const THINGS: Readonly<Record<string, string>> = {
-  'alerts/receivers': 'receiver',
-  'alerts/rules': 'alert rule',
-  'recording-rules': 'recording rule',
-  silences: 'silence',
-  checks: 'check',
-  hosts: 'host',
-  faults: 'fault',
-};
+const THINGS: Readonly<Record<string, string>> = { hosts: 'host', faults: 'fault' };
 const VERBS: Readonly<Record<string, string>> = { POST: 'saved', PUT: 'saved', DELETE: 'deleted' };
 
-/** Describes the change that an HTTP request made. */
+/** Describes the change that an HTTP request made, if its route does not. */
 export function changeText(method: string, path: string, body: unknown): string {
-  const [, folder = '', name = ''] = /^\/api\/v1\/(alerts\/[^/]+|[^/]+)(?:\/([^/]+))?$/.exec(path) ?? [];
+  const [, folder = '', name = ''] = /^\/api\/v1\/([^/]+)(?:\/([^/]+))?$/.exec(path) ?? [];
   const [verb, thing] = [VERBS[method], THINGS[folder]];
   const what =
     verb === undefined || thing === undefined ? `${method} ${path}` : `${verb} the ${thing} ${decodeName(name)}`;
-  if (typeof body !== 'object' || body === null || thing === 'receiver' || thing === 'check') return what;
-  const content = JSON.stringify(body, (field, value: unknown) => (SECRETS.has(field) ? '…' : value));
-  return `${what.trimEnd()} ${content}`;
+  return typeof body === 'object' && body !== null ? `${what.trimEnd()} ${jsonWithoutSecrets(body)}` : what;
 }
 
 function decodeName(name: string): string {

@@ -2,24 +2,20 @@
 import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
 import type { AuditRecord } from '../../core/control/audit-log.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
-import { needsFormat } from '../../core/control/features.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { checkHostLabels } from '../../core/frame-check.ts';
 import type { LogIndex } from '../../core/ids.ts';
-import type { Clock } from '../../streams/clock.ts';
-import { createStoredDocuments, type StoredDocumentsPorts } from '../control/stored-documents.ts';
-import { hashOf, parseToken, type Token, type Tokens } from './tokens.ts';
+import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
+import { hashOf, type Token, tokenKind, type Tokens } from './tokens.ts';
 import type { Json } from '../api/table/json.ts';
 
-export interface ClusterTokens extends Tokens {
+export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'completeness' | 'remove'> {
   /** Resolves when this broker has applied all changes that were committed before the call. Rejects without a majority. */
   caughtUp(): Promise<void>;
   /** The last entry of the control group that this broker has applied. */
   index(): LogIndex;
   /** @returns the new token. Only its hash is stored, so it cannot be shown again. */
   create(request: Json<'NewToken'>): Promise<Json<'CreatedToken'>>;
-  /** @throws VedetteError NOT_FOUND */
-  revoke(id: string): Promise<void>;
 }
 
 export interface ClusterAccess {
@@ -29,14 +25,13 @@ export interface ClusterAccess {
   record(who: string, what: string): void;
 }
 
-export interface ClusterAccessPorts extends StoredDocumentsPorts {
-  readonly state: Pick<ControlState, 'documents' | 'audit' | 'cluster' | 'features'>;
+export interface ClusterAccessPorts extends DocumentPorts {
+  readonly state: Pick<ControlState, 'documents' | 'features' | 'audit' | 'cluster'>;
   /** Emits when the state of the control group has changed. */
   readonly changes: Observable<void>;
   readonly index: () => LogIndex;
   /** Creates random text that nobody can guess. */
   readonly newSecret: () => string;
-  readonly clock: Clock;
 }
 
 const ID_LENGTH = 8;
@@ -50,8 +45,8 @@ function checkBoundLabels(labels: Readonly<Record<string, string>>): void {
 
 export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
   const { state, change, changes, newSecret, clock, warn } = ports;
-  const documents = createStoredDocuments(ports);
-  const byId = documents.parsed('token', parseToken);
+  const documents = openStore(tokenKind, ports);
+  const byId = documents.all;
   let [before, all]: [unknown, readonly Token[]] = [null, []];
 
   return {
@@ -78,15 +73,14 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
       async create({ role, name = '', hosts = [], labels = {} }) {
         const isBound = Object.keys(labels).length > 0;
         checkBoundLabels(labels);
-        if (isBound && !state.features.has('token-labels'))
-          throw needsFormat('token-labels', 'labels', 'a token with labels');
         const id = hashOf(newSecret()).slice(0, ID_LENGTH);
         const token = `vedette_${id}_${newSecret()}`;
         const rights = { role, hosts, ...(isBound && { labels }) };
-        await documents.put('token', id, { ...rights, name, hash: hashOf(token), createdMs: clock.now() }, 0);
+        await documents.write(id, { id, ...rights, name, hash: hashOf(token), createdMs: clock.now() }, 0);
         return { id, token };
       },
-      revoke: (id) => documents.remove('token', id),
+      remove: documents.remove,
+      completeness: documents.completeness,
     },
     audit: () => state.audit.all.toReversed(),
     record(who, what) {

@@ -2,6 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
 import { labelsOf } from '../../core/alerts/fields.ts';
+import type { ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
 import { labelOf, matchLabels } from '../../core/names.ts';
@@ -63,6 +64,17 @@ export function parseToken(id: string, document: unknown): Token {
     return { id, role, name, hosts, ...(labels !== undefined && { labels: labelsOf(labels) }), hash, createdMs };
   throw invalidArgument('token', `${id} is not a token`);
 }
+
+export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
+  name: 'token',
+  plural: 'tokens',
+  path: '/api/v1/tokens',
+  key: 'id',
+  read: parseToken,
+  stored: ({ id: _, ...token }) => token,
+  formats: ({ labels }) => labels === undefined ? [] : [{ feature: 'token-labels', field: 'labels', what: 'a token with labels' }],
+  audit: { deleted: (id) => `revoked the token ${id}` },
+};
 
 /** An agent's token that names no hosts is valid for all hosts but the brokers' own (core/own-hosts.ts). */
 const ALL_HOSTS: readonly string[] = ['*', NO_HOST];

@@ -1,5 +1,9 @@
 // The interface behind the HTTP routes for alerts (docs/alerts.md).
+import type { Receiver } from '../../core/alerts/receiver.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import type { Silence } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
+import type { Completeness } from '../control/document-store.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { Json } from '../api/table/json.ts';
 
@@ -17,22 +21,24 @@ export interface Alerts {
   list(): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
   /** Stops the escalations and reminders of an alert that has fired, until it ends. Only the first call counts. */
   acknowledge(id: string, by: string): Promise<AlertJson>;
+  /** Says whether the lists of rules, silences and receivers have the latest changes. */
+  completeness(): Promise<Completeness>;
   rules(): readonly RuleAnswer[];
   /** The latest evaluation of each rule; empty if another broker evaluates the rules. */
   readonly runs: RuleRuns;
   /** @param version the version to replace; undefined replaces any version. */
   putRule(name: string, rule: unknown, version: number | undefined): Promise<RuleAnswer>;
   /** A built-in rule comes back when the one that replaces it is deleted. */
-  deleteRule(name: string): Promise<void>;
+  deleteRule(name: string): Promise<Rule | undefined>;
   /** The silences that are not over. */
   silences(): readonly SilenceAnswer[];
   /** @param id null to create a new silence. @param version as in `putRule`. */
   putSilence(id: string | null, silence: unknown, version: number | undefined): Promise<StoredSilence>;
-  deleteSilence(id: string): Promise<void>;
+  deleteSilence(id: string): Promise<Silence | undefined>;
   receivers(): readonly ReceiverAnswer[];
   /** @param version as in `putRule`. */
   putReceiver(name: string, receiver: Readonly<Record<string, unknown>>, version?: number): Promise<ReceiverAnswer>;
-  deleteReceiver(name: string): Promise<void>;
+  deleteReceiver(name: string): Promise<Receiver | undefined>;
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;
   /** Finds when a rule would have fired. */

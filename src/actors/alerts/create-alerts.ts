@@ -1,11 +1,11 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
-import { builtInRules, isBuiltInMetric, withBuiltIn } from '../../core/alerts/built-in.ts';
+import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
+import { receiverKind } from '../../core/alerts/kinds.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
 import { maskedUrl } from '../../core/alerts/receiver.ts';
 import { DEFAULT_SEVERITY, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
-import { storedRule } from '../../core/alerts/stored-rule.ts';
 import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
@@ -15,10 +15,10 @@ import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { ControlGroup } from '../control/control-group.ts';
-import { createStoredDocuments, missingDocument } from '../control/stored-documents.ts';
+import { missingDocument } from '../control/document-store.ts';
 import { createActiveAlerts } from './active-alerts.ts';
 import type { Alerts, RuleAnswer } from './alerts.ts';
-import { createAlertDocuments } from './documents.ts';
+import { createAlertDocuments, openAlertStores } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
@@ -40,9 +40,10 @@ import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 const UNACKED_MS: Millis = 5_000;
 
 export interface AlertsPorts
-  extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'slackMs' | 'promql' | 'verdicts'> {
+  extends Pick<ReadingsPorts, 'leaderlessShards' | 'others' | 'promql' | 'verdicts'> {
   /** The time for which agents have been sending batches to this broker, but none was acknowledged. */
   readonly unackedForMs: () => Millis;
+  readonly slackMs: () => Millis;
   readonly trouble: () => ClusterTrouble;
   readonly self: BrokerId;
   readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features'>;
@@ -67,10 +68,9 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
   const send = createSender(ports.send, clock);
   const { state } = control;
-  const stored = createStoredDocuments({ state, change, caughtUp, warn });
-  const { put, remove } = stored;
+  const stores = openAlertStores({ ...ports, state });
   const hasNewFormats = () => control.features.has('alerts');
-  const documents = createAlertDocuments(stored, hasNewFormats);
+  const documents = createAlertDocuments(stores, hasNewFormats);
   const readings = createReadings({
     pool,
     promql,
@@ -93,14 +93,13 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       () => false,
     );
   const common = { isLeading, record, clock, warn, rules: documents.rules };
-  const versionOf = (receiver: string): number => stored.versionOf('receiver', receiver);
   const dispatch = () =>
     createDispatch({
       alerts: state.alerts,
       rules: documents.rules(),
       receivers: documents.receivers(),
       silences: documents.silences(),
-      versionOf,
+      versionOf: stores.receivers.versionOf,
       now: clock.now(),
     });
   const labelsOf = (host: string) => readings.hosts().get(host)?.labels;
@@ -173,7 +172,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   ];
 
   const silenceStore = createSilences({
-    ...{ ...common, state, documents, stored, hasNewFormats },
+    ...{ ...common, state, documents, store: stores.silences },
     ...{ readNames: names.read, random: ports.random },
   });
 
@@ -198,12 +197,13 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   return {
     ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
     ...silenceStore,
-    ...createReceivers({ documents, stored, versionOf, caughtUp, hasNewFormats, readNames: names.read }),
+    ...createReceivers({ documents, store: stores.receivers, readNames: names.read }),
+    completeness: stores.rules.completeness,
     runs: evaluator.runs,
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
     rules: () =>
       [...documents.rules().values()].map((rule) => {
-        const version = stored.versionOf('rule', rule.name);
+        const version = stores.rules.versionOf(rule.name);
         // Built-in rules also watch metrics that not every cluster has.
         return ruleAnswer(
           rule,
@@ -212,23 +212,23 @@ export function createAlerts(ports: AlertsPorts): Alerts {
         );
       }),
     async putRule(name, written, version) {
-      const rule = parseRule(name, withBuiltIn(name, written));
-      const body = storedRule(rule, hasNewFormats());
+      const { value: rule, version: saved } = await stores.rules.save(name, written, version);
       const warnings = [
         ...warningsAbout(rule, await namesFor(rule)),
         ...(await queryWarnings(promql, rule, clock.now())),
       ];
-      return ruleAnswer(rule, await put('rule', name, body, version), warnings);
+      return ruleAnswer(rule, saved, warnings);
     },
     async deleteRule(name) {
-      if (builtInRules.has(name) && state.documents.get('rule', name) === undefined)
+      await caughtUp();
+      if (builtInRules.has(name) && stores.rules.versionOf(name) === 0)
         throw new VedetteError('FAILED_PRECONDITION', `${name} is built in: put it with "off": true to switch it off`);
-      await remove('rule', name);
+      return stores.rules.remove(name);
     },
     async testReceiver(name) {
       await caughtUp();
       const receiver = documents.allReceivers().get(name);
-      if (receiver === undefined) throw missingDocument('receiver', name);
+      if (receiver === undefined) throw missingDocument(receiverKind, name);
       const now = clock.now();
       const text = `This is a test of the receiver ${name}. Nothing is wrong.`;
       const alert: NotifiedAlert = {

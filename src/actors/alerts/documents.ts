@@ -1,9 +1,17 @@
 // Rules, silences and receivers as they are stored now.
 import { builtInRules } from '../../core/alerts/built-in.ts';
-import { parseReceiver, type Receiver } from '../../core/alerts/receiver.ts';
-import { parseStoredRule, type Rule } from '../../core/alerts/rule.ts';
-import { parseSilence, type Silence } from '../../core/alerts/silence.ts';
-import type { StoredDocuments } from '../control/stored-documents.ts';
+import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
+import type { Receiver } from '../../core/alerts/receiver.ts';
+import type { Rule } from '../../core/alerts/rule.ts';
+import type { Silence } from '../../core/alerts/silence.ts';
+import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+
+export const openAlertStores = (ports: DocumentPorts) => ({
+  rules: openDocuments(ruleKind, ports),
+  silences: openDocuments(silenceKind, ports),
+  receivers: openDocuments(receiverKind, ports),
+});
+export type AlertStores = ReturnType<typeof openAlertStores>;
 
 export interface AlertDocuments {
   /** Includes built-in rules that are not replaced. */
@@ -21,22 +29,18 @@ const builtInByHost: ReadonlyMap<string, Rule> = new Map(
 );
 
 /** @param hasNewFormats true once the cluster has the feature `alerts`. */
-export function createAlertDocuments(
-  { parsed }: Pick<StoredDocuments, 'parsed'>,
-  hasNewFormats: () => boolean,
-): AlertDocuments {
-  const storedRules = parsed('rule', parseStoredRule);
+export function createAlertDocuments(stores: AlertStores, hasNewFormats: () => boolean): AlertDocuments {
   let before: readonly unknown[] = [];
   let all = builtInRules;
-  const allReceivers = parsed('receiver', (_, written) => parseReceiver(written));
+  const allReceivers = stores.receivers.all;
   return {
     rules() {
-      const [builtIn, stored] = [hasNewFormats() ? builtInRules : builtInByHost, storedRules()];
+      const [builtIn, stored] = [hasNewFormats() ? builtInRules : builtInByHost, stores.rules.all()];
       if (builtIn !== before[0] || stored !== before[1])
         [before, all] = [[builtIn, stored], new Map([...builtIn, ...stored])];
       return all;
     },
-    silences: parsed('silence', (_, written) => parseSilence(written, null)),
+    silences: stores.silences.all,
     receivers: () => new Map([...allReceivers()].filter(([, { kind }]) => kind !== 'heartbeat')),
     allReceivers,
   };

@@ -1,6 +1,7 @@
 // The names of metrics, hosts and labels, for warnings about rules. Reading them asks every shard, so lists of rules use a recent answer.
 import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
+import { checkKind } from '../../core/checks/stored-check.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { Millis } from '../../core/ids.ts';
 import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
@@ -43,7 +44,7 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
   await runWork(each(series, 200, add), clock);
   for (const host of all) addLabels(host.labels);
   // Rules, silences and receivers select a check as they select a host.
-  const checks = state.documents.all('check').map(({ name }) => name);
+  const checks = state.documents.all(checkKind.name).map(({ name }) => name);
   for (const check of checks) addLabels({ check });
   return {
     metrics: [...new Set([...metrics, ...BUILT_IN_METRICS])],

@@ -1,20 +1,19 @@
 // Lists, stores and deletes silences. The leader of the control group deletes those that are over.
 import { hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { builtInAlerts } from '../../core/alerts/built-in.ts';
-import { checkName } from '../../core/alerts/rule.ts';
+import { silenceKind } from '../../core/alerts/kinds.ts';
 import { selectAlerts } from '../../core/alerts/selection.ts';
-import { isInEffect, NEW_SILENCE_FIELDS, parseSilence, type Silence, windowOf } from '../../core/alerts/silence.ts';
+import { isInEffect, type Silence, windowOf } from '../../core/alerts/silence.ts';
 import { type KnownNames, namesakeWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
-import { needsNewFormats } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
 import { compileGlob } from '../../core/names.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
-import type { StoredDocuments } from '../control/stored-documents.ts';
+import type { Entry } from '../control/document-store.ts';
 import type { Alerts, SilenceAnswer } from './alerts.ts';
-import type { AlertDocuments } from './documents.ts';
+import type { AlertDocuments, AlertStores } from './documents.ts';
 
 const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
@@ -22,10 +21,9 @@ const CLEANED_AT_ONCE = 20;
 export interface SilencesPorts {
   readonly state: Pick<ControlState, 'alerts' | 'brokers'>;
   readonly documents: AlertDocuments;
-  readonly stored: StoredDocuments;
+  readonly store: AlertStores['silences'];
   readonly readNames: () => Promise<KnownNames | null>;
   readonly isLeading: () => boolean;
-  readonly hasNewFormats: () => boolean;
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly clock: Clock;
   readonly random: Random;
@@ -34,10 +32,9 @@ export interface SilencesPorts {
 export function createSilences(
   ports: SilencesPorts,
 ): Pick<Alerts, 'silences' | 'putSilence' | 'deleteSilence' | 'stop'> {
-  const { state, documents, stored, clock } = ports;
-  const versionOf = (id: string): number => stored.versionOf('silence', id);
+  const { state, documents, store, clock } = ports;
 
-  function answerOf(id: string, silence: Silence, version: number): SilenceAnswer {
+  function answerOf({ name: id, version, value: silence }: Entry<Silence>): SilenceAnswer {
     const now = clock.now();
     return { id, version, ...silence, active: isInEffect(silence, now), window: windowOf(silence, now) };
   }
@@ -46,9 +43,9 @@ export function createSilences(
   const cleaning = repeat(clock, CLEAN_EVERY_MS, () => {
     if (!ports.isLeading()) return;
     const { earliestMs } = timeRange(clock);
-    const expired = [...documents.silences()].filter(([, { until }]) => until <= earliestMs);
-    for (const [name] of expired.slice(0, CLEANED_AT_ONCE))
-      void ports.record({ documentChanged: { kind: 'silence', name, version: versionOf(name), body: '' } });
+    const expired = store.entries().filter(({ value }) => value.until <= earliestMs);
+    for (const { name, version } of expired.slice(0, CLEANED_AT_ONCE))
+      void ports.record({ documentChanged: { kind: silenceKind.name, name, version, body: '' } });
   });
 
   async function warningsAbout(silence: Silence): Promise<string[]> {
@@ -76,18 +73,16 @@ export function createSilences(
 
   return {
     silences: () =>
-      [...documents.silences()]
-        .filter(([, { until }]) => until > clock.now())
-        .map(([id, silence]) => answerOf(id, silence, versionOf(id))),
+      store
+        .entries()
+        .filter(({ value }) => value.until > clock.now())
+        .map(answerOf),
     async putSilence(requestedId, written, version) {
-      const silence = parseSilence(written, clock.now());
-      const newField = NEW_SILENCE_FIELDS.find((field) => field in silence);
-      if (newField !== undefined && !ports.hasNewFormats()) throw needsNewFormats(newField);
-      const id = checkName(requestedId ?? `s${ports.random.integer(0, 0xffff_ffff).toString(36)}`, 'id');
-      const newVersion = await stored.put('silence', id, silence, requestedId === null ? 0 : version);
-      return { ...answerOf(id, silence, newVersion), warnings: await warningsAbout(silence) };
+      const id = requestedId ?? `s${ports.random.integer(0, 0xffff_ffff).toString(36)}`;
+      const saved = await store.save(id, written, requestedId === null ? 0 : version);
+      return { ...answerOf(saved), warnings: await warningsAbout(saved.value) };
     },
-    deleteSilence: (id) => stored.remove('silence', id),
+    deleteSilence: store.remove,
     stop: () => cleaning.cancel(),
   };
 }

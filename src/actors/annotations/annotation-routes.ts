@@ -2,31 +2,32 @@
 import { hostWarnings } from '../../core/alerts/warnings.ts';
 import {
   type Annotation,
+  annotationKind,
   hostBeyond,
   idOf,
   isAbout,
   namesFor,
   parseAnnotation,
 } from '../../core/annotations/annotation.ts';
-import { needsNewFormats } from '../../core/control/features.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { OWN_HOSTS } from '../../core/own-hosts.ts';
 import { mapped } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
 import { localCaller } from '../api/caller.ts';
-import { changed, type Route } from '../api/http-route.ts';
+import { type HttpRequest, type Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, listOf, timeOf } from '../api/query-parameters.ts';
 import { route } from '../api/route.ts';
-import { completenessOf, createStoredDocuments, type DocumentPorts } from '../control/stored-documents.ts';
+import { documentRoutes } from '../control/document-routes.ts';
+import { type DocumentPorts, openStore } from '../control/document-store.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 
-export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: Clock): Route[] {
-  const stored = createStoredDocuments(ports);
-  const annotations = stored.parsed('annotation', (_, written) => parseAnnotation(written, null));
+export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[] {
+  const { clock } = ports;
+  const store = openStore(annotationKind, ports);
+  const annotations = store.all;
   const fetchHosts = createFetchHosts(pool);
 
   async function warningsAbout({ hosts: patterns }: Annotation): Promise<string[]> {
@@ -39,7 +40,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
 
   async function add(id: string, annotation: Annotation): Promise<void> {
     try {
-      await stored.put('annotation', id, annotation, 0);
+      await store.write(id, annotation, 0);
     } catch (error) {
       if (!(error instanceof VedetteError) || error.code !== 'ABORTED') throw error;
       await ports.caughtUp();
@@ -48,28 +49,26 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
     }
   }
 
+  async function list({ query, signal }: HttpRequest) {
+    checkParameters(query, 'GET /api/v1/annotations');
+    const start = timeOf(query, 'start', clock.now()) ?? 0;
+    const end = timeOf(query, 'end', clock.now()) ?? Number.POSITIVE_INFINITY;
+    if (end < start) throw invalidArgument('end', `end is ${end}; it must not be before start, which is ${start}`);
+    const [hosts, limit] = [listOf(query, 'hosts'), limitOf(query)];
+    const inRange = [...annotations()].filter(([, { atMs }]) => start <= atMs && atMs <= end);
+    const isWanted = isAbout(hosts);
+    const matching = mapped(
+      inRange,
+      ([, one]) => 10 * (1 + one.hosts.length) * (1 + hosts.length),
+      ([id, one]) => (isWanted(one) ? [{ id, ...one }] : []),
+    );
+    const found = (await runWork(matching, clock, signal)).flat();
+    const incompleteReason = `these are the newest ${limit} of ${found.length} annotations`;
+    return { items: found.slice(-limit).reverse(), complete: found.length <= limit, incompleteReason };
+  }
+
   return [
-    route('GET /api/v1/annotations', async ({ query, signal }) => {
-      checkParameters(query, 'GET /api/v1/annotations');
-      const start = timeOf(query, 'start', clock.now()) ?? 0;
-      const end = timeOf(query, 'end', clock.now()) ?? Number.POSITIVE_INFINITY;
-      if (end < start) throw invalidArgument('end', `end is ${end}; it must not be before start, which is ${start}`);
-      const [hosts, limit] = [listOf(query, 'hosts'), limitOf(query)];
-      const completeness = await completenessOf(ports.caughtUp, clock);
-      const inRange = [...annotations()].filter(([, { atMs }]) => start <= atMs && atMs <= end);
-      const isWanted = isAbout(hosts);
-      const matching = mapped(
-        inRange,
-        ([, one]) => 10 * (1 + one.hosts.length) * (1 + hosts.length),
-        ([id, one]) => (isWanted(one) ? [{ id, ...one }] : []),
-      );
-      const found = (await runWork(matching, clock, signal)).flat();
-      const incompleteReason = `these are the newest ${limit} of ${found.length} annotations`;
-      return {
-        annotations: found.slice(-limit).reverse(),
-        ...(found.length > limit ? { complete: false, incompleteReason } : completeness),
-      };
-    }),
+    ...documentRoutes(annotationKind, { ...store, list }),
     route('POST /api/v1/annotations', async ({ body, caller = localCaller }) => {
       const annotation = parseAnnotation(body, clock.now());
       const beyond = hostBeyond(caller.hosts, annotation);
@@ -79,15 +78,9 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool, clock: C
           `the token is for ${caller.hosts.join(', ')}, so it cannot annotate ${beyond === '*' ? 'all hosts' : JSON.stringify(beyond)}`,
           { field: 'hosts' },
         );
-      if (!ports.hasNewFormats()) throw needsNewFormats('text', 'an annotation');
       const id = idOf(annotation);
       await add(id, annotation);
       return { id, ...annotation, warnings: await warningsAbout(annotation) };
-    }),
-    route('DELETE /api/v1/annotations/{id}', async ({ params: { id } }) => {
-      const text = annotations().get(id)?.text ?? '';
-      await stored.remove('annotation', id);
-      return changed({ id }, `deleted the annotation ${id} ${JSON.stringify(text)}`);
     }),
   ];
 }

@@ -1,5 +1,6 @@
 // The HTTP API of a broker.
 import { VedetteError } from '../../core/errors.ts';
+import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { AdminService } from '../api/admin-service.ts';
 import { alertRoutes } from '../alerts/alert-routes.ts';
@@ -13,7 +14,7 @@ import { type AskMachines, answerMachines, gatherMachines } from '../inspector/m
 import { machineRoutes } from '../inspector/machine-routes.ts';
 import { annotationRoutes } from '../annotations/annotation-routes.ts';
 import { dashboardRoutes } from '../dashboards/dashboard-routes.ts';
-import { recordingRoutes } from '../promql/recording-rules.ts';
+import { documentRoutes } from '../control/document-routes.ts';
 import { protocolRoutes } from '../protocols/protocol-routes.ts';
 import { commonRoutes } from '../api/common-routes.ts';
 import { hostRoutes } from '../queries/host-routes.ts';
@@ -53,9 +54,9 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...protocolRoutes({
       write: (request, caller) => broker.service.write(request, { ...caller, forwarded: false, remoteAddress: 'HTTP' }),
     }),
-    ...recordingRoutes(broker.recordingRules),
-    ...dashboardRoutes(broker.documents, clock),
-    ...annotationRoutes(broker.documents, pool, clock),
+    ...documentRoutes(recordingRuleKind, broker.recordingRules),
+    ...dashboardRoutes(broker.documents),
+    ...annotationRoutes(broker.documents, pool),
     // Agents are not asked about `messages`: those are the messages between brokers.
     ...machineRoutes((question) => (question.about === 'messages' ? askOwn(question) : askAll(question))),
     ...commonRoutes(metricsText),

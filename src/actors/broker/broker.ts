@@ -17,7 +17,7 @@ import type { BrokerFigures } from './broker-figures.ts';
 import type { Health } from './broker-health.ts';
 import type { BrokerSnapshotPorts } from '../raft/snapshots/broker-snapshots.ts';
 import type { ClusterView } from '../control/cluster-view.ts';
-import type { DocumentPorts } from '../control/stored-documents.ts';
+import type { DocumentPorts } from '../control/document-store.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';

@@ -39,7 +39,7 @@ export function createControlClients({
   const { id, clock, random, inspector, warn } = broker;
   const { state } = control;
   const { change, caughtUp, reachesLeader } = admin;
-  const stored = { state, change, caughtUp };
+  const documents = { state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
 
   const remoteWrite =
@@ -50,26 +50,22 @@ export function createControlClients({
           directory,
           readers: parts.readers,
           history: parts.history,
-          ...stored,
-          clock,
+          ...documents,
           inspector,
-          warn,
           random: random.fork('remote-write'),
         });
   stops.add(remoteWrite);
   const recordingRules = createRecordingRules({
-    ...stored,
+    ...documents,
     promql: parts.promql,
     samples: parts.samples,
-    clock,
-    warn,
     isLeading,
   });
   stops.add(recordingRules);
   const checks = createChecks({
-    ...{ ...stored, isLeading, clock, warn },
+    ...documents,
+    isLeading,
     leader: () => control.raft.status.leader && directory.client(control.raft.status.leader),
-    slackMs: () => directory.slackMs(),
     pool: createLocalPool(parts.service),
     samples: parts.samples,
   });
@@ -77,11 +73,8 @@ export function createControlClients({
   const alerts = createAlerts({
     self: id,
     control,
-    change,
-    caughtUp,
-    clock,
+    ...documents,
     inspector,
-    warn,
     pool: createLocalPool(parts.service),
     explain: parts.explain,
     verdicts: () => checks.verdicts(),
@@ -89,7 +82,6 @@ export function createControlClients({
     reachesLeader,
     others: () =>
       directory.brokers.flatMap((broker) => (broker.state === 'up' ? (directory.client(broker.id) ?? []) : [])),
-    slackMs: () => directory.slackMs(),
     leaderlessShards: ports.leaderlessShards,
     trouble: ports.trouble,
     unackedForMs: () => parts.ingest.unackedForMs,
@@ -99,15 +91,11 @@ export function createControlClients({
   });
   stops.add(alerts);
   const access = createClusterAccess({
-    ...stored,
+    ...documents,
     changes: control.changes,
     index: () => control.raft.status.applied,
     newSecret: broker.newSecret,
-    clock,
-    warn,
   });
-
-  const documents = { ...stored, warn, hasNewFormats: () => control.features.has('alerts') };
 
   return { remoteWrite, recordingRules, checks, alerts, access, documents };
 }

@@ -1,21 +1,13 @@
 // Checks over HTTP (docs/checks.md).
+import { checkKind } from '../../core/checks/stored-check.ts';
 import { invalidArgument } from '../../core/errors.ts';
-import { fieldsOf, optionalVersion, type Route } from '../api/http-route.ts';
+import type { Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
+import { documentRoutes } from '../control/document-routes.ts';
 import type { Checks } from './checks.ts';
 
-/** PUT takes what GET returns, and ignores these. */
-const ONLY_ANSWERED = ['name', 'state', 'reason', 'agents', 'durationMs', 'certificateEndMs', 'lastPingMs'];
-
 export const checkRoutes = (checks: Checks): Route[] => [
-  route('GET /api/v1/checks', () => checks.list()),
-  route('GET /api/v1/checks/{name}', ({ params }) => checks.get(params.name)),
-  route('PUT /api/v1/checks/{name}', ({ params, body }) => {
-    const { version, ...fields } = fieldsOf(body);
-    const written = Object.entries(fields).filter(([field]) => !ONLY_ANSWERED.includes(field));
-    return checks.put(params.name, Object.fromEntries(written), optionalVersion(version));
-  }),
-  route('DELETE /api/v1/checks/{name}', ({ params: { name } }) => checks.remove(name).then(() => ({ name }))),
+  ...documentRoutes(checkKind, checks),
   route('POST /api/v1/checks/{name}/ping', ({ params }) => checks.ping(params.name)),
   route('GET /api/v1/availability', ({ query, signal }) => {
     const over = query.get('over') || 'day';

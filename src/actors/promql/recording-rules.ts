@@ -10,54 +10,43 @@
 import { groupKey } from '../../core/alerts/prometheus-fields.ts';
 import { notVector } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
-import type { ControlState } from '../../core/control/control-state.ts';
-import { needsNewFormats } from '../../core/control/features.ts';
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
 import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
-import {
-  parseRecordingRule,
-  parseStoredRecordingRule,
-  type RecordingRule,
-  recordingJson,
-} from '../../core/promql/recording-rule.ts';
+import { type RecordingRule, recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { estimatesIn, isMissingData } from '../../core/promql/warnings.ts';
 import { STALE } from '../../core/series/sample-record.ts';
 import { hostIdFrom, type ReportedSeries } from '../../core/protocols/reported-series.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
 import { each, mapped, type Work } from '../../core/work.ts';
-import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork } from '../../streams/run-work.ts';
-import type { Route } from '../api/http-route.ts';
-import { createStoredDocuments, missingDocument, type StoredDocumentsPorts } from '../control/stored-documents.ts';
+import type { Json } from '../api/table/json.ts';
+import type { DocumentHandlers } from '../control/document-routes.ts';
+import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 import type { SampleIntake } from '../protocols/sample-intake.ts';
 import type { Promql } from './promql.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
-import { route } from '../api/route.ts';
 
-export interface RecordingRules {
+export interface RecordingRules extends DocumentHandlers<RecordingRule, typeof recordingRuleKind.path> {
   all(): readonly RecordingRule[];
   /** Empty if another broker evaluates the rules. */
   readonly runs: RuleRuns;
   /** @throws VedetteError INVALID_ARGUMENT */
-  put(name: string, written: unknown): Promise<RecordingRule & { readonly warnings: readonly string[] }>;
-  remove(name: string): Promise<void>;
+  put(name: string, written: unknown, version?: number): Promise<Json<'SavedRecordingRule'>>;
   stop(): void;
 }
 
-export interface RecordingRulesPorts extends StoredDocumentsPorts {
-  readonly state: Pick<ControlState, 'documents' | 'features'>;
+export interface RecordingRulesPorts extends DocumentPorts {
   /** True on the broker that evaluates the rules. */
   readonly isLeading: () => boolean;
   readonly promql: Pick<Promql, 'query'>;
   readonly samples: Pick<SampleIntake, 'storeComputed'>;
-  readonly clock: Clock;
 }
 
 const { recordPollMs } = limits.promql;
@@ -65,8 +54,8 @@ const AS_RULE = { isRule: true };
 
 export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules {
   const { isLeading, promql, samples, clock } = ports;
-  const documents = createStoredDocuments(ports);
-  const rules = documents.parsed('recording rule', parseStoredRecordingRule);
+  const documents = openDocuments(recordingRuleKind, ports);
+  const rules = documents.all;
   /** The last time for which this broker evaluated each rule. */
   const evaluatedAt = new Map<string, Millis>();
   /** The series that this broker stored last for each rule. */
@@ -135,13 +124,11 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   }
 
   return {
+    ...documents,
     all: () => [...rules().values()],
     runs: runner.runs,
-    async put(name, body) {
-      const rule = parseRecordingRule(name, body);
-      if (rule.prometheus !== null && !ports.state.features.has('alerts'))
-        throw needsNewFormats('prometheus', 'a rule of Prometheus');
-      await documents.put('recording rule', name, recordingJson(rule));
+    async put(name, written, version) {
+      const rule = await documents.put(name, written, version);
       const at = clock.now();
       const warnings = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE).then(
         (answer) => estimatesIn(answer.warnings),
@@ -149,7 +136,6 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       );
       return { ...rule, warnings };
     },
-    remove: (name) => documents.remove('recording rule', name),
     stop() {
       isStopped = true;
       pollTimer.cancel();
@@ -193,24 +179,4 @@ function* markersFor(
     kept.has(keyOf(one)) ? [] : [{ ...one, times: [at], values: [STALE] }],
   );
   return markers.flat();
-}
-
-export function recordingRoutes(rules: RecordingRules): Route[] {
-  const json = (rule: RecordingRule) => ({ name: rule.name, ...recordingJson(rule) });
-  return [
-    route('GET /api/v1/recording-rules', () => ({ rules: rules.all().map(json) })),
-    route('GET /api/v1/recording-rules/{name}', ({ params }) => {
-      const rule = rules.all().find(({ name }) => name === params.name);
-      if (rule === undefined) throw missingDocument('recording rule', params.name);
-      return json(rule);
-    }),
-    route('PUT /api/v1/recording-rules/{name}', async ({ params, body }) => {
-      const { warnings, ...rule } = await rules.put(params.name, body);
-      return { ...json(rule), warnings };
-    }),
-    route('DELETE /api/v1/recording-rules/{name}', async ({ params: { name } }) => {
-      await rules.remove(name);
-      return { name };
-    }),
-  ];
 }

@@ -1,5 +1,6 @@
 // An annotation is a line of text about some hosts at one time, such as a deploy. Their charts show it (docs/dashboards.md).
 import { checkFields, listOf, textOf } from '../alerts/fields.ts';
+import type { ServedKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { hash32 } from '../hash.ts';
 import type { Millis } from '../ids.ts';
@@ -14,6 +15,17 @@ export interface Annotation {
   /** Names and globs. Empty: all hosts. */
   readonly hosts: readonly string[];
 }
+
+export const annotationKind: ServedKind<Annotation, '/api/v1/annotations'> = {
+  name: 'annotation',
+  plural: 'annotations',
+  path: '/api/v1/annotations',
+  key: 'id',
+  read: (_, stored) => parseAnnotation(stored, null),
+  formats: () => [{ feature: 'alerts', field: 'text', what: 'an annotation' }],
+  quota: { size: limits.annotations.stored, evicts: true },
+  audit: { deleted: (id, annotation) => `deleted the annotation ${id} ${JSON.stringify(annotation?.text ?? '')}` },
+};
 
 const FIELDS = ['text', 'hosts', 'atMs'];
 /** An earlier time is in seconds, or a mistake of another kind. */

@@ -1,12 +1,10 @@
 // The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, and the values of its headers.
 // Only the agents that run a check get them. Their results never repeat them (probe.ts).
+import { type Fields, HIDDEN } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { type Check, checkJson } from './check.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const HIDDEN = '…';
 /** Any other word could be a secret, as the name of a topic is at ntfy. */
 const WELL_KNOWN =
   /^[_.]?(health([zy]|[_-]?check)?|read(yz?|iness)|live(z|ness)?|status|metrics|version|actuator|index|robots|favicon|well-known)(\.[a-z]{3,4})?$/;
@@ -55,4 +53,11 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
     throw invalidArgument('headers', `the header ${name} is not stored for this server: write its value`);
   });
   return { ...written, url, headers: Object.fromEntries(headers) };
+}
+
+/** A URL with hidden parts is valid as it is, but a hidden header is not ASCII. */
+export function withStandIns(written: Fields): Fields {
+  if (!isObject(written['headers'])) return written;
+  const headers = Object.entries(written['headers']).map(([name, value]) => [name, value === HIDDEN ? '' : value]);
+  return { ...written, headers: Object.fromEntries(headers) };
 }

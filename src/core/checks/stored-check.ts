@@ -1,8 +1,12 @@
 // The documents of checks. The last call of a job is a document of its own, so that a call does not change the version of its check.
+import { checkName } from '../alerts/rule.ts';
+import { documentKind, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
+import { limits } from '../limits.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
+import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
 export interface StoredCheck {
   readonly check: Check;
@@ -16,7 +20,7 @@ export interface Ping {
   readonly createdMs: Millis;
 }
 
-export const storedJson = ({ check, createdMs }: Omit<StoredCheck, 'version'>) => ({ ...checkJson(check), createdMs });
+const storedJson = ({ check, createdMs }: Omit<StoredCheck, 'version'>) => ({ ...checkJson(check), createdMs });
 
 /** @throws VedetteError INVALID_ARGUMENT */
 export function parseStoredCheck(document: unknown, version: number): StoredCheck {
@@ -31,3 +35,27 @@ export function parsePing(document: unknown): Ping {
   if (typeof atMs === 'number' && typeof createdMs === 'number') return { atMs, createdMs };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
+
+export const checkKind = documentKind({
+  name: 'check',
+  plural: 'checks',
+  path: '/api/v1/checks',
+  onlyAnswered: ['state', 'reason', 'agents', 'durationMs', 'certificateEndMs', 'lastPingMs'],
+  read: (_, stored, version) => parseStoredCheck(stored, version),
+  parse(name, written, { now, before }): StoredCheck {
+    checkName(name);
+    const check = parseCheck(written);
+    const createdMs = before?.check.kind === check.kind ? before.createdMs : Math.floor(now);
+    // The defaults make the document longer than it was written, and it must stay readable.
+    return parseStoredCheck(storedJson({ check, createdMs }), 0);
+  },
+  stored: (stored: StoredCheck) => storedJson(stored),
+  formats: () => [{ feature: 'alerts', field: 'name', what: 'a check' }],
+  quota: limits.checks,
+  // A new version would void the votes, and files are applied again and again.
+  keepsVersion: true,
+  shown: ({ check }) => shownCheck(check),
+  secrets: { restore: (written, before) => withSecrets(written, before?.check), standIn: withStandIns },
+});
+
+export const pingKind: StoredKind<Ping> = { name: 'ping', read: (_, stored) => parsePing(stored) };

@@ -1,24 +1,14 @@
 // Named JSON documents in the state of the control group, such as alert rules. Each has a version. A change names the version that was read, so
-// nobody overwrites an unseen change. Dashboards and annotations have quotas of their own, so they never take the room of rules or tokens.
+// nobody overwrites an unseen change. A kind with a room of its own never takes the room of rules or tokens.
+import { annotationKind } from '../annotations/annotation.ts';
 import { cached } from '../cached.ts';
 import { type ControlResult, doneResult, refusedResult } from './control-sessions.ts';
+import { dashboardKind } from '../dashboards/dashboard.ts';
+import type { Room } from './document-kind.ts';
 import type { LogIndex } from '../ids.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
 import { sizeText } from '../units.ts';
-
-/** A `position` says up to which entry a shard's rows were sent by remote write. A `ping` is the last call of a job. */
-export type DocumentKind =
-  | 'rule'
-  | 'silence'
-  | 'receiver'
-  | 'token'
-  | 'position'
-  | 'recording rule'
-  | 'check'
-  | 'ping'
-  | 'dashboard'
-  | 'annotation';
 
 export interface Document {
   readonly kind: string;
@@ -30,37 +20,50 @@ export interface Document {
 }
 
 export interface Documents {
-  get(kind: DocumentKind, name: string): Document | undefined;
+  get(kind: string, name: string): Document | undefined;
   /** All documents of a kind, sorted by name. It returns the same array until one of them changes. */
-  all(kind: DocumentKind): readonly Document[];
+  all(kind: string): readonly Document[];
   /** Stores a document, or deletes it if the body is empty. Version 0 stands for no document. The result has the new version. */
   change(index: LogIndex, changed: vedette.v1.IDocumentChanged, hasNewLimits?: boolean): ControlResult;
   encode(): readonly Document[];
 }
 
-interface Quota {
-  readonly max: number;
-  /** The characters of all bodies together. */
-  readonly lengthMax: number;
-  /** If true, the documents with the lowest names are deleted to make room. Otherwise a change is refused. */
-  readonly evicts: boolean;
+/** Every replica applies these quotas. A broker does not start if a kind declares a room, and is missing here. */
+const WITH_OWN_ROOM = [dashboardKind, annotationKind];
+
+export function roomOf(kind: string): Room | null {
+  const quota = WITH_OWN_ROOM.find(({ name }) => name === kind)?.quota;
+  return quota !== undefined && 'size' in quota ? quota : null;
 }
 
-/** Release 0.1.0 has no quotas, so these kinds need the feature `alerts`. */
-const quotaOf = (kind: string): Quota | null =>
-  kind === 'dashboard'
-    ? { ...limits.dashboards.stored, evicts: false }
-    : kind === 'annotation'
-      ? { ...limits.annotations.stored, evicts: true }
-      : null;
+/**
+ * Returns the documents that must go so that another one fits into a room; null if it does not fit.
+ * @param used the documents and characters in the room, with the new one. @param sorted returns those in the room, by name.
+ */
+export function evictedFor(
+  name: string,
+  { size, evicts }: Room,
+  used: { readonly count: number; readonly length: number },
+  sorted: () => readonly Document[],
+): Document[] | null {
+  let { count, length } = used;
+  const evicted: Document[] = [];
+  while (count > size.max || length > size.lengthMax) {
+    const lowest = evicts ? sorted()[evicted.length] : undefined;
+    if (lowest === undefined || lowest.name >= name) return null;
+    evicted.push(lowest);
+    [count, length] = [count - 1, length - lowest.body.length];
+  }
+  return evicted;
+}
 
 export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Documents {
   const documents = new Map<string, Document>();
   const lists = new Map<string, readonly Document[]>();
   const usages = new Map<string, { count: number; length: number }>();
   const keyOf = (kind: string, name: string): string => `${kind}/${name}`;
-  /** The kinds without a quota are counted together. */
-  const usageOf = (kind: string) => cached(usages, quotaOf(kind) === null ? '' : kind, () => ({ count: 0, length: 0 }));
+  /** The kinds without a room of their own are counted together. */
+  const usageOf = (kind: string) => cached(usages, roomOf(kind) === null ? '' : kind, () => ({ count: 0, length: 0 }));
   const all = (ofKind: string): readonly Document[] =>
     cached(lists, ofKind, () =>
       [...documents.values()].filter(({ kind }) => kind === ofKind).sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -79,19 +82,13 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
   }
 
   /** Returns false, and deletes nothing, if the document cannot be stored within its quota. */
-  function makeRoom({ kind, name, body }: Document, { max, lengthMax, evicts }: Quota): boolean {
+  function makeRoom({ kind, name, body }: Document, room: Room): boolean {
     const before = documents.get(keyOf(kind, name));
-    let count = usageOf(kind).count + Number(before === undefined);
-    let length = usageOf(kind).length + body.length - (before?.body.length ?? 0);
-    const evicted: Document[] = [];
-    while (count > max || length > lengthMax) {
-      const lowest = evicts ? all(kind)[evicted.length] : undefined;
-      if (lowest === undefined || lowest.name >= name) return false;
-      evicted.push(lowest);
-      [count, length] = [count - 1, length - lowest.body.length];
-    }
-    for (const document of evicted) store({ ...document, body: '' });
-    return true;
+    const count = usageOf(kind).count + Number(before === undefined);
+    const length = usageOf(kind).length + body.length - (before?.body.length ?? 0);
+    const evicted = evictedFor(name, room, { count, length }, () => all(kind));
+    for (const document of evicted ?? []) store({ ...document, body: '' });
+    return evicted !== null;
   }
 
   for (const document of saved) store(documentOf(document));
@@ -115,16 +112,16 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
       }
       if (body.length > lengthMax)
         return refusedResult('INVALID_ARGUMENT', `${subject} is too long: at most ${lengthMax} characters`);
-      const quota = quotaOf(kind);
-      if (quota === null && currentVersion === 0 && usageOf(kind).count >= max)
+      const room = roomOf(kind);
+      if (room === null && currentVersion === 0 && usageOf(kind).count >= max)
         return refusedResult(
           'RESOURCE_EXHAUSTED',
           `there are ${max} rules, silences, receivers and tokens: delete some`,
         );
-      if (quota !== null && !makeRoom(document, quota))
+      if (room !== null && !makeRoom(document, room))
         return refusedResult(
           'RESOURCE_EXHAUSTED',
-          `a cluster keeps ${quota.max} ${kind}s, with ${sizeText(quota.lengthMax)} together: ${quota.evicts ? 'this one is older than those that it keeps' : 'delete some'}`,
+          `a cluster keeps ${room.size.max} ${kind}s, with ${sizeText(room.size.lengthMax)} together: ${room.evicts ? 'this one is older than those that it keeps' : 'delete some'}`,
         );
       store({ ...document, version: index });
       return doneResult(index);

@@ -5,12 +5,13 @@
 //
 // The pages put the chosen hosts in the place of `$hosts`. It can stand only in a string, so a query is valid PromQL before and after that.
 import { checkFields, listOf, spanOf, textOf } from '../alerts/fields.ts';
+import { documentKind, type Fields } from '../control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode, splitSelectors } from '../names.ts';
 import { parseQuery } from '../promql/parse.ts';
-import { durationText, HOUR_MS, MINUTE_MS } from '../units.ts';
+import { countText, durationText, HOUR_MS, MINUTE_MS } from '../units.ts';
 import type { Work } from '../work.ts';
 
 const KINDS = ['chart', 'stack', 'table', 'number'] as const;
@@ -39,7 +40,19 @@ export interface Dashboard {
   readonly panels: readonly Panel[];
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+export const dashboardKind = documentKind({
+  name: 'dashboard',
+  plural: 'dashboards',
+  path: '/api/v1/dashboards',
+  read: (_, stored) => parseDashboard(stored),
+  parse: checkDashboard,
+  formats: () => [{ feature: 'alerts', field: 'name', what: 'a dashboard' }],
+  quota: { size: limits.dashboards.stored, evicts: false },
+  shown: (dashboard: Dashboard) => dashboard,
+  audit: {
+    saved: (name, { panels }) => `saved the dashboard ${name}, with ${countText((panels as Panel[]).length, 'panel')}`,
+  },
+});
 
 /** `name` is accepted, because people send back what they have read. */
 const FIELDS = ['name', 'description', 'hosts', 'window', 'panels'];

@@ -7,6 +7,7 @@ import {
   prometheusJson,
 } from '../alerts/prometheus-fields.ts';
 import { checkPromql, checkRuleName } from '../alerts/rule.ts';
+import { documentKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
@@ -65,4 +66,16 @@ export const recordingJson = ({ promql, everyMs, labels, prometheus }: Recording
   every: durationText(everyMs),
   ...(Object.keys(labels).length === 0 ? {} : { labels }),
   ...(prometheus === null ? {} : { prometheus: prometheusJson(prometheus) }),
+});
+
+export const recordingRuleKind = documentKind({
+  name: 'recording rule',
+  plural: 'rules',
+  path: '/api/v1/recording-rules',
+  read: parseStoredRecordingRule,
+  parse: parseRecordingRule,
+  stored: recordingJson,
+  formats: ({ prometheus }) =>
+    prometheus === null ? [] : [{ feature: 'alerts', field: 'prometheus', what: 'a rule of Prometheus' }],
+  shown: recordingJson,
 });

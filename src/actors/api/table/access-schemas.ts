@@ -1,7 +1,7 @@
 // The bodies and answers of access.ts.
 import { z } from 'zod';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../caller.ts';
-import { count, text, texts, time } from './common-schemas.ts';
+import { completeness, count, text, texts, time } from './common-schemas.ts';
 
 const role = z.enum(TOKEN_ROLES);
 
@@ -53,7 +53,7 @@ const KnownTokens = z.object({
 
 export const accessSchemas = {
   Token,
-  TokenList: z.object({ tokens: z.array(Token) }),
+  TokenList: z.object({ tokens: z.array(Token), ...completeness }),
   NewToken,
   CreatedToken: z.object({ id: text, token: text }),
   KnownTokens,

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { RECEIVER_KINDS } from '../../../core/alerts/receiver.ts';
 import { DAYS } from '../../../core/alerts/weekly.ts';
-import { Change, count, labels, text, texts, time, value, version } from './common-schemas.ts';
+import { Change, completeness, count, labels, mayBeOld, text, texts, time, value, version } from './common-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const replaced = version.exactOptional().describe('The version to replace. Without it, any version is replaced.');
@@ -61,6 +61,7 @@ const RuleAnswer = z.object({
   builtIn: z.boolean(),
   rule: Rule,
   warnings: texts,
+  ...mayBeOld,
 });
 
 const RuleTest = z.object({
@@ -142,6 +143,7 @@ const Receiver = z.object({
   ...routing,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
   warnings: texts,
+  ...mayBeOld,
 });
 
 const NewReceiver = z.strictObject({
@@ -184,6 +186,7 @@ const Silence = z.object({
     .object({ from: time, until: time })
     .nullable()
     .describe('The current or next time in which it is in effect.'),
+  ...mayBeOld,
 });
 
 const NewSilence = z
@@ -205,17 +208,19 @@ const NewSilence = z
 
 const RecordingRule = z.object({
   name: text,
+  version,
   promql: text,
   every: duration,
   labels: labels.exactOptional(),
   prometheus,
+  ...mayBeOld,
 });
 
 export const alertSchemas = {
   Rule,
   NewRule: writtenRule.extend({ version: replaced }),
   RuleAnswer,
-  RuleList: z.object({ rules: z.array(RuleAnswer) }),
+  RuleList: z.object({ rules: z.array(RuleAnswer), ...completeness }),
   RuleToTest: writtenRule.extend({ since: duration.exactOptional().describe('The time to look back; 1d by default.') }),
   RuleTest,
   Alert,
@@ -223,21 +228,22 @@ export const alertSchemas = {
   AlertToAcknowledge,
   Receiver,
   NewReceiver,
-  ReceiverList: z.object({ receivers: z.array(Receiver) }),
+  ReceiverList: z.object({ receivers: z.array(Receiver), ...completeness }),
   ReceiverTest: z.object({ name: text, sent: z.literal(true) }),
   Silence,
   NewSilence,
   SavedSilence: Silence.extend({ warnings: texts.describe('Points out hosts and rules that do not exist.') }),
-  SilenceList: z.object({ silences: z.array(Silence) }),
+  SilenceList: z.object({ silences: z.array(Silence), ...completeness }),
   RecordingRule,
   NewRecordingRule: z.strictObject({
+    version: replaced,
     promql: text,
     every: duration.exactOptional(),
     labels: labels.exactOptional(),
     prometheus,
   }),
   SavedRecordingRule: RecordingRule.extend({ warnings: texts }),
-  RecordingRuleList: z.object({ rules: z.array(RecordingRule) }),
+  RecordingRuleList: z.object({ rules: z.array(RecordingRule), ...completeness }),
   DeletedName: z.object({ name: text }),
   DeletedId: z.object({ id: text }),
   Empty: z.object({}),

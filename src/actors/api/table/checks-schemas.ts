@@ -1,7 +1,7 @@
 // The bodies and answers of checks.ts. The parser in src/core/checks checks the body, because it also reads the stored documents.
 import { z } from 'zod';
 import { PHASES } from '../../../core/checks/probe.ts';
-import { completeness, count, labels, text, time, version } from './common-schemas.ts';
+import { completeness, count, labels, mayBeOld, text, time, version } from './common-schemas.ts';
 
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const state = z.enum(['up', 'down', 'unknown']);
@@ -50,6 +50,7 @@ const Check = z.object({
   durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   lastPingMs: time.nullable().describe('The last call of a job.'),
+  ...mayBeOld,
 });
 
 const Availability = z.object({

@@ -1,21 +1,17 @@
 // The routes for checks of services and jobs.
+import { documentEntries } from './document-entries.ts';
 import type { Entries } from './entry.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
 const ofCheck = { params: { name: 'The name of the check.' } } as const;
-const change = { at: 'forwarded', access: 'admin', ...ofCheck } as const;
 
 export const checks = {
-  'GET /api/v1/checks': { summary: 'Lists the checks with their states.', ...read, answer: 'CheckList' },
-  'GET /api/v1/checks/{name}': { summary: 'Returns a check with its state.', ...read, ...ofCheck, answer: 'Check' },
-  'PUT /api/v1/checks/{name}': {
-    summary: 'Saves a check.',
-    ...change,
-    isParsedByHandler: true,
-    body: 'NewCheck',
-    answer: 'Check',
-  },
-  'DELETE /api/v1/checks/{name}': { summary: 'Deletes a check.', ...change, answer: 'DeletedName' },
+  ...documentEntries(
+    '/api/v1/checks/{name}',
+    'a check',
+    { list: 'CheckList', one: 'Check', body: 'NewCheck', saved: 'Check' },
+    { list: ' with their states' },
+  ),
   'POST /api/v1/checks/{name}/ping': {
     summary: 'Records that a job has finished.',
     at: 'forwarded',

@@ -17,6 +17,12 @@ export const completeness = {
   incompleteReason: text.exactOptional().describe('Says what is missing, if `complete` is false.'),
 };
 
+/** For the answer with one document. */
+export const mayBeOld = {
+  complete: z.literal(false).exactOptional().describe('Present if the document may be old.'),
+  incompleteReason: completeness.incompleteReason,
+};
+
 export const Change = z.object({
   hostId: text,
   metric: text,

@@ -1,6 +1,6 @@
 // The bodies and answers of dashboards.ts.
 import { z } from 'zod';
-import { completeness, count, text, texts, time, version } from './common-schemas.ts';
+import { completeness, count, mayBeOld, text, texts, time, version } from './common-schemas.ts';
 
 const query = z.object({
   promql: text.describe('In `instance=~"$hosts"`, the pages fill in the chosen hosts.'),
@@ -44,7 +44,7 @@ const Annotation = z.object({
 
 export const dashboardSchemas = {
   Panel,
-  Dashboard,
+  Dashboard: Dashboard.extend(mayBeOld),
   NewDashboard: z
     .strictObject({
       ...Dashboard.shape,

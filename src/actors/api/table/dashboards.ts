@@ -1,28 +1,18 @@
 // The routes for saved dashboards and for annotations.
+import { documentEntries } from './document-entries.ts';
 import type { Entries } from './entry.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
 const change = { at: 'forwarded', access: 'admin' } as const;
-const ofDashboard = { params: { name: 'The name of the dashboard.' } } as const;
 const TIME = 'milliseconds since 1970, an RFC 3339 time, or a duration before now such as `-1h`';
 
 export const dashboards = {
-  'GET /api/v1/dashboards': { summary: 'Lists the saved dashboards.', ...read, answer: 'DashboardList' },
-  'GET /api/v1/dashboards/{name}': { summary: 'Returns a dashboard.', ...read, ...ofDashboard, answer: 'Dashboard' },
-  'PUT /api/v1/dashboards/{name}': {
-    summary: 'Saves a dashboard.',
-    ...change,
-    ...ofDashboard,
-    isParsedByHandler: true,
+  ...documentEntries('/api/v1/dashboards/{name}', 'a dashboard', {
+    list: 'DashboardList',
+    one: 'Dashboard',
     body: 'NewDashboard',
-    answer: 'Dashboard',
-  },
-  'DELETE /api/v1/dashboards/{name}': {
-    summary: 'Deletes a dashboard.',
-    ...change,
-    ...ofDashboard,
-    answer: 'DeletedName',
-  },
+    saved: 'Dashboard',
+  }),
 
   'GET /api/v1/annotations': {
     summary: 'Lists annotations, newest first.',

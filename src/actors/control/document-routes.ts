@@ -1,0 +1,90 @@
+// The routes that list, return, save and delete the documents of a kind. The table (api/table) says which of the four a kind has.
+import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
+import { didYouMean } from '../../core/did-you-mean.ts';
+import { unavailable } from '../../core/errors.ts';
+import { jsonWithoutSecrets } from '../../core/secrets.ts';
+import { changed, fieldsOf, type HttpRequest, optionalVersion, type Route } from '../api/http-route.ts';
+import { relayRoute } from '../api/route.ts';
+import type { Answer } from '../api/table/json.ts';
+import { type RouteKey, routeKeys } from '../api/table/routes.ts';
+import { type Completeness, missingDocument } from './document-store.ts';
+
+type AnswerOf<Key> = Key extends RouteKey ? Answer<Key> : never;
+type One<Method extends string, Path extends string> = AnswerOf<`${Method} ${Path}/{${'name' | 'id'}}`>;
+type ItemsIn<List> = Extract<List[keyof List], readonly unknown[]>;
+
+/** A list that may lack something of its own, such as the votes about checks. */
+export interface Listed<Items> extends Partial<Completeness> {
+  readonly items: Items;
+}
+
+/** A `WrittenStore` has all that is needed. A kind with more fields in its answers replaces `list` and `put`. */
+export interface DocumentHandlers<Value, Path extends string> {
+  completeness(): Promise<Completeness>;
+  list(request: HttpRequest): ItemsIn<AnswerOf<`GET ${Path}`>> | Promise<Listed<ItemsIn<AnswerOf<`GET ${Path}`>>>>;
+  /** By default, the item of the list. */
+  get?(name: string): One<'GET', Path> | undefined | Promise<One<'GET', Path> | undefined>;
+  put?(name: string, written: Fields, version?: number, signal?: AbortSignal): Promise<One<'PUT', Path>>;
+  remove(name: string): Promise<Value | undefined>;
+}
+
+export function documentRoutes<Value, Path extends string>(
+  kind: ServedKind<Value, Path>,
+  handlers: DocumentHandlers<Value, Path>,
+): Route[] {
+  const { path, key = 'name' } = kind;
+  const nameIn = ({ params }: HttpRequest): string => params[key] ?? '';
+
+  async function listed(request: HttpRequest): Promise<Listed<readonly Fields[]>> {
+    const answer = await handlers.list(request);
+    return (Array.isArray(answer) ? { items: answer } : answer) as Listed<readonly Fields[]>;
+  }
+
+  async function list(request: HttpRequest): Promise<object> {
+    const completeness = await handlers.completeness();
+    const { items, ...own } = await listed(request);
+    return { [kind.plural]: items, ...(own.complete === false ? own : completeness) };
+  }
+
+  async function get(request: HttpRequest): Promise<object> {
+    const name = nameIn(request);
+    const completeness = await handlers.completeness();
+    const inList = async () => (await listed(request)).items.find((item) => item[key] === name);
+    const found = await (handlers.get === undefined ? inList() : handlers.get(name));
+    if (found !== undefined) return { ...(found as object), ...(!completeness.complete && completeness) };
+    if (!completeness.complete)
+      throw unavailable(`${missingDocument(kind, name).message} here, but ${completeness.incompleteReason}`);
+    const names = (await listed(request)).items.map((item) => String(item[key]));
+    throw missingDocument(kind, name, didYouMean(name, names, ''));
+  }
+
+  async function remove(request: HttpRequest): Promise<object> {
+    const name = nameIn(request);
+    const value = await handlers.remove(name);
+    return changed({ [key]: name }, kind.audit?.deleted?.(name, value) ?? `deleted the ${nounOf(kind)} ${name}`);
+  }
+
+  const put = (request: HttpRequest) =>
+    saveDocument(kind, nameIn(request), request.body, (written, version) =>
+      Promise.resolve(handlers.put?.(nameIn(request), written, version, request.signal)),
+    );
+
+  const one = `${path}/{${key}}`;
+  const all = { [`GET ${path}`]: list, [`GET ${one}`]: get, [`PUT ${one}`]: put, [`DELETE ${one}`]: remove };
+  return routeKeys.flatMap((listedKey) => (all[listedKey] === undefined ? [] : relayRoute(listedKey, all[listedKey])));
+}
+
+const nounOf = ({ noun, name }: ServedKind<unknown>): string => noun ?? name;
+
+/** Answers a request that saves a document. @param name for the audit log; empty if the path has none. */
+export async function saveDocument<Saved>(
+  kind: ServedKind<unknown>,
+  name: string,
+  body: unknown,
+  put: (written: Fields, version: number | undefined) => Promise<Saved>,
+) {
+  const fields = fieldsOf(body);
+  const answer = await put(contentOf(kind, fields), optionalVersion(fields['version']));
+  const words = ['saved the', nounOf(kind), name, kind.secrets === undefined ? jsonWithoutSecrets(fields) : ''];
+  return changed(answer, kind.audit?.saved?.(name, answer as Fields) ?? words.filter(Boolean).join(' '));
+}

@@ -1,0 +1,53 @@
+// Rules, silences and receivers as kinds of documents.
+import { documentKind } from '../control/document-kind.ts';
+import { withBuiltIn } from './built-in.ts';
+import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
+import { newFieldOf, parseReceiver } from './receiver.ts';
+import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
+import { NEW_SILENCE_FIELDS, parseSilence } from './silence.ts';
+import { storedRule } from './stored-rule.ts';
+
+export const ruleKind = documentKind({
+  name: 'rule',
+  noun: 'alert rule',
+  plural: 'rules',
+  path: '/api/v1/alerts/rules',
+  read: parseStoredRule,
+  parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
+  stored: (rule, has) => storedRule(rule, has('alerts')),
+  shown: ruleJson,
+});
+
+export const silenceKind = documentKind({
+  name: 'silence',
+  plural: 'silences',
+  path: '/api/v1/silences',
+  key: 'id',
+  onlyAnswered: ['active', 'window'],
+  read: (_, stored) => parseSilence(stored, null),
+  parse(id, written, { now }) {
+    checkName(id, 'id');
+    return parseSilence(written, now);
+  },
+  formats: (silence) =>
+    NEW_SILENCE_FIELDS.filter((field) => field in silence).map((field) => ({ feature: 'alerts', field })),
+  shown: (silence) => silence,
+});
+
+export const receiverKind = documentKind({
+  name: 'receiver',
+  plural: 'receivers',
+  path: '/api/v1/alerts/receivers',
+  read: (_, stored) => parseReceiver(stored),
+  parse(name, written) {
+    checkName(name);
+    return parseReceiver(written);
+  },
+  formats(receiver) {
+    const field = newFieldOf(receiver);
+    const what = field === 'kind' ? `the kind ${receiver.kind}` : field;
+    return field === undefined || what === undefined ? [] : [{ feature: 'alerts', field, what }];
+  },
+  shown: shownReceiver,
+  secrets: receiverSecrets,
+});

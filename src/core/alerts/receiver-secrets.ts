@@ -1,0 +1,47 @@
+// Answers hide the secrets of a receiver, so a change need not repeat them.
+import { type Fields, HIDDEN, type Secrets } from '../control/document-kind.ts';
+import { invalidArgument } from '../errors.ts';
+import { maskedUrl, type Receiver } from './receiver.ts';
+
+export function shownReceiver({ kind, url, secret: _, ca: __, proxy, ...open }: Receiver) {
+  return { kind, url: maskedUrl(url), ...open, ...(proxy !== undefined && { proxy: maskedUrl(proxy) }) };
+}
+
+const isMasked = (url: unknown): url is string =>
+  typeof url === 'string' && URL.canParse(url) && url.trim() === maskedUrl(url) && url.endsWith(HIDDEN);
+
+/** An edit keeps the hidden fields even with a new URL, but the secret only on the same server. */
+function withStored(written: Fields, before: Receiver, isEdit: boolean): Fields {
+  const { url = maskedUrl(before.url), ...given } = written;
+  const { kind, secret, proxy, ca } = before;
+  const keepsUrl = url === maskedUrl(before.url);
+  const isSameServer = typeof url === 'string' && URL.canParse(url) && maskedUrl(url) === maskedUrl(before.url);
+  return {
+    ...((keepsUrl || isEdit) && { secret: isSameServer ? secret : '', proxy, ca }),
+    ...(keepsUrl && { kind }),
+    ...given,
+    ...(proxy !== undefined && given['proxy'] === maskedUrl(proxy) && { proxy }),
+    ...(secret !== '' && isSameServer && given['secret'] === HIDDEN && { secret }),
+    url: keepsUrl ? before.url : url,
+  };
+}
+
+export const receiverSecrets: Secrets<Receiver> = {
+  restore(written, before, isEdit) {
+    const whole = before === undefined ? written : withStored(written, before, isEdit);
+    // Earlier releases stored such a URL. That receiver can still be changed.
+    const hidden = (['url', 'proxy', 'secret'] as const).find(
+      (field) => whole[field] !== before?.[field] && (whole[field] === HIDDEN || isMasked(whole[field])),
+    );
+    if (hidden === undefined) return whole;
+    throw invalidArgument(
+      hidden,
+      `${hidden} has ${HIDDEN} in place of a secret, and none is stored for this server: write it in full`,
+    );
+  },
+  standIn: (written) => ({
+    ...written,
+    ...(isMasked(written['url']) && { url: `${written['url']}?from=a@b&to=a@b&chat_id=1&routing_key=1` }),
+    ...(written['secret'] === HIDDEN && { secret: '1' }),
+  }),
+};
