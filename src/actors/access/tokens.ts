@@ -72,7 +72,8 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   key: 'id',
   read: parseToken,
   stored: ({ id: _, ...token }) => token,
-  formats: ({ labels }) => labels === undefined ? [] : [{ feature: 'token-labels', field: 'labels', what: 'a token with labels' }],
+  formats: ({ labels }) =>
+    labels === undefined ? [] : [{ feature: 'token-labels', field: 'labels', what: 'a token with labels' }],
   audit: { deleted: (id) => `revoked the token ${id}` },
 };
 
