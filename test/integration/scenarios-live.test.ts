@@ -64,6 +64,9 @@ test('scenarios run on real processes, and can be recorded', async () => {
     assert.ok(transitions.find(isLeader)?.at === from, 'the leader is known from the beginning');
     assert.ok(recording.charts.some(({ machine }) => machine === 'raft'));
     assert.ok(recording.messages.length > 0);
+    // No message is sent in so short a time, as in a longer one on a busy machine.
+    const blink = scenario.steps.slice(0, 1).map((step) => ({ ...step, atMs: 0, forMs: 0 }));
+    passes(await runOn(attach, { ...scenario, steps: blink, forMs: 1, expect: [] }));
     for (const name of ['slow-disk', 'short-memory', 'redis-down', 'follower-crash', 'wiped-broker']) {
       const another = brief(patient(await loadScenario(`scenarios/${name}.yaml`)));
       checkLive(another, `${name}.yaml`, true);

@@ -71,6 +71,24 @@ async function listNodes(clock: Clock, dashboard: string): Promise<NodeList> {
 }
 
 /**
+ * On a busy machine, the time of a fault can pass before a broker does anything that it would affect. So a fault stays until it has had an
+ * effect, or until TIMEOUT_MS more have passed. Returns the number of affected operations at each broker.
+ */
+async function waitForEffect(clock: Clock, brokers: readonly string[], name: string): Promise<number[]> {
+  const countAt = (http: string): Promise<number> =>
+    askJson<Partial<Json<'FaultList'>>>(http, '/api/v1/faults').then(
+      ({ touched }) => touched?.[name] ?? 0,
+      () => 0,
+    );
+  let counts: number[] = [];
+  await eventually(clock, TIMEOUT_MS, async () => {
+    counts = await Promise.all(brokers.map(countAt));
+    return counts.some((count) => count > 0);
+  });
+  return counts;
+}
+
+/**
  * @param dashboard the address of the dashboard that carries out the faults.
  * @param own the cluster, if it was started for this run.
  * @param redis the Redis that the brokers also write to.
@@ -158,20 +176,23 @@ export async function createLiveStage(
     return {
       touched: () => touched + (local?.touched() ?? 0),
       async heal() {
+        const addresses = ids.map(httpOf);
+        const seen = kills || (local?.touched() ?? 0) > 0 ? [] : await waitForEffect(clock, addresses, name);
         active.delete(name);
         await local?.heal();
         const path = `/api/v1/faults/${name}`;
-        const requests = ids.map((id) =>
-          askWithRetries<{ touched: number }>(httpOf(id), path, { method: 'DELETE', body: undefined }),
+        const requests = addresses.map((http) =>
+          askWithRetries<Json<'HealedFault'>>(http, path, { method: 'DELETE', body: undefined }),
         );
         const answers = await Promise.allSettled(requests);
         const silent: string[] = [];
         answers.forEach((answer, at) => {
+          // Without an answer, the count is lost: the fault has killed the process, or the first request has healed it and timed out.
           if (answer.status === 'fulfilled') touched += answer.value.touched;
-          // The fault killed the process, so its count is lost.
           else if (kills && injected[at] === true) touched++;
           // A process that is gone, or has restarted, does not have the fault any more.
-          else if (!isRefused(answer.reason) && !(answer.reason instanceof VedetteError)) silent.push(ids[at] ?? '');
+          else if (isRefused(answer.reason) || answer.reason instanceof VedetteError) touched += seen[at] ?? 0;
+          else silent.push(ids[at] ?? '');
         });
         if (silent.length > 0) throw new Error(`${silent.join(', ')} did not answer`);
       },

@@ -178,9 +178,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
       occurrence.heal = () => (healing ??= end(occurrence, effect));
       const forMs = lastsFor(step);
       if (forMs === null) return;
-      // A busy broker may take longer to cut a link than the step lasts. The fault must still have time to affect messages.
-      const leastMs = ['partition', 'isolate', 'network'].includes(step.fault) ? forMs / 2 : 0;
-      clock.after(Math.max(leastMs, forMs - (clock.monotonic() - occurrence.at)), () => void occurrence.heal());
+      clock.after(Math.max(0, forMs - (clock.monotonic() - occurrence.at)), () => void occurrence.heal());
     } catch (error) {
       occurrence.error = describeError(error);
       tell(`${step.text}: ${occurrence.error}`);

@@ -83,7 +83,10 @@ export function createProcessFaults(ports: {
     wrapDial: (dial) => (to) => faultyWire(links, [address, to], dial(to)),
     wrapClients: (get) => (to) => faultyClient(links, clock, address, get(to)),
     routes: [
-      route('GET /api/v1/faults', () => ({ faults: [...active.keys()] })),
+      route('GET /api/v1/faults', () => ({
+        faults: [...active.keys()],
+        touched: Object.fromEntries([...active].map(([name, { fault }]) => [name, fault.touched])),
+      })),
       route('PUT /api/v1/faults/{name}', ({ params: { name }, body }) => {
         end(name);
         const fault = begin(body);

@@ -43,7 +43,10 @@ const BrokerFault = z.union([
 
 export const faultSchemas = {
   BrokerFault,
-  FaultList: z.object({ faults: texts }),
+  FaultList: z.object({
+    faults: texts,
+    touched: z.record(text, count).describe('For each fault, the number of operations that it has affected so far.'),
+  }),
   BegunFault: z.object({ name: text }),
   HealedFault: z.object({ name: text, touched: count.describe('The number of operations that the fault affected.') }),
   ProcessFault: z.object({ fault: z.enum(['crash', 'halt', 'freeze', 'heal']) }),
