@@ -20,11 +20,6 @@ test('every file leads an editor to the schema, and has a comment before its fir
   }
 });
 
-for (const { file } of files.filter(({ isQuick }) => !isQuick))
-  test(`${file} parses (it is too long to run here)`, async () => {
-    await loadScenario(file);
-  });
-
 for (const { file, scenario } of files.filter(({ isQuick }) => isQuick))
   test(`${file} passes`, () => assertPasses(scenario));
 

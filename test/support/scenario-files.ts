@@ -1,4 +1,4 @@
-// The scenarios in scenarios/, for tests.
+// The scenarios in scenarios/, for tests. CI runs them all: scenario-library.test.ts the quick ones, and long-scenarios.test.ts the others.
 import { readdirSync } from 'node:fs';
 import * as assert from 'uvu/assert';
 import { loadScenario } from '../../scenarios/engine/run-files.ts';
@@ -6,16 +6,11 @@ import type { Scenario } from '../../scenarios/engine/format/scenario.ts';
 import { reportText } from '../../scenarios/engine/run/report.ts';
 import { simulate } from '../../scenarios/engine/world/simulate.ts';
 
-/** Tests load scenarios that are longer than this, but do not run them. */
-const RUN_MAX_MS = 10 * 60_000;
-/** Longer scenarios run with `npm run test:long`. */
 const QUICK_MAX_MS = 100_000;
 
 export interface ScenarioFile {
   readonly file: string;
   readonly scenario: Scenario;
-  /** False if the scenario takes too long to run in tests. */
-  readonly isRun: boolean;
   readonly isQuick: boolean;
 }
 
@@ -27,7 +22,7 @@ export function scenarioFiles(): Promise<ScenarioFile[]> {
     files.map(async (name) => {
       const file = `scenarios/${name}`;
       const scenario = await loadScenario(file);
-      return { file, scenario, isRun: scenario.forMs <= RUN_MAX_MS, isQuick: scenario.forMs <= QUICK_MAX_MS };
+      return { file, scenario, isQuick: scenario.forMs <= QUICK_MAX_MS };
     }),
   );
 }

@@ -161,15 +161,9 @@ test('disk-full-soon waits for its hour of data', async () => {
   assert.equal(await firedIn({ 'system.filesystem.utilization': [0.8, 0.9] }, { points: 11 }), []);
 });
 
-test('every built-in alert fires in a scenario, and in one that the tests run unless it is in the table above', async () => {
-  const tested = TABLE.flatMap(([, fired]) => fired.map((text) => text.replace(/:.*/, '')));
-  const files = await scenarioFiles();
-  const isInScenario = (rule: string) =>
-    files.some(
-      ({ scenario, isRun }) =>
-        (isRun || tested.includes(rule)) &&
-        scenario.expect.some((expectation) => expectation.expect === 'alert-once' && expectation.rule === rule),
-    );
+test('every built-in alert fires in a scenario that CI runs', async () => {
+  const expectations = (await scenarioFiles()).flatMap(({ scenario }) => scenario.expect);
+  const isInScenario = (rule: string) => expectations.some((one) => one.expect === 'alert-once' && one.rule === rule);
   assert.equal(
     builtInAlerts.filter((rule) => !isInScenario(rule)),
     [],
