@@ -20,6 +20,11 @@ export const whyCommand: Command = {
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
+    metric: {
+      value: 'NAME,…',
+      repeats: true,
+      help: 'compare only these: cpu, memory, disk, network, another word of their names, or selectors such as http_*',
+    },
     since: sinceFlag('5m'),
     until: untilFlag,
     k: { value: 'N', default: '10', help: 'number of series' },
@@ -38,17 +43,19 @@ async function runWhy(values: Values): Promise<number> {
   if (sinceMs < 1_000 || sinceMs > limits.explain.rangeMaxMs)
     throw invalidArgument('since', `--since ${since} must be from 1s to 31d`);
   const k = String(parseCount(values.text('k'), 'k', 1, limits.explain.kMax));
+  const metric = values.optional('metric');
   const id = parseHostName(host, 'words');
   return askCluster(values, async (ask) => {
     const found = await ask('GET /api/v1/hosts/{id}', { params: { id } }).catch(async (error: unknown) =>
       Promise.reject(await withNearestHost(error, host, ask)),
     );
     const range = searchedRange(found, { since, sinceMs, untilMs }, /^\d/.test(values.optional('until') ?? ''));
-    const answer = await ask('GET /api/v1/explain', { query: { hosts: found.hostId, ...range, k, onset: 'find' } });
+    const query = { hosts: found.hostId, ...range, k, ...(metric && { metric }) };
+    const answer = await ask('GET /api/v1/explain', { query: { ...query, onset: 'find' } });
     const { stdout } = process;
     const isGone = untilMs === null && found.state === 'offline';
     const period = isGone ? `the ${since} before it went offline` : text;
-    const view = { host, period, isOver: isGone || untilMs !== null };
+    const view = { host, period, metric, isOver: isGone || untilMs !== null };
     stdout.write(
       values.switch('json')
         ? jsonLine(answer)
@@ -83,6 +90,8 @@ export interface WhyView {
   readonly host: string;
   /** Such as `the last 5m`. */
   readonly period: string;
+  /** The value of --metric. */
+  readonly metric?: string | undefined;
   /** True if the period ends before now. */
   readonly isOver: boolean;
 }
@@ -98,8 +107,14 @@ function timeText(ms: Millis): string {
 }
 
 export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: number, paint: Paint): string[] {
-  const { host, period, isOver } = view;
+  const { host, period, metric, isOver } = view;
   const notes = answer.complete ? [] : [paint('yellow', `Incomplete: ${answer.incompleteReason}`)];
+  if (answer.changes.length === 0 && metric)
+    return [
+      printable(`${host} has no series for --metric ${metric} with samples in ${period} and in the time before.`),
+      ...(answer.warnings ?? []).map((warning) => printable(warning)),
+      ...notes,
+    ];
   if (answer.changes.length === 0)
     return [
       printable(`${host} has too few samples in ${period}, or in the time before, to compare the two.`),
@@ -109,7 +124,7 @@ export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: numb
   const sentence = changeSentence(inOrderOfInterest(answer.changes), isOver);
   const title =
     sentence === ''
-      ? `Nothing stands out on ${host} in ${period}.`
+      ? `Nothing stands out ${metric ? `for ${metric} ` : ''}on ${host} in ${period}.`
       : `${host} changed at ${timeText(answer.startMs)}, in ${period}.`;
   const changes = answer.changes.filter(({ score }) => score >= 1);
   const head = [paint('bold', printable(title)), ...(sentence === '' ? [] : [printable(`Since then, ${sentence}.`)])];

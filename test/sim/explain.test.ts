@@ -7,8 +7,10 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { paintFor } from '../../src/cli/common/paint.ts';
 import { searchedRange, whyLines } from '../../src/cli/why.ts';
 import { VedetteError } from '../../src/core/errors.ts';
+import { decodeQuestion, encodeQuestion } from '../../src/core/explain/codec.ts';
 import { seriesName } from '../../src/core/explain/sentences.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { labelsFrom } from '../../src/core/names.ts';
 import { fromPromqlLabels } from '../../src/core/prometheus/series.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { type Course, MIB, own, program, rowsOf, step } from '../support/changing-host.ts';
@@ -155,7 +157,85 @@ test("an exporter's counters are compared as rates, across gaps, NaN and resets"
     ['up in shop', 1, 0],
     ['http_errors_total', 0, 6.4],
   ]);
-  assert.equal([answer.seriesCompared, answer.changes[1]?.unit], [9, '/s']);
+  assert.equal([answer.seriesCompared, answer.changes[1]?.unit], [8, '/s']);
+});
+
+/** Scrapes of the job `shop`, with the labels of its target. A course is written as `name` or `name label=value`. */
+function scraped(host: string, courses: Record<string, (second: number) => number>) {
+  const series = Object.keys(courses).map((text) => {
+    const [name = '', ...pairs] = text.split(' ');
+    return fromPromqlLabels({ __name__: name, env: 'prod', job: 'shop', ...labelsFrom(pairs, 'labels') }).series;
+  });
+  const samples = Array.from({ length: 81 }, (_, at) => 5 * at - 340).flatMap((second) =>
+    Object.values(courses).map((valueAt, column) => [column, ONSET + 1_000 * second, valueAt(second)] as const),
+  );
+  return sampleRecord(host, series, samples);
+}
+
+const NOISE = {
+  go_memstats_last_gc_time_seconds: step(0, NOW / 1_000),
+  backup_success_timestamp: step(5, 500),
+  newest_order: step(0, NOW),
+  certificate_expiry_seconds: step(0, NOW / 1_000 + 90 * 86_400),
+  scrape_duration_seconds: step(0.01, 2),
+  scrape_samples_post_metric_relabeling: step(60, 3),
+  'node_scrape_collector_duration_seconds collector=cpu': step(0.01, 2),
+};
+
+test('timestamps and probes are no changes, and names have only the labels that tell series apart', async () => {
+  const cluster = await started();
+  const real = {
+    'queue_length queue=mail': step(2, 30),
+    'queue_length queue=print': () => 2,
+    cache_size_bytes: step(1e8, NOW / 1_000),
+  };
+  await commit(cluster, scraped('app', { ...NOISE, ...real }), scraped('web-1', real));
+  await commit(cluster, rowsOf('web-1', ONSET, [-100, 60], [[own('check.duration', { check: 'a' }), step(0.1, 9)]]));
+  const names = async (query: string) => notable(await explain(cluster, `${RANGE}&${query}`)).map(([name]) => name);
+  assert.equal(await names('hosts=app'), ['queue_length mail', 'cache_size_bytes']);
+  assert.equal(await names('hosts=web-1'), ['queue_length mail in shop', 'cache_size_bytes in shop']);
+  assert.equal(await names('hosts=app&metric=scrape_duration_seconds'), ['scrape_duration_seconds']);
+  assert.equal(await names('metric=check.*'), ['check.duration a']);
+  assert.equal(await names('metric=duration,cpu'), []);
+});
+
+test('`metric` limits the changes and the onset to a resource, a word or a selector', async () => {
+  const cluster = await started({ brokers: 3, shards: 8 });
+  const courses: Course[] = [
+    [program('memory', 'other'), step(1_000 * MIB, 600 * MIB, -30)],
+    [program('memory', 'woke-up'), step(NONE, 400 * MIB, -30)],
+    [program('memory', 'chromium'), step(100 * MIB, 4_000 * MIB, -30)],
+    [program('cpu', 'loop'), step(0, 0.2)],
+    [own('system.paging.utilization'), step(0, 0.5, -30)],
+  ];
+  const hosts = Array.from({ length: 8 }, (_, at) => `db-${at}`);
+  await commit(cluster, ...hosts.map((host) => rowsOf(host, ONSET, [-340, 60], courses)));
+  const why = (host: string, metric: string) => explain(cluster, `hosts=${host}&onset=find&metric=${metric}`);
+  for (const host of hosts) {
+    const cpu = await why(host, 'cpu');
+    assert.equal([notable(cpu), cpu.startMs, cpu.complete], [[['CPU of loop', 0, 0.2]], ONSET, true]);
+  }
+  const names = async (metric: string) => notable(await why('db-1', metric)).map(([name]) => name);
+  assert.equal(await names('memory'), ['memory of chromium', 'system.paging.utilization']);
+  assert.equal(await names('paging'), ['system.paging.utilization']);
+  assert.equal(await names('process.*{process.executable.name=woke-up}'), []);
+  const view = { host: 'db-1', period: 'the last 5m', isOver: false, metric: 'process.cpu.usgae' };
+  const lines = whyLines(view, await why('db-1', view.metric), 100, paintFor({}));
+  assert.match(lines.join('\n'), /no series for --metric process.cpu.usgae[^]*did you mean.*process.cpu.usage/);
+  assert.match(JSON.stringify((await ask(cluster, 'metric=a{b')).body), 'has no closing brace');
+
+  // Brokers of release 0.2.0 do not know the field.
+  for (const id of cluster.ids) {
+    const { service } = cluster.broker(id);
+    const compare = service.compare.bind(service);
+    service.compare = (bytes, signal) => {
+      const asked = decodeQuestion(bytes);
+      return compare(encodeQuestion({ ...asked, request: { ...asked.request, metrics: [] } }), signal);
+    };
+  }
+  const mixed = await explain(cluster, `${RANGE}&metric=cpu&k=100`);
+  assert.equal([...new Set(mixed.changes.map(({ metric }) => metric))], ['process.cpu.usage']);
+  assert.match(mixed.incompleteReason ?? '', 'a broker of release 0.2.0');
 });
 
 test('the best of many shards are merged, and brokers of release 0.1.0 make the answer incomplete', async () => {
@@ -277,6 +357,49 @@ test('the alerts of 200 hosts each say what has changed, or nothing, and are not
   assert.equal([of('only-total')?.changes.length, of('only-total')?.text.includes('Since')], [1, false]);
   assert.match(of('writer')?.text ?? '', ', `log.service` writes 80 MiB/s more.');
   assert.ok(hooked.every(({ tookMs }) => tookMs <= 5_100));
+});
+
+test('an alert names only the changes that concern it', async () => {
+  const { cluster, hooked } = await withReceivers();
+  const browser: Course[] = [
+    [program('memory', 'chromium'), step(100 * MIB, 900 * MIB)],
+    [program('cpu', 'chromium'), step(0, 2)],
+  ];
+  const cases = {
+    room: [{ metric: 'room_temperature_celsius' }, { room_temperature_celsius: step(0, 40) }, ''],
+    upload: [
+      { promql: 'sum by (instance, cpu) (http_upload_errors{disk!="memory"})' },
+      { http_upload_errors: step(0, 40) },
+      '',
+    ],
+    down: [{ promql: '1 - up{instance="down"}' }, { up: step(1, 0) }, ''],
+    redis: [
+      { metric: 'redis_memory_used_bytes' },
+      { redis_memory_used_bytes: step(0, 1e9), redis_connected_clients: step(5, 500) },
+      '`redis_connected_clients in shop` is up from 5 to 500',
+    ],
+    own: [{ promql: 'orders_waiting' }, { orders_waiting: step(0, 40) }, '`java` in `shop.service` uses 3 more cores'],
+    load: [{ promql: 'node_load1 / 2' }, { node_load1: step(0, 40) }, '`chromium` uses 2 more cores'],
+    swap: [{ metric: 'swap_used_percent' }, { swap_used_percent: step(0, 40) }, '`chromium` uses 800 MiB more memory'],
+  } as const;
+  const { alerts } = cluster.broker('broker-1' as BrokerId);
+  for (const [host, [rule, courses]] of Object.entries(cases)) {
+    const java: Course[] = host === 'own' ? [[program('cpu', 'java', 'shop.service'), step(0, 3)]] : [];
+    await commit(cluster, scraped(host, { ...NOISE, queue_length: step(2, 30), ...courses }));
+    await commit(cluster, rowsOf(host, ONSET, [-340, 60], [...browser, ...java]));
+    await answerOf(cluster, host, alerts.putRule(host, { ...rule, threshold: 0.5 }, undefined));
+  }
+  const totals: Course[] = [
+    [own('system.cpu.utilization'), step(0.2, 0.97)],
+    [own('system.cpu.load_average.1m'), step(0.2, 9)],
+  ];
+  await commit(cluster, rowsOf('busy', ONSET, [-340, 60], [...totals, ...browser.slice(0, 1)]));
+  await answerOf(cluster, 'busy', alerts.putRule('busy', { metric: 'system.cpu.utilization', threshold: 0.5 }, 0));
+  const expected = { busy: '', ...Object.fromEntries(Object.entries(cases).map(([host, [, , text]]) => [host, text])) };
+  const hosts = Object.keys(expected);
+  await cluster.until('all are sent', () => hosts.every((name) => hooked.some(({ host }) => host === name)), 60_000);
+  const said = hooked.map(({ host, text }) => [host, /Since \S+ UTC, (.*)\.$/.exec(text)?.[1] ?? '']);
+  assert.equal(Object.fromEntries(said), expected);
 });
 
 test('an alert is sent without a sentence if the answer does not come', async () => {

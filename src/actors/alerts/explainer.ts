@@ -76,11 +76,11 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
   async function explain(task: Task): Promise<void> {
     const { alert, rule } = task;
     task.state = 'asked';
-    const question = questionAbout(alert, rule, ports.hosts().get(alert.host));
     const deadline = { timeoutMs: deadlineMs, timedOut: () => unavailable('no answer in time') };
     try {
+      const question = questionAbout(alert, rule, ports.hosts().get(alert.host));
       const answer = await withDeadline(clock, deadline, (signal) => ports.explain.find(question, signal));
-      const explanation = explanationOf(rule, answer);
+      const explanation = explanationOf(alert, rule, answer);
       if (explanation !== null) {
         unrecorded.push({ task, explained: { id: alertId(alert), explanation: explanationToProto(explanation) } });
         void recordAll();

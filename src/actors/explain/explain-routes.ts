@@ -1,6 +1,7 @@
 // GET /api/v1/explain, on the dashboard and on every broker.
 import { invalidArgument, renameField, unavailable } from '../../core/errors.ts';
 import { chartedFromProto } from '../../core/explain/change.ts';
+import { isWord, keepSelected } from '../../core/explain/topics.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Route } from '../api/http-route.ts';
@@ -12,15 +13,16 @@ import { nameWarnings } from '../queries/name-warnings.ts';
 import { isFromOldBroker, OLD_BROKER } from './explain.ts';
 
 /** The URL parameter for each field of the message. */
-const FIELDS = { host_ids: 'hosts', start_time: 'start', end_time: 'end' };
+const FIELDS = { host_ids: 'hosts', metrics: 'metric', start_time: 'start', end_time: 'end' };
 const { k: defaultK, kMax, callTimeoutFactor } = limits.explain;
 
 export const explainRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   route('GET /api/v1/explain', async ({ query, signal }) => {
     checkParameters(query, 'GET /api/v1/explain');
     const hostIds = listOf(query, 'hosts');
+    const metrics = listOf(query, 'metric');
     const findOnset = choiceOf(query, 'onset', ['start', 'find']) === 'find';
-    const request = { hostIds, findOnset, k: countOf(query.get('k')), ...rangeOf(query, clock.now()) };
+    const request = { hostIds, metrics, findOnset, k: countOf(query.get('k')), ...rangeOf(query, clock.now()) };
     const answer = await pool
       .call(
         (client, deadlineMs, cancelled) =>
@@ -31,13 +33,15 @@ export const explainRoutes = (pool: QueryPool, clock: Clock): Route[] => [
         { signal, hedges: false },
       )
       .catch((error: unknown) => Promise.reject(renameField(error, FIELDS)));
-    const { changes, seriesCompared, beforeMs, startMs, endMs } = answer;
-    const names = { metrics: ['*'], hosts: hostIds, by: [] };
-    const warnings = changes.length === 0 && hostIds.length > 0 ? await nameWarnings(pool, clock, names, signal) : [];
+    const { seriesCompared, beforeMs, startMs, endMs } = answer;
+    const { changes, reason } = keepSelected(answer.changes.map(chartedFromProto), metrics);
+    const names = { metrics: ['*', ...metrics.filter((metric) => !isWord(metric))], hosts: hostIds, by: [] };
+    const mayBeMisspelled = changes.length === 0 && hostIds.length + metrics.length > 0;
+    const warnings = mayBeMisspelled ? await nameWarnings(pool, clock, names, signal) : [];
     return {
-      changes: changes.map(chartedFromProto),
+      changes,
       ...{ seriesCompared, beforeMs, startMs, endMs },
-      ...completeJson(answer),
+      ...completeJson(reason === '' ? answer : { complete: false, incompleteReason: reason }),
       ...(warnings.length === 0 ? {} : { warnings }),
     };
   }),

@@ -10,6 +10,7 @@ import {
   periodsOf,
 } from '../../core/explain/change.ts';
 import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
+import { keepSelected, matchTopics } from '../../core/explain/topics.ts';
 import { type Millis, parseHostName } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isGlob, matchSeries } from '../../core/names.ts';
@@ -76,13 +77,17 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
 
   async function find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse> {
     const { partials, missing, unconfirmed } = await gather(request, signal);
-    const all = partials.flatMap(({ changes }) => changes);
+    const { changes: all, reason } = keepSelected(
+      partials.flatMap(({ changes }) => changes),
+      request.metrics,
+    );
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
     const reasons = [
       ...(missing.length === 0 ? [] : [missingReason(missing), ...(metOldBroker.has(request) ? [OLD_BROKER] : [])]),
       ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
       ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
       ...(partials.some(({ isEstimate }) => isEstimate) ? [ESTIMATE] : []),
+      ...(reason === '' ? [] : [reason]),
     ];
     return {
       changes: (await runWork(sorted(all, 50, byScore), clock, signal)).slice(0, request.k).map(chartedToProto),
@@ -108,6 +113,8 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
 function parseExplain(message: vedette.v1.ExplainRequest, now: Millis): ExplainRequest {
   const { hostIds: hosts, findOnset: findsOnset, onsetMetrics } = message;
   checkPatterns(hosts, 'host_ids');
+  checkPatterns(message.metrics, 'metrics');
+  matchTopics(message.metrics, 'metrics');
   checkPatterns(onsetMetrics, 'onset_metrics');
   matchSeries(onsetMetrics, 'onset_metrics');
   const [start, end] = [parseInstant(message.startTime, 'start_time'), parseInstant(message.endTime, 'end_time')];
@@ -123,5 +130,7 @@ function parseExplain(message: vedette.v1.ExplainRequest, now: Millis): ExplainR
   if (k > kMax) throw invalidArgument('k', `k is ${k}; it must be a whole number from 1 to ${kMax}`);
   if (findsOnset && (hosts.length !== 1 || hosts.some(isGlob)))
     throw invalidArgument('host_ids', `an onset is found for one host, not for ${hosts.join(', ') || 'all'}: name one`);
-  return { hosts, startMs, endMs, k, findsOnset, onsetMetrics };
+  // A series that decides the onset is compared, even if it is a probe.
+  const metrics = message.metrics.length === 0 && onsetMetrics.length > 0 ? ['*', ...onsetMetrics] : message.metrics;
+  return { hosts, startMs, endMs, k, findsOnset, onsetMetrics, metrics };
 }

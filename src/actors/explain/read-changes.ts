@@ -4,9 +4,11 @@
 // of a host and a series, which is far too many when every host has programs of its own.
 import { BestChanges, type ChartedChange, type ExplainRequest, type FoundChanges } from '../../core/explain/change.ts';
 import { type Periods, periodsOf } from '../../core/explain/change.ts';
+import { CommonLabels } from '../../core/explain/common-labels.ts';
 import { HostSeries } from '../../core/explain/host-series.ts';
 import type { Measured } from '../../core/explain/points.ts';
 import { compare, onsetOf, trendOf } from '../../core/explain/score.ts';
+import { matchTopics } from '../../core/explain/topics.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { type Detail, minutesAt } from '../../core/history/detail.ts';
 import { DERIVED_FROM_IN_PROMQL } from '../../core/host-figures/derived.ts';
@@ -30,7 +32,8 @@ export interface ChangesRead {
 }
 
 type Gaps = Pick<FoundChanges, 'missingThroughMs' | 'isEstimate'>;
-type Visit = (host: HostId, points: Measured) => void;
+/** `common` is complete only when all series of the host have been visited. */
+type Visit = (host: HostId, points: Measured, common: CommonLabels) => void;
 
 /** @throws VedetteError like `Reader.samples`. */
 export async function readChanges(read: ChangesRead): Promise<FoundChanges> {
@@ -38,9 +41,9 @@ export async function readChanges(read: ChangesRead): Promise<FoundChanges> {
   const searched = request.findsOnset ? await findOnset(read) : null;
   const onsetMs = searched?.onsetMs ?? null;
   const periods = periodsOf(request, onsetMs);
-  const best = new BestChanges<ChartedChange>(request.k);
+  const best = new BestChanges<Omit<ChartedChange, 'commonLabels'> & { readonly common: CommonLabels }>(request.k);
   let compared = 0;
-  const score: Visit = (hostId, points) => {
+  const score: Visit = (hostId, points, common) => {
     const comparison = compare(points, periods);
     if (comparison === null) return;
     compared++;
@@ -51,7 +54,7 @@ export async function readChanges(read: ChangesRead): Promise<FoundChanges> {
       unit: points.unit,
       ...comparison,
     };
-    best.add(change, () => ({ ...change, trend: trendOf(points, periods) }));
+    best.add(change, () => ({ ...change, common, trend: trendOf(points, periods) }));
   };
   if (searched?.all)
     await runPaced(
@@ -63,18 +66,12 @@ export async function readChanges(read: ChangesRead): Promise<FoundChanges> {
       pace,
     );
   const gaps = searched?.all ? searched.gaps : await visitSeries(read, periods, score);
-  return { changes: best.list(), compared, onsetMs, ...gaps };
+  const changes = best.list().map(({ common, ...change }) => ({ ...change, commonLabels: common.of(change) }));
+  return { changes, compared, onsetMs, ...gaps };
 }
 
 const matchOnsetMetrics = ({ onsetMetrics }: ExplainRequest): ((series: SeriesDefinition) => boolean) =>
   onsetMetrics.length === 0 ? () => false : matchSeries(onsetMetrics);
-
-/** A search for the onset is about one host. The results of its checks are about other servers, so they count only if they are named. */
-function matchLeftOut(request: ExplainRequest): (series: SeriesDefinition) => boolean {
-  const isNamed = matchOnsetMetrics(request);
-  return (series) =>
-    request.findsOnset && series.metric.startsWith('check.') && 'check' in series.labels && !isNamed(series);
-}
 
 /** The onset is that of the series with the greatest notable change. `all` has the series, unless they are too large to keep. */
 async function findOnset(read: ChangesRead) {
@@ -84,9 +81,9 @@ async function findOnset(read: ChangesRead) {
   const all: Parameters<Visit>[] = [];
   let heldPoints = 0;
   let best = { onsetMs: null as Millis | null, score: 0, decides: false };
-  const gaps = await visitSeries(read, periods, (host, points) => {
+  const gaps = await visitSeries(read, periods, (host, points, common) => {
     heldPoints += points.times.length;
-    if (heldPoints <= limits.explain.heldPointsMax) all.push([host, points]);
+    if (heldPoints <= limits.explain.heldPointsMax) all.push([host, points, common]);
     const isDeciding = decides(points.series);
     const onsetMs = best.decides && !isDeciding ? null : onsetOf(points, periods);
     const found = onsetMs === null ? null : compare(points, periodsOf(request, onsetMs));
@@ -124,11 +121,19 @@ async function visitSeries(read: ChangesRead, periods: Periods, visit: Visit): P
     pace,
   );
   const hosts = matchHosts(request.hosts);
-  const isLeftOut = matchLeftOut(request);
+  const isSelected = matchTopics(request.metrics);
   const range = { startMs: periods.beforeMs, endMs: periods.endMs };
   let gaps: Gaps = { missingThroughMs: null, isEstimate: false };
   // The series of a host come one after another.
-  let current: { readonly host: HostId; readonly series: HostSeries } | null = null;
+  let current: ReturnType<typeof beginHost> | null = null;
+  function beginHost(host: HostId) {
+    const common = new CommonLabels();
+    // The series that are not selected give the others their past.
+    const series = new HostSeries((points) => {
+      if (isSelected(points.series)) visit(host, points, common);
+    });
+    return { host, common, series };
+  }
   function* finishHost(): Work<void> {
     if (current !== null) yield* current.series.finish();
     current = null;
@@ -136,9 +141,9 @@ async function visitSeries(read: ChangesRead, periods: Periods, visit: Visit): P
   function* add(batch: readonly HostSamples[]): Work<void> {
     for (const samples of batch) {
       const { host, definition } = samples;
-      if (isLeftOut(definition)) continue;
       if (current?.host !== host) yield* finishHost();
-      current ??= { host, series: new HostSeries((points) => visit(host, points)) };
+      current ??= beginHost(host);
+      current.common.add(definition);
       yield current.series.add(definition, samples);
     }
   }

@@ -1,16 +1,16 @@
 // What had changed on a host when one of its alerts fired: the question for Explain (core/explain), and the answer that stays with the alert.
-import { type Change, changeFromProto, type ExplainRequest } from '../explain/change.ts';
+import { type Change, changeFromProto, chartedFromProto, type ExplainRequest } from '../explain/change.ts';
 import { isProgram } from '../explain/programs.ts';
 import { changeSentence, inOrderOfInterest } from '../explain/sentences.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { matchSeries } from '../names.ts';
 import { isOwnHost } from '../own-hosts.ts';
-import { PROGRAM_CPU, PROGRAM_MEMORY } from '../programs/program.ts';
 import type { vedette } from '../proto.ts';
 import { MINUTE_MS } from '../units.ts';
 import type { Alert, Explanation } from './alert-log.ts';
 import { isBuiltInMetric } from './built-in.ts';
+import { concernOf } from './concern.ts';
 import { watchesOffline } from './dispatch.ts';
 import type { Rule } from './rule.ts';
 
@@ -27,30 +27,21 @@ const { searchMinMs, searchMaxMs, k, changesMax, lengthMax } = limits.alerts.exp
 export const isExplainable = ({ host }: Alert, rule: Rule): boolean =>
   host !== '' && !isOwnHost(host) && (watchesOffline(rule) || !isBuiltInMetric(rule.metric));
 
-/** The metric of the programs that matter most for a rule; '' if none does. */
-function resourceOf(rule: Rule): string {
-  const watched = rule.promql || rule.metric;
-  if (watchesOffline(rule) || /mem|oom|swap|paging/i.test(watched)) return PROGRAM_MEMORY;
-  return /cpu|load/i.test(watched) ? PROGRAM_CPU : '';
-}
-
 /** The range does not depend on the time of the call, so a new leader asks the same. */
 export function questionAbout(alert: Alert, rule: Rule, times: HostTimes | undefined): ExplainRequest {
   const { host, beganMs, firedMs } = alert;
+  const { metrics, ofPrograms } = concernOf(rule, alert);
   const skewMs = Math.round(times?.clockSkewMs ?? 0);
   const question = (startMs: Millis, endMs: Millis, onsetMetrics: readonly string[]): ExplainRequest => ({
     ...{ hosts: [host], startMs: Math.round(startMs + skewMs), endMs: Math.round(endMs + skewMs) },
-    ...{ k, findsOnset: true, onsetMetrics: onsetMetrics.filter((metric) => metric !== '') },
+    ...{ k, metrics, findsOnset: true, onsetMetrics: onsetMetrics.filter((metric) => metric !== '') },
   });
   if (watchesOffline(rule)) {
     const silentMs = Math.min(beganMs, times?.stateSince ?? beganMs);
-    return question(Math.min(silentMs, times?.lastSeen ?? silentMs) - MINUTE_MS, silentMs, [
-      PROGRAM_MEMORY,
-      PROGRAM_CPU,
-    ]);
+    return question(Math.min(silentMs, times?.lastSeen ?? silentMs) - MINUTE_MS, silentMs, ofPrograms);
   }
   const searchMs = Math.min(searchMaxMs, Math.max(searchMinMs, firedMs - beganMs + rule.windowMs + MINUTE_MS));
-  return question(firedMs - searchMs, firedMs, [rule.promql === '' ? rule.metric : '', resourceOf(rule)]);
+  return question(firedMs - searchMs, firedMs, [rule.promql === '' ? rule.metric : '', ...ofPrograms]);
 }
 
 /** True if the text of the alert is about this series already. */
@@ -64,10 +55,14 @@ function isWatched({ promql, metric }: Rule, change: Change): boolean {
     .some((word) => word === name || (name !== change.metric && word.startsWith(`${name}_`)));
 }
 
-/** Null if nothing stands out. */
-export function explanationOf(rule: Rule, answer: vedette.v1.IExplainResponse): Explanation | null {
+/** Null if nothing stands out. @param answer the answer to `questionAbout`. */
+export function explanationOf(alert: Alert, rule: Rule, answer: vedette.v1.IExplainResponse): Explanation | null {
+  const concern = concernOf(rule, alert);
+  const found = inOrderOfInterest((answer.changes ?? []).map(chartedFromProto), concern.ofPrograms[0]);
+  const said = found.filter((change) => !isWatched(rule, change) && concern.isWorthSaying(change));
   let length = 0;
-  const changes = inOrderOfInterest((answer.changes ?? []).map(changeFromProto), resourceOf(rule))
+  const changes = [...new Set([...said, ...found])]
+    .map(({ commonLabels: _, ...change }) => changeFromProto(change))
     .filter((change) => JSON.stringify(change).length <= lengthMax)
     .filter((change, at) => at < changesMax && (length += JSON.stringify(change).length) <= lengthMax);
   if (changes.length === 0) return null;
@@ -75,9 +70,6 @@ export function explanationOf(rule: Rule, answer: vedette.v1.IExplainResponse): 
   const isOver = watchesOffline(rule);
   const when = isOver ? 'In its last minute' : `Since ${new Date(startMs).toISOString().slice(11, 19)} UTC`;
   const note = answer.complete === true ? '' : ' Some of its rows could not be compared.';
-  const sentence = changeSentence(
-    changes.filter((change) => !isWatched(rule, change)),
-    isOver,
-  );
+  const sentence = changeSentence(said, isOver);
   return { text: sentence === '' ? '' : `${when}, ${sentence}.${note}`, changes, startMs, endMs };
 }

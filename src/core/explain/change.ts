@@ -17,6 +17,8 @@ export interface ExplainRequest {
   readonly findsOnset: boolean;
   /** Series selectors (core/names.ts). If one of these series has a notable change, it decides the onset. */
   readonly onsetMetrics: readonly string[];
+  /** Only these are compared (topics.ts). Empty selects all. */
+  readonly metrics: readonly string[];
 }
 
 export interface Periods {
@@ -45,6 +47,8 @@ export interface Trend {
 
 export interface ChartedChange extends Change {
   readonly trend: Trend;
+  /** The names of the labels that do not tell it from other series of its host. */
+  readonly commonLabels: readonly string[];
 }
 
 /** The answer of some shards. */
@@ -115,10 +119,12 @@ export const changeFromProto = (change: vedette.v1.ISeriesChange): Change => ({
 export const chartedFromProto = (change: vedette.v1.ISeriesChange): ChartedChange => ({
   ...changeFromProto(change),
   trend: { before: change.trendBefore ?? [], during: change.trendDuring ?? [] },
+  commonLabels: change.commonLabels ?? [],
 });
 
 export const chartedToProto = ({ trend, ...change }: ChartedChange): vedette.v1.ISeriesChange => ({
   ...change,
+  commonLabels: [...change.commonLabels],
   trendBefore: [...trend.before],
   trendDuring: [...trend.during],
 });

@@ -10,13 +10,15 @@ export const encodeQuestion = ({ request, shards, readFrom }: PartRequest<Explai
     ...request,
     hosts: [...request.hosts],
     onsetMetrics: [...request.onsetMetrics],
+    metrics: [...request.metrics],
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
   }).finish();
 
 export function decodeQuestion(bytes: Uint8Array): PartRequest<ExplainRequest> {
-  const { hosts, startMs, endMs, k, findsOnset, onsetMetrics, shards, readFrom } = CompareRequest.decode(bytes);
-  const request = { hosts, startMs, endMs, k, findsOnset, onsetMetrics };
+  const { hosts, startMs, endMs, k, findsOnset, onsetMetrics, metrics, shards, readFrom } =
+    CompareRequest.decode(bytes);
+  const request = { hosts, startMs, endMs, k, findsOnset, onsetMetrics, metrics };
   return { request, shards, readFrom: READ_FROM[readFrom] ?? 'confirmed' };
 }
 

@@ -1,7 +1,7 @@
 // The values that are compared: the samples of a gauge, or the rates of a counter.
 import type { SeriesDefinition } from '../frame.ts';
 import type { Millis } from '../ids.ts';
-import { isCompared, type Scale, scaleOf } from './scale.ts';
+import { isCompared, isTimestamp, type Scale, scaleOf } from './scale.ts';
 
 export interface Points {
   /** Ascending. */
@@ -27,6 +27,8 @@ export function measure(series: SeriesDefinition, samples: RawSamples): Measured
   const points = finitePoints(samples);
   if (points.times.length === 0 || !isCompared(series, points.values)) return null;
   const scale = scaleOf(series, points.values);
+  const newest = Math.max(points.values[0] ?? 0, points.values.at(-1) ?? 0);
+  if (isTimestamp(series, scale, newest, points.times.at(-1) ?? 0)) return null;
   const { times, values, weights } = scale.isCounter ? ratesOf(points) : points;
   return { series, times, values, weights, isCounter: scale.isCounter, unit: scale.unit, least: scale.least };
 }

@@ -78,10 +78,10 @@ const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/ (?:percent|percentage|pct) /, '%'],
 ];
 
-const words = new WeakMap<SeriesDefinition, string>();
+const words = new WeakMap<Pick<SeriesDefinition, 'metric'>, string>();
 
 /** `node_memory_MemFree_bytes` → ` node memory mem free bytes `. */
-const wordsOf = (series: SeriesDefinition): string =>
+export const wordsOf = (series: Pick<SeriesDefinition, 'metric'>): string =>
   cached(words, series, ({ metric }) =>
     ` ${metric.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')} `.toLowerCase().replaceAll(/[^a-z0-9]+/g, ' '),
   );
@@ -92,6 +92,24 @@ export function isCompared(series: SeriesDefinition, values: Float64Array): bool
   if (name.endsWith(' bucket ') && Object.hasOwn(series.labels, 'le')) return false;
   // An uptime that falls shows a restart.
   return !name.includes(' uptime ') || (series.kind === 'gauge' && !onlyGrows(values));
+}
+
+const TIME_WORDS = / (?:time|seconds|date|last|since|start|created|updated|expiry|expires|at) /;
+const DAY_SECONDS = 86_400;
+
+/** True for a point in time, such as that of the last backup. Its change from 0 to 1,800,000,000 is no news. */
+export function isTimestamp(
+  series: SeriesDefinition,
+  { isCounter, unit }: Scale,
+  value: number,
+  atMs: number,
+): boolean {
+  const name = wordsOf(series);
+  if (isCounter || unit.startsWith('By')) return false;
+  if (/ (?:timestamp|unixtime) /.test(name)) return true;
+  // Without a word for time in its name, only a value close to the clock is taken for one.
+  const slack = TIME_WORDS.test(name) ? atMs / 2_000 : DAY_SECONDS;
+  return [1, 1e3, 1e6, 1e9].some((perSecond) => Math.abs(value / perSecond - atMs / 1_000) < slack);
 }
 
 /** @param values its finite samples, in order of time. */

@@ -6,7 +6,7 @@ import { sizeText } from '../units.ts';
 import type { Change } from './change.ts';
 import { isProgram } from './programs.ts';
 
-type Series = Pick<Change, 'metric' | 'labels'>;
+type Series = Pick<Change, 'metric' | 'labels'> & { readonly commonLabels?: readonly string[] };
 
 /** Labels that do not tell the series of a host apart. */
 const UNSHOWN: readonly string[] = [DERIVED_FROM, VERBATIM];
@@ -20,14 +20,14 @@ const isPlaceIo = ({ metric, labels }: Series): boolean =>
 const isUserOfMore = (change: Change): boolean =>
   change.during > change.before && (isPlaceIo(change) || (isProgram(change) && !isOther(change.labels)));
 
-/** `CPU of pg_dump in backup.service`, or the metric with the values of its labels: `up in node` for the job `node`. */
+/** `CPU of pg_dump in backup.service`, or the metric with the labels that tell it apart: `up in node` for the job `node`. */
 export function seriesName(series: Series): string {
-  const { metric, labels } = series;
+  const { metric, labels, commonLabels = [] } = series;
   const place = placeName(labels);
   if (!isProgram(series)) {
-    const { job, ...others } = labels;
-    const values = Object.entries(others).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value));
-    return [metric, ...values, ...(job === undefined ? [] : ['in', job])].join(' ');
+    const shown = Object.entries(labels).filter(([name]) => !UNSHOWN.includes(name) && !commonLabels.includes(name));
+    const { job, ...others } = Object.fromEntries(shown);
+    return [metric, ...Object.values(others), ...(job === undefined ? [] : ['in', job])].join(' ');
   }
   const program = isOther(labels) ? 'other programs' : labels[PROGRAM_NAME];
   return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === '' ? '' : ` in ${place}`}`;
@@ -74,7 +74,7 @@ function clauseOf(change: Change, isOver: boolean): string {
 }
 
 /** The notable changes, with programs that use more first. @param first the metric of programs that comes before the other. */
-export function inOrderOfInterest(changes: readonly Change[], first = ''): Change[] {
+export function inOrderOfInterest<Found extends Change>(changes: readonly Found[], first = ''): Found[] {
   const rank = (change: Change): number => {
     if (isUserOfMore(change)) return change.metric === first ? 0 : 1;
     return isOther(change.labels) && change.during > change.before ? 2 : 3;

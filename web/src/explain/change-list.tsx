@@ -16,10 +16,10 @@ const RESOURCES = new Map([
 const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__'];
 
 /** A program is named first, and then its resource. Other series have their metric first. */
-function namesOf({ metric, labels }: Change): { readonly title: string; readonly detail: string } {
+function namesOf({ metric, labels, commonLabels }: Change): { readonly title: string; readonly detail: string } {
   const { [PROGRAM]: program, ...others } = labels;
   const valuesOf = (some: Change['labels']) =>
-    Object.entries(some).flatMap(([name, value]) => (UNSHOWN.includes(name) ? [] : value));
+    Object.entries(some).flatMap(([name, value]) => ([...UNSHOWN, ...commonLabels].includes(name) ? [] : value));
   const resource = RESOURCES.get(metric);
   if (program === undefined || resource === undefined) return { title: metric, detail: valuesOf(labels).join(' · ') };
   return { title: program, detail: [resource, ...valuesOf(others)].join(' · ') };

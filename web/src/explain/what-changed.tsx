@@ -23,6 +23,8 @@ export function WhatChanged(props: {
   view: TimeView;
   /** Names or globs. Empty for all hosts. */
   hosts: readonly string[];
+  /** Selectors, with commas. By default all series but probes. */
+  metric?: string;
 }) {
   const isOpen = () => query('explain') !== null;
   const range = () => props.view.range().map((seconds) => Math.round(seconds * 1000)) as [number, number];
@@ -46,19 +48,29 @@ export function WhatChanged(props: {
           </div>
         }
       >
-        <Answer range={range()} hosts={props.hosts} onClose={() => setQuery({ explain: null })} />
+        <Answer
+          range={range()}
+          hosts={props.hosts}
+          metric={props.metric ?? ''}
+          onClose={() => setQuery({ explain: null })}
+        />
       </Show>
     </Show>
   );
 }
 
-function Answer(props: { range: readonly [number, number]; hosts: readonly string[]; onClose: () => void }) {
+function Answer(props: {
+  range: readonly [number, number];
+  hosts: readonly string[];
+  metric: string;
+  onClose: () => void;
+}) {
   const asked = createMemo(() => JSON.stringify([...props.range, props.hosts]));
   const isTooMany = () => encodeURIComponent(props.hosts.join()).length > HOSTS_LENGTH_MAX;
   const [outcome, { refetch }] = createResource(asked, (): Promise<Outcome> => {
     const [start, end] = props.range;
     const hosts = isTooMany() ? '' : props.hosts.join();
-    const parameters = { start: String(start), end: String(end), hosts, k: String(SERIES) };
+    const parameters = { start: String(start), end: String(end), hosts, metric: props.metric, k: String(SERIES) };
     return request('GET /api/v1/explain', { query: parameters }).then(
       (answer) => ({ answer }),
       (error: unknown) => ({ problem: messageOf(error) }),

@@ -123,6 +123,9 @@ const Explanation = z.object({
         trend: z
           .object({ before: z.array(value), during: z.array(value) })
           .describe('The means of equal parts of each period, for a small chart.'),
+        commonLabels: z
+          .array(text)
+          .describe('The names of the labels that do not tell it from other series of its host.'),
       }),
     )
     .describe('Highest score first.'),

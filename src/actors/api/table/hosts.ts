@@ -86,6 +86,7 @@ export const hosts = {
     query: {
       ...range,
       hosts: selection.hosts,
+      metric: { about: `Compares only these. ${SELECTORS} A word such as \`cpu\` selects all metrics about it.` },
       k: { about: 'The number of series; 10 by default, and at most 1,000.', type: 'integer' },
       onset: {
         about: '`find` moves the start to the beginning of the greatest change in the range. It needs a single host.',

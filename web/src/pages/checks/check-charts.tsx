@@ -29,7 +29,7 @@ export function CheckCharts(props: { name: string; every: string; timeout: strin
           queries={[{ promql: `avg by (phase) (${series('check_phase_duration_seconds')})`, name: '{{phase}}' }]}
         />
       </div>
-      <WhatChanged view={view} hosts={[]} />
+      <WhatChanged view={view} hosts={[]} metric="*,check.*" />
     </>
   );
 }
