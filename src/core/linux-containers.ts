@@ -3,8 +3,9 @@
 //   /system.slice/docker-ID.scope            /docker/ID                       Docker
 //   /machine.slice/libpod-ID.scope                                            Podman
 //   /kubepods…/pod…/ID                       …/cri-containerd-ID.scope        Kubernetes
-//   /lxc.payload.NAME                        /lxc/NAME                        LXC, Incus
-//   /machine.slice/machine-NAME.scope                                         systemd-nspawn, virtual machines
+//   …/SLICE:PREFIX:ID                        /default/NAME                    containerd, and any runtime that mixes the two drivers
+//   /lxc.payload.NAME, /lxc.payload/NAME     /lxc/NAME                        LXC, Incus
+//   /machine.slice/machine-NAME.scope        /machine/NAME.libvirt-DRIVER     systemd-nspawn, virtual machines
 //   /qemu.slice/NUMBER.scope                                                  virtual machines of Proxmox
 
 /** The cgroup of a container. */
@@ -16,24 +17,30 @@ export interface ContainerCgroup {
   readonly inPod: boolean;
 }
 
-const BY_ID = /^(?:[a-z][a-z-]*-)?([0-9a-f]{64})(?:\.scope)?$/;
-const BY_NAME = /^(?:lxc\.payload\.(.+)|machine-(.+)\.scope|systemd-nspawn@(.+)\.service)$/;
+const BY_ID = /^(?:.*[-:])?([0-9a-f]{64})(?:\.scope)?$/;
+/** Each is tried on the whole path. */
+const BY_NAME = [
+  /\/(?:lxc\.payload[./]|lxc\/)([^/]+)$/,
+  /\/machine-([^/]+)\.scope$/,
+  /\/systemd-nspawn@([^/]+)\.service$/,
+  /\/([^/]+)\.libvirt-(?:lxc|qemu)$/,
+  /\.slice:[^/:]+:([^/:]+)$/,
+  /^\/(?:default|k8s\.io|moby)\/([^/]+)$/,
+];
 
 /**
  * @param path the path of a cgroup below the root of its hierarchy, e.g. `/docker/4f79…`.
  * @returns null if it does not belong to a container.
  */
 export function parseContainerCgroup(path: string): ContainerCgroup | null {
-  const names = path.split('/');
-  const last = names.at(-1) ?? '';
+  const last = path.slice(path.lastIndexOf('/') + 1);
   const id = BY_ID.exec(last)?.[1];
   // conmon, which watches over a container, has its own cgroup.
   if (id !== undefined) return last.includes('conmon') ? null : { id, name: '', inPod: path.includes('kubepods') };
   const guest = /\/qemu\.slice\/(\d+)\.scope$/.exec(path)?.[1];
   if (guest !== undefined) return { id: '', name: `qemu-${guest}`, inPod: false };
-  const [, lxc, machine, nspawn] = BY_NAME.exec(last) ?? [];
-  const name = lxc ?? machine ?? nspawn ?? (names.at(-2) === 'lxc' ? last : '');
-  return name === '' ? null : { id: '', name: unescapeUnit(name), inPod: false };
+  const [name] = BY_NAME.flatMap((pattern) => pattern.exec(path)?.[1] ?? []);
+  return name === undefined ? null : { id: '', name: unescapeUnit(name), inPod: false };
 }
 
 /** systemd writes `-` in a name as \x2d. */

@@ -23,6 +23,8 @@ interface Process {
   children: number;
   mib: number;
   sharedMib: number;
+  /** The memory that it has got by page faults. */
+  faultedMib: number;
 }
 
 /** A host whose processes behave as the kernel's do. Times are ticks of 10 ms. */
@@ -37,7 +39,8 @@ function machine(ports: Partial<ProcCollectorPorts> = {}) {
     const { pid, name, parent, flags, own, children, start, mib, sharedMib, cgroup } = Object.assign(process, changes);
     host.write(`proc/${pid}/cgroup`, cgroup);
     host.write(`proc/${pid}/statm`, `9 ${mib * 256} ${sharedMib * 256} 1 0 1 0\n`);
-    const rest = `) S ${parent?.pid ?? 0} 1 1 0 -1 ${flags} 0 0 0 0 ${own} 0 ${children} 0 20 0 1 0 ${start} 9 ${mib * 256} 0\n`;
+    const faults = process.faultedMib * 256;
+    const rest = `) S ${parent?.pid ?? 0} 1 1 0 -1 ${flags} ${faults} 0 0 0 ${own} 0 ${children} 0 20 0 1 0 ${start} 9 ${mib * 256} 0\n`;
     writeFileSync(
       `${host.root}/proc/${pid}/stat`,
       Buffer.concat([`${pid} (`, name, rest].map((part) => Buffer.from(part))),
@@ -47,7 +50,7 @@ function machine(ports: Partial<ProcCollectorPorts> = {}) {
   function start(name: Process['name'], more: Partial<Process> = {}): Process {
     const [init = null] = processes;
     const process = { pid: nextPid++, name, parent: init, cgroup: '0::/\n', flags: 0, start: 5_000 + now / 10 };
-    const whole = { ...process, own: 0, children: 0, mib: 1, sharedMib: 0, ...more };
+    const whole = { ...process, own: 0, children: 0, mib: 1, sharedMib: 0, faultedMib: 0, ...more };
     processes.add(whole);
     set(whole);
     return whole;
@@ -119,6 +122,110 @@ test('processes are grouped by name and by unit or container, and the rest of th
   });
   assert.is(mib['postgres in postgresql.service'], 1_200, 'shared buffers count once');
   assert.ok(valuesBySeries(sample).has('process.cpu.usage{container.name=shop,process.executable.name=postgres}'));
+});
+
+const [HEX, UUID] = ['0a'.repeat(16), '3f2b8c1e-77aa-4c1d-9e0f-5b6a7c8d9e0f'];
+const ID = HEX + HEX;
+
+/** Returns the place of a busy program in each cgroup. */
+function placesOf(cgroups: readonly string[]): Record<string, string | undefined> {
+  const { start, burn, after } = machine();
+  const all = cgroups.map((cgroup, at) => start(`p${at}`, { cgroup: `${cgroup}\n` }));
+  after();
+  for (const process of all) burn(process, 20);
+  const names = Object.keys(after().cores).map((name) => name.split(' in '));
+  return Object.fromEntries(cgroups.map((cgroup, at) => [cgroup, names.find(([name]) => name === `p${at}`)?.[1]]));
+}
+
+test('the id of one run is no part of the name of a unit', () => {
+  const lasting = ['user@1000', 'getty@tty1', 'postgresql@14-main', 'ceph-osd@12', 'php8.2-fpm', 'worker-2'];
+  const units = {
+    'session-4711.scope': 'session.scope',
+    'session-c2.scope': 'session.scope',
+    [`run-r${HEX}.scope`]: 'run.scope',
+    'run-u52.service': 'run.service',
+    'run-p812-i9120.service': 'run.service',
+    'sshd@7-10.0.0.1:22-10.0.0.9:50312.service': 'sshd@.service',
+    'sshd@8-4099-::1:22-fe80::1:50312.service': 'sshd@.service',
+    'systemd-coredump@3-8193-2417_2418-0.service': 'systemd-coredump@.service',
+    'check-mk-agent@51-812-997.service': 'check-mk-agent@.service',
+    'app-gnome-firefox-2291.scope': 'app-gnome-firefox.scope',
+    'app-Hyprland-kitty-ab12cd34.scope': 'app-Hyprland-kitty.scope',
+    [`app-org.kde.konsole@${HEX}.service`]: 'app-org.kde.konsole@.service',
+    'app-foot@ab12cd34.service': 'app-foot@.service',
+    'dbus-:1.14-org.a11y.atspi.Registry@0.service': 'dbus-org.a11y.atspi.Registry@.service',
+    [`snap.lxd.lxc.${UUID}.scope`]: 'snap.lxd.lxc.scope',
+    [`tmux-spawn-${UUID}.scope`]: 'tmux-spawn.scope',
+    [`${UUID}.web.scope`]: 'web.scope',
+    'kitty-812-0.scope': 'kitty.scope',
+    [`libpod-conmon-${ID}.scope`]: 'libpod-conmon.scope',
+    [`${ID}-5e1f0c2a9b3d4e6f.service`]: 'run.service',
+    ...Object.fromEntries([...lasting, `ceph-${UUID}@osd.1`].map((name) => [`${name}.service`, `${name}.service`])),
+  };
+  const expected = Object.fromEntries(Object.entries(units).map(([unit, name]) => [`0::/a.slice/${unit}`, name]));
+  assert.equal(placesOf(Object.keys(expected)), expected);
+});
+
+test('containers are found with every runtime, driver and version of cgroups', async () => {
+  const withId = [
+    `/docker/${ID}`,
+    `/system.slice/docker-${ID}.scope`,
+    `/system.slice/containerd.service/system.slice:docker:${ID}`,
+    `/system.slice/containerd.service/kubepods-burstable-pod1.slice:cri-containerd:${ID}`,
+    `/kubepods-pod1.slice:crio:${ID}`,
+    `/kubepods/burstable/pod1/crio-${ID}`,
+    `/kubepods.slice/kubepods-pod1.slice/crio-${ID}.scope/container`,
+    `/libpod_parent/libpod-${ID}`,
+    `/system.slice/shop.service/libpod-payload-${ID}`,
+    `/user.slice/user-1000.slice/user@1000.service/user.slice/libpod-${ID}.scope/container`,
+  ];
+  const named = ['/system.slice:containerd:web', '/default/web', '/lxc/web/ns', '/lxc.payload/web', '/lxc.payload.web'];
+  for (const version of ['0:', '4:cpu,cpuacct']) {
+    const { start, after } = machine({ listContainers: async () => [{ id: ID, name: 'web' }] });
+    const paths = [...withId, ...named, '/machine/web.libvirt-lxc'];
+    paths.forEach((path, at) => start(`p${at}`, { cgroup: `${version}:${path}\n`, mib: 300 }));
+    await until('the container has its name', () => 'p0 in web' in after().mib);
+    const { mib } = after();
+    assert.equal(
+      paths.filter((_, at) => !(`p${at} in web` in mib)),
+      [],
+    );
+  }
+});
+
+test('jobs that have ended leave a full list before the daemons do', () => {
+  const { start, end, after } = machine();
+  const daemons = Array.from({ length: 8 }, (_, at) => start(`daemon-${at}`, { mib: 20 }).name);
+  after();
+  for (let run = 0; run < 45; run++) {
+    const job = start('php', { mib: 300, cgroup: `0::/lxc.payload.job-${run}\n` });
+    after();
+    end(job);
+    after();
+  }
+  const { mib } = after();
+  assert.equal([daemons.filter((name) => String(name) in mib), 'php in job-44' in mib], [daemons, true]);
+});
+
+test('forks are no growth, until they copy pages or get new ones', () => {
+  const { start, set, end, after } = machine();
+  const master = start('python3', { mib: 200, faultedMib: 200 });
+  const total = () => Object.entries(after().mib).reduce((sum, [name, mib]) => sum + (name === 'other' ? 0 : mib), 0);
+  for (let second = 0; second < 15; second++) after();
+  set(master, { mib: 300, faultedMib: 300 });
+  const fork = (name = 'python3') => start(name, { parent: master, flags: 0x400040, mib: 300 });
+  const [copying, growing, replaced] = [fork(), fork(), fork(), fork(), fork('worker')];
+  assert.is(total(), 300);
+  set(copying, { faultedMib: 100 });
+  assert.is(total(), 400);
+  set(growing, { mib: 350, faultedMib: 50 });
+  assert.is(total(), 450);
+  set(replaced, { flags: 0x400000, mib: 30, faultedMib: 1 });
+  assert.is(total(), 480);
+  set(master, { faultedMib: 320 });
+  assert.is(total(), 500, 'the workers keep the pages that their parent has copied');
+  end(master);
+  assert.is(total(), 480, 'the pages that they share count once');
 });
 
 test('any bytes work as a name, and the threads of the kernel lose their numbers', () => {

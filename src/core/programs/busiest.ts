@@ -45,7 +45,7 @@ export class BusiestPrograms {
 
   /** Returns the listed programs, and then `other`. A program that has ended has zeros until it leaves the list. */
   update(now: Millis, elapsedMs: Millis, all: ReadonlyMap<string, ProgramUsage>, host: HostUsage): ProgramUsage[] {
-    this.#list.update(now, this.#candidates(now, elapsedMs, all, host));
+    this.#list.update(now, this.#candidates(now, elapsedMs, all, host), (key) => all.has(key));
     const listed = this.#list.keys.map((key) => {
       const usage = all.get(key) ?? { labels: this.#labels.get(key) ?? {}, cores: 0, bytes: 0 };
       return [key, usage] as const;

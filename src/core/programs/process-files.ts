@@ -1,12 +1,17 @@
 // Parses the files of a process in /proc, as proc(5) describes them, and the I/O counters of a cgroup.
 import { type ContainerCgroup, parseContainerCgroup } from '../linux-containers.ts';
+import { lastingUnit } from './units.ts';
 
 /** Times are in ticks of 10 ms. */
 export interface ProcessStat {
   /** One character for each byte. */
   readonly rawName: string;
   readonly isKernelThread: boolean;
+  /** True if it still runs the program of the process that it was forked from. */
+  readonly isForked: boolean;
   readonly parentPid: number;
+  /** The page faults that needed no disk. */
+  readonly faults: number;
   readonly ownTicks: number;
   /** The time of the children that it has waited for, and of theirs. */
   readonly childTicks: number;
@@ -14,7 +19,7 @@ export interface ProcessStat {
   readonly residentPages: number;
 }
 
-const PF_KTHREAD = 0x200000;
+const [PF_FORKNOEXEC, PF_KTHREAD] = [0x40, 0x200000];
 const NAME_BYTES_MAX = 15;
 
 /** /proc/PID/stat, read as Latin-1. Null if it is incomplete. */
@@ -25,7 +30,9 @@ export function parseProcessStat(text: string): ProcessStat | null {
   const stat = {
     rawName: text.slice(text.indexOf('(') + 1, close),
     isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
+    isForked: (Number(fields[6]) & PF_FORKNOEXEC) !== 0,
     parentPid: Number(fields[1]),
+    faults: Number(fields[7]) || 0,
     ownTicks: Number(fields[11]) + Number(fields[12]),
     childTicks: Number(fields[13]) + Number(fields[14]),
     startTicks: Number(fields[19]),
@@ -61,7 +68,7 @@ export const parseSharedPages = (text: string): number => Number(text.split(' ',
 export interface OwnerCgroup {
   readonly path: string;
   readonly container: ContainerCgroup | null;
-  /** '' for a container. */
+  /** Without the id of a run; '' for a container. */
   readonly unit: string;
 }
 
@@ -78,7 +85,7 @@ export function parseOwnerCgroup(text: string): OwnerCgroup | null {
       if (container !== null) return { path, container, unit: '' };
       // In version 1, the hierarchies of the controllers may end above the unit.
       const isOfSystemd = controllers === '' || controllers === 'name=systemd';
-      if (isOfSystemd && UNIT.test(name)) unit = { path, container: null, unit: name };
+      if (isOfSystemd && UNIT.test(name)) unit = { path, container: null, unit: lastingUnit(name) };
     }
   }
   return unit;

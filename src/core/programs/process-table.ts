@@ -7,6 +7,7 @@
 //   1. No tick counts twice. What a scan has seen of a process is taken out of the children's time of the ancestor that gets it.
 //   2. Ticks whose time is unknown count only as far as the host has used them since the last scan. So they make no spike.
 import type { Millis } from '../ids.ts';
+import { Fork } from './forks.ts';
 import { type OwnerCgroup, parseOwnerCgroup, parseProcessStat, parseSharedPages } from './process-files.ts';
 import { type ProcessStat, programName } from './process-files.ts';
 
@@ -44,6 +45,8 @@ class Task {
   stat: ProcessStat | null = null;
   identity: Identity = { key: '', name: '', cgroup: null };
   parent: Task | undefined = undefined;
+  /** Set while it may share private pages with the process that has forked it. */
+  origin: { readonly parent: Task; readonly fork: Fork } | null = null;
   sharedPages = 0;
   /** The resident pages at the time of `sharedPages`. */
   measuredPages = 0;
@@ -63,6 +66,14 @@ class Task {
   constructor(pid: number, scan: number) {
     this.pid = pid;
     this.foundAt = scan;
+  }
+
+  get privatePages(): number {
+    return Math.max(0, (this.stat?.residentPages ?? 0) - this.sharedPages);
+  }
+
+  get faults(): number {
+    return this.stat?.faults ?? 0;
   }
 
   get totalTicks(): number {
@@ -129,6 +140,7 @@ export class ProcessTable {
       else if (task.foundAt === scan || task.busyUntil >= scan || (task.pid + scan) % every === 0)
         this.#read(task, idleScans);
     }
+    for (const task of this.#changed) if (task.foundAt === scan) this.#noteFork(task, idleScans);
     this.#settle(idleScans);
     this.#sweepIfUnexplained(hostTicks, idleScans);
     this.#newestStartBefore = this.#newestStart;
@@ -139,6 +151,7 @@ export class ProcessTable {
     this.#files.forget(task.pid);
     this.#known.delete(task.pid);
     task.endedAt = this.#scan;
+    task.origin = null;
     if (task.totalTicks > 0) this.#ended.push(task);
   }
 
@@ -157,6 +170,7 @@ export class ProcessTable {
     if (stat === null || stat === before) return;
     task.text = text;
     task.stat = stat;
+    if (!stat.isForked) task.origin = null;
     this.#changed.add(task);
     this.#newestStart = Math.max(this.#newestStart, stat.startTicks);
     // An older process was hidden until now, or the agent has just started.
@@ -183,6 +197,16 @@ export class ProcessTable {
       task.sharedPages = parseSharedPages(this.#files.read(pid, 'statm'));
       task.measuredPages = stat.residentPages;
     }
+  }
+
+  #noteFork(task: Task, idleScans: number): void {
+    const parent = task.stat?.isForked === true ? this.#known.get(task.stat.parentPid) : undefined;
+    if (parent === undefined || task.privatePages === 0) return;
+    // An orphan has init or a manager of services for its parent, and shares nothing with it.
+    const isSamePlace = parent.pid !== 1 && parent.identity.cgroup?.path === task.identity.cgroup?.path;
+    if (!isSamePlace && parent.identity.name !== task.identity.name) return;
+    if (parent.readAt !== this.#scan) this.#read(parent, idleScans);
+    if (parent.endedAt === 0) task.origin = { parent, fork: new Fork(task, parent) };
   }
 
   /** Keeps invariant 1. */
@@ -257,12 +281,20 @@ export class ProcessTable {
         byKey.set(identity.key, (usage = { identity, ticks: 0, privatePages: 0, sharedPages: 0 }));
       return usage;
     }
-    for (const { stat, identity, sharedPages } of this.#known.values()) {
+    /** The pages that each parent has left to its children, as far as they are counted. */
+    const leftBehind = new Map<Task, number>();
+    for (const task of this.#known.values()) {
+      const { stat, identity, privatePages, origin } = task;
       if (stat === null || stat.residentPages === 0) continue;
       const usage = usageOf(identity);
-      const shared = sharedPages < stat.residentPages ? sharedPages : stat.residentPages;
-      usage.privatePages += stat.residentPages - shared;
-      if (shared > usage.sharedPages) usage.sharedPages = shared;
+      usage.privatePages += privatePages;
+      usage.sharedPages = Math.max(usage.sharedPages, stat.residentPages - privatePages);
+      if (origin === null) continue;
+      const { parent, fork } = origin;
+      const counted = leftBehind.get(parent) ?? 0;
+      const left = Math.max(counted, fork.leftBehind(task, parent.endedAt === 0 ? parent : null));
+      leftBehind.set(parent, left);
+      usage.privatePages += left - counted - fork.inherited(task);
     }
     // Keeps invariant 2.
     let [timed, untimed] = [0, 0];

@@ -44,8 +44,8 @@ export class ShortList {
     return now - this.#roundAt >= ROUND_MS;
   }
 
-  /** @param busy the things that deserve a place now. */
-  update(now: Millis, busy: readonly Candidate[]): void {
+  /** @param busy the things that deserve a place now. @param exists is false for a thing that has ended. */
+  update(now: Millis, busy: readonly Candidate[], exists: (key: string) => boolean = () => true): void {
     const entries = this.#entries;
     const newcomers: Candidate[] = [];
     for (const candidate of busy) {
@@ -58,17 +58,20 @@ export class ShortList {
       for (const [key, { busyAt }] of entries) if (now - busyAt > ROUND_MS) entries.delete(key);
     } else if (newcomers.length === 0) return;
     for (const { key, weight } of newcomers.sort((a, b) => b.weight - a.weight)) {
-      if (entries.size >= this.#max && !this.#makeRoom(now, weight)) break;
+      if (entries.size >= this.#max && !this.#makeRoom(now, weight, exists)) break;
       entries.set(key, { busyAt: now, weight });
     }
     this.keys = [...entries.keys()].sort();
   }
 
-  #makeRoom(now: Millis, weight: number): boolean {
+  #makeRoom(now: Millis, weight: number, exists: (key: string) => boolean): boolean {
     const lightestFirst = [...this.#entries].sort(([, a], [, b]) => weightAt(now, a) - weightAt(now, b));
     const leaving = lightestFirst.find(
       ([, entry]) => now - entry.busyAt >= QUIET_MS || weight > OVERTAKE * weightAt(now, entry),
     );
-    return leaving !== undefined && this.#entries.delete(leaving[0]);
+    if (leaving === undefined) return false;
+    // Otherwise a row of short, heavy jobs would push out all that lasts.
+    const [key] = lightestFirst.find(([each]) => !exists(each)) ?? leaving;
+    return this.#entries.delete(key);
   }
 }
