@@ -39,6 +39,11 @@ steps:
   - at: 1s
     fault: metric
     target: "agent:host-1"
+    metric: "system.filesystem.damaged{system.filesystem.mountpoint=/srv}"
+    value: 1
+  - at: 1s
+    fault: metric
+    target: "agent:host-1"
     metric: "system.filesystem.unreadable{system.filesystem.mountpoint=/nas}"
     value: 1
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "hw.status{hw.id=md0,hw.state=degraded}", value: 1 }
@@ -67,6 +72,7 @@ expect:
   - { alert-once: disk-full }
   - { alert-once: inodes-full }
   - { alert-once: disk-read-only }
+  - { alert-once: disk-damaged }
   - { alert-once: disk-unreadable }
   - { alert-once: raid-degraded }
   - { alert-once: raid-disk-failed }

@@ -82,6 +82,8 @@ export const hostMetrics = {
   'system.filesystem.readonly': flag,
   /** 1 if a file system on a disk refuses writes, though it was mounted for them. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.forced_readonly': flag,
+  /** 1 if an ext4 has had an error since the boot, and still takes writes. Only for one that has ever had an error. Labels as for `system.filesystem.utilization`. */
+  'system.filesystem.damaged': flag,
   /** 1 if a file system hangs or answers with an error. Its space is then unknown. Labels as for `system.filesystem.utilization`. */
   'system.filesystem.unreadable': flag,
   /** The bytes of a disk. Labels: `system.device`, `disk.io.direction` (`read` `write`). */

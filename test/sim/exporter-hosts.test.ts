@@ -165,6 +165,22 @@ test('a node_exporter has true figures, though scrapes come in parts, the leader
   assert.ok(onwards.size > 0 && [...onwards].every((metric) => metric.startsWith('node_')), [...onwards].join());
 });
 
+test("a node_exporter in an LXC guest does not count its host's slabs and ZFS as the guest's cache", async () => {
+  const cluster = await started(2, 1, 1);
+  const memory = { MemTotal: 2, MemAvailable: 1.5, MemFree: 1, Buffers: 0, Cached: 0.5, SReclaimable: 1.5 };
+  const page: Page = [
+    ...Object.entries(memory).map(([name, gib]) => [`node_memory_${name}_bytes`, gib * GIB] as const),
+    ['node_zfs_arc_size', 24 * GIB],
+    ['node_zfs_arc_c_min', GIB],
+  ];
+  for (let round = 0; round < 3; round++) {
+    await write(cluster, 'guest', cluster.clock.now(), page);
+    await cluster.advance(15_000);
+  }
+  assert.equal(await top(cluster, 'system.memory.usage{system.memory.state=used}'), { guest: 5.369e8 });
+  assert.equal(await top(cluster, 'system.memory.utilization'), { guest: 0.25 });
+});
+
 test('the Collector has figures from its default metrics or its shares, and does not dilute an agent', async () => {
   const cluster = await started(2, 1, 1);
   const shares = (user: number): Page => [

@@ -22,10 +22,10 @@ test('all documented metrics are reported, with their units, kinds and labels, e
     sample = collector.collect(NOW);
     return ['system.filesystem.usage', 'hw.temperature'].every((name) => namesOf(sample).has(name));
   });
-  // Only busy units and containers have their disk I/O (programs.test.ts).
-  const busy = ['container.disk.io', 'systemd.unit.disk.io'];
+  // Only busy units and containers have their disk I/O (programs.test.ts), and only a disk with errors has `damaged` (real-hosts.test.ts).
+  const rare = ['container.disk.io', 'systemd.unit.disk.io', 'system.filesystem.damaged'];
   assert.equal(
-    [...namesOf(sample), ...busy].sort(),
+    [...namesOf(sample), ...rare].sort(),
     Object.keys(hostMetrics)
       .filter((name) => !name.startsWith('check.'))
       .sort(),

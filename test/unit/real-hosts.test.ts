@@ -8,7 +8,7 @@ import type { Collector } from '../../src/actors/agent/collector.ts';
 import { counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
 import { createShellReads, createThreadReads, type IsolatedReads } from '../../src/actors/stores/isolated-reads.ts';
 import { parseMdstat } from '../../src/core/linux/arrays.ts';
-import { collectorOf, fakeHost, NOW, valuesBySeries } from '../support/fake-host.ts';
+import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 
@@ -187,6 +187,9 @@ test('CPU times never go back, and a CPU that goes offline or comes back makes n
 const ARC = (kib: number) => ({
   'proc/spl/kstat/zfs/arcstats': `name type data\nc_min 4 51200\nsize 4 ${kib * 1024}\n`,
 });
+const lxcMeminfo = (free: number, cached: number, slabs: number) => ({
+  'proc/meminfo': `MemTotal: 2000 kB\nMemFree: ${free} kB\nMemAvailable: 1500 kB\nCached: ${cached} kB\nSReclaimable: ${slabs} kB\n`,
+});
 const MEMORIES: Record<
   string,
   readonly [files: Record<string, string>, limit: number, utilization: number, used: number]
@@ -218,6 +221,9 @@ const MEMORIES: Record<
     { 'proc/meminfo': 'MemTotal: 100 kB\nMemFree: 40 kB\nMemAvailable: 900 kB\nCached: 20 kB\nSReclaimable: 800 kB\n' },
     ...([100, 0, 0] as const),
   ],
+  "an LXC guest that shows its host's slabs": [lxcMeminfo(1_000, 500, 1_500), 2_000, 0.25, 500],
+  'an LXC guest whose host has few slabs': [lxcMeminfo(1_000, 500, 300), 2_000, 0.25, 500],
+  'an LXC guest that cannot drop all its cache': [lxcMeminfo(1_000, 700, 1_500), 2_000, 0.25, 500],
   'a kernel without MemAvailable': [
     { 'proc/meminfo': 'MemTotal: 100 kB\nMemFree: 40 kB\nCached: 20 kB\n' },
     100,
@@ -341,6 +347,48 @@ test('a disk that the kernel has made read-only is told from one that somebody h
   assert.equal(await readOnlyFlags(files, 'forced_readonly'), expected);
   const withHidepid = { ...expected, '/dev/sda2 /broken btrfs': 0 };
   assert.equal(await readOnlyFlags({ 'self/mountinfo': mountinfo('ro') }, 'forced_readonly'), withHidepid);
+});
+
+test('a damaged ext4 is found though its mount says rw, until it is repaired; an old error is not', async () => {
+  const host = fakeHost();
+  const BOOT = 1_700_000_000;
+  host.write('proc/stat', `${STAT(500, 4_000)}btime ${BOOT}\n`);
+  const disks = { root: 'dm-0', old: 'sdb', goes: 'sdc' };
+  host.write(
+    'proc/self/mountinfo',
+    `1 1 253:0 / /root rw - ext4 /dev/mapper/root rw
+2 1 8:16 / /old rw - ext4 /dev/sdb rw,errors=remount-ro
+3 1 8:32 / /goes rw - ext4 /dev/sdc rw
+`,
+  );
+  host.addDevice('sys/class/block', 'virtual/block/dm-0', { dev: '253:0' });
+  function errors(disk: string, count: number, lastSeconds: number): void {
+    host.write(`sys/fs/ext4/${disk}/errors_count`, `${count}\n`);
+    host.write(`sys/fs/ext4/${disk}/last_error_time`, `${lastSeconds}\n`);
+    host.write(`proc/fs/ext4/${disk}/options`, `rw\nerrors=${disk === disks.goes ? 'continue' : 'remount-ro'}\n`);
+  }
+  let now = 0;
+  const collector = collectorOf(host.root, () => now, { reads: readsWith() });
+  async function alerts(): Promise<string[]> {
+    now += 10_000;
+    read(collector);
+    await turn();
+    const values = read(collector);
+    return ['forced_readonly', 'damaged'].flatMap((metric) =>
+      Object.entries(valuesOf(values, `system.filesystem.${metric}`)).flatMap(([mount, flag]) =>
+        flag === 1 ? `${mount.split(' ')[1]} ${metric}` : [],
+      ),
+    );
+  }
+  errors(disks.root, 1, BOOT + 60);
+  errors(disks.old, 7, BOOT - 86_400);
+  errors(disks.goes, 0, 0);
+  assert.equal(await alerts(), ['/root forced_readonly']);
+  errors(disks.root, 0, 0);
+  errors(disks.goes, 2, BOOT + 4_000);
+  assert.equal(await alerts(), ['/goes damaged']);
+  errors(disks.old, 8, 5);
+  assert.equal(await alerts(), ['/old forced_readonly', '/goes damaged'], 'a new error counts, even by a wrong clock');
 });
 
 test('mounts that hang or fail are marked, are not asked again while they hang, and delay no other', async () => {

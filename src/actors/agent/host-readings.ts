@@ -156,13 +156,14 @@ export function nearlyFullFirst(filesystems: readonly Filesystem[]): readonly Fi
 
 export function addFilesystemState(
   builder: SampleBuilder,
-  { mount, inodes, isReadOnly, isForcedReadOnly, isUnreadable }: Filesystem,
+  { mount, inodes, isReadOnly, isForcedReadOnly, isDamaged, isUnreadable }: Filesystem,
 ): void {
   const { device, mountpoint, type } = mount;
   const labels = filesystem(device, mountpoint, type);
   builder.add('system.filesystem.readonly', labels, Number(isReadOnly), isReadOnly);
   if (isForcedReadOnly !== null)
     builder.add('system.filesystem.forced_readonly', labels, Number(isForcedReadOnly), isForcedReadOnly);
+  if (isDamaged !== undefined) builder.add('system.filesystem.damaged', labels, Number(isDamaged), isDamaged);
   builder.add('system.filesystem.unreadable', labels, Number(isUnreadable), isUnreadable);
   if (inodes === null) return;
   for (const state of ['used', 'free'] as const)

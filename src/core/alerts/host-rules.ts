@@ -68,6 +68,14 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     message: `Disk ${MOUNT} of {host} has become read-only`,
     why: 'The kernel does this after an error of the disk or the file system, and programs fail to write. `dmesg` shows the error.',
   },
+  'disk-damaged': {
+    ...IS_SET,
+    metric: 'system.filesystem.damaged',
+    for: '30s',
+    severity: 'critical',
+    message: `The file system ${MOUNT} of {host} has errors`,
+    why: 'More writes may destroy data. `dmesg` shows the errors, and `e2fsck` repairs the file system while it is unmounted.',
+  },
   'disk-unreadable': {
     ...IS_SET,
     metric: 'system.filesystem.unreadable',

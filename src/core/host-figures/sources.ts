@@ -1,6 +1,7 @@
 // The figures of a host, from the series of node_exporter, windows_exporter or the receiver `hostmetrics` of the OpenTelemetry Collector.
 // Names are those of PromQL, so it does not matter by which protocol a series came.
 import { cached } from '../cached.ts';
+import { cachedInGuest, shrinkableOf } from '../linux/memory.ts';
 import { isDisk } from '../linux/mounts.ts';
 import type { Source } from './derived.ts';
 import { countedDisks, countedInterfaces, holdsData } from './devices.ts';
@@ -161,9 +162,11 @@ function node<In extends Input>({ all, newestValue }: Inputs<In>): Figure<In>[] 
     arcMin: one('zfs_arc_c_min'),
   };
   type Memory = Readonly<Record<keyof typeof ofMemory, number>>;
+  const inGuest = (of: Memory) => cachedInGuest({ ...of, total: of.size });
   // ZFS gives its cache back down to `c_min`, but the kernel does not know that.
-  const arcOf = ({ arc, arcMin }: Memory) => Math.max(0, arc - arcMin) || 0;
-  const cacheOf = (of: Memory) => of.files + (of.slabs || 0) + arcOf(of);
+  const arcOf = (of: Memory) =>
+    inGuest(of) === null ? shrinkableOf({ size: of.arc, min: of.arcMin }, of.size - (of.free || 0)) : 0;
+  const cacheOf = (of: Memory) => inGuest(of) ?? of.files + (of.slabs || 0) + arcOf(of);
   // Kernels before 3.14 have no MemAvailable.
   const availableOf = (of: Memory) =>
     ofMemory.available === undefined ? of.free + of.buffers + cacheOf(of) : of.available + arcOf(of);

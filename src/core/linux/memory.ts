@@ -29,20 +29,37 @@ export interface MemoryCgroup {
 
 const within = (max: number, value: number): number => Math.min(max, Math.max(0, value));
 
+type Caches = Readonly<Record<'total' | 'available' | 'free' | 'buffers' | 'files' | 'slabs', number>>;
+
+/**
+ * lxcfs shows a container the `SReclaimable` of its host. Then it leaves no room for used memory, or the numbers have the form of lxcfs: no
+ * buffers, and `MemAvailable` is exactly the free memory and the files.
+ * @returns the caches that `MemAvailable` has room for; null if the slabs are the host's own.
+ */
+export function cachedInGuest({ total, available, free, buffers, files, slabs }: Caches): number | null {
+  const isGuest = slabs > 0 && (free + buffers + files + slabs >= total || (buffers === 0 && available === free + files));
+  return isGuest ? within(total - free - buffers, Number.isNaN(available) ? files : available - free - buffers) : null;
+}
+
+/** The kernel counts the ARC as used. One that is larger than the used memory belongs to the host of this container. */
+export const shrinkableOf = ({ size, min }: Arc, taken: number): number =>
+  size > taken ? 0 : Math.max(0, size - min) || 0;
+
 /** lxcfs mixes numbers of the container with those of its host, so each part is limited to what the others leave. */
 export function memoryOf(meminfo: ReadonlyMap<string, number>, arc: Arc | null = null): Memory {
   const bytes = (name: string, otherwise = Number.NaN) => meminfo.get(name) ?? otherwise;
   const total = bytes('MemTotal');
   const free = within(total, bytes('MemFree'));
   const buffers = within(total - free, bytes('Buffers', 0));
-  const files = bytes('Cached', 0) + bytes('SReclaimable', 0);
-  // The kernel counts the ARC as used. One that is larger than the used memory belongs to the host of this container.
-  const shrinkable = arc !== null && arc.size <= total - free ? Math.max(0, arc.size - arc.min) : 0;
-  const cached = within(total - free - buffers, files + shrinkable);
+  const [files, slabs] = [bytes('Cached', 0), bytes('SReclaimable', 0)];
+  const inGuest = cachedInGuest({ total, available: bytes('MemAvailable'), free, buffers, files, slabs });
+  const caches = inGuest ?? files + slabs;
+  const shrinkable = arc === null || inGuest !== null ? 0 : shrinkableOf(arc, total - free);
+  const cached = within(total - free - buffers, caches + shrinkable);
   const swapFree = within(bytes('SwapTotal'), bytes('SwapFree'));
   return {
     total,
-    available: within(total, bytes('MemAvailable', free + buffers + files) + shrinkable),
+    available: within(total, bytes('MemAvailable', free + buffers + caches) + shrinkable),
     used: total - free - buffers - cached,
     buffers,
     cached,

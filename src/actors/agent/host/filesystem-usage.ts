@@ -4,11 +4,13 @@ import { limits } from '../../../core/limits.ts';
 import {
   filesystemsAmong,
   forcedReadOnlyTest,
+  type ListedMount,
   type Mount,
   parseMounts,
   readOnlyTest,
 } from '../../../core/linux/mounts.ts';
 import { DENIED, type IsolatedRead, MISSING } from '../../stores/isolated-reads.ts';
+import { type Ext4State, watchExt4Errors } from './ext4-errors.ts';
 import { readText } from './files.ts';
 import { readEvery, SLOW_MS } from './less-often.ts';
 import { type PathReading, watchPaths } from './path-watch.ts';
@@ -27,12 +29,15 @@ export interface Filesystem extends FilesystemUsage {
   readonly isReadOnly: boolean;
   /** Null unless it is on a disk. */
   readonly isForcedReadOnly: boolean | null;
+  /** True if it has had an error, and still takes writes. Missing unless its disk has a count of errors above 0. */
+  readonly isDamaged?: boolean;
   /** True if it hangs or fails. Its numbers are NaN then. */
   readonly isUnreadable: boolean;
 }
 
 interface Watched extends Pick<Filesystem, 'mount' | 'isReadOnly' | 'isForcedReadOnly'> {
   readonly key: string;
+  readonly listed: ListedMount;
   /** A character for each byte. */
   readonly path: string;
 }
@@ -49,6 +54,7 @@ export function watchFilesystems(
   const mountsOf = (process: string) =>
     readText(`${root}/proc/${process}/mountinfo`, 'latin1') || readText(`${root}/proc/${process}/mounts`, 'latin1');
   const readPaths = watchPaths(readSizes);
+  const ext4StateOf = watchExt4Errors(root);
   let listed = { own: '', ofInit: '', watched: [] as readonly Watched[], surplus: 0 };
   /** Parsed readings. Most stay the same for many samples. */
   const parsed = new WeakMap<Watched, PathReading & { readonly filesystem: Filesystem | null }>();
@@ -62,6 +68,7 @@ export function watchFilesystems(
     const watched = found.slice(0, filesystemsMax).flatMap((mounts) =>
       mounts.slice(0, 1).map((first) => ({
         key: `${first.filesystem} ${first.mountpoint}`,
+        listed: first,
         path: first.mountpoint,
         mount: { device: asText(first.device), mountpoint: asText(first.mountpoint), type: asText(first.type) },
         isReadOnly: isReadOnly(mounts),
@@ -83,7 +90,7 @@ export function watchFilesystems(
         last = { word, hangs, filesystem: filesystemOf(each, word, hangs) };
         parsed.set(each, last);
       }
-      return last.filesystem ?? [];
+      return last.filesystem === null ? [] : withErrors(last.filesystem, ext4StateOf(now, each.listed));
     });
     const problems = [
       ...(surplus > 0 ? [`${surplus} are left out, because the limit is ${filesystemsMax}`] : []),
@@ -94,6 +101,12 @@ export function watchFilesystems(
     report(problems.join('; '));
     return filesystems;
   };
+}
+
+function withErrors(filesystem: Filesystem, state: Ext4State | null): Filesystem {
+  if (state === null) return filesystem;
+  const refusesWrites = state === 'read-only' && { isReadOnly: true, isForcedReadOnly: true };
+  return { ...filesystem, ...refusesWrites, isDamaged: state === 'damaged' && filesystem.isForcedReadOnly !== true };
 }
 
 /** Null for one that has not answered yet, that the agent cannot reach, or that has no size. */
