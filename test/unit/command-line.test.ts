@@ -268,9 +268,13 @@ test('an internal error is one line with its place in the source code', async ()
     return text;
   };
   const [line, trace] = await Promise.all([failure(''), failure('1')]);
-  const place = /^vedette: internal error at src\/cli\/agent\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
+  const place =
+    /^vedette: internal error at src\/cli\/common\/host-labels\.ts:(\d+): TypeError: .*VEDETTE_STACK=1.*\n$/.exec(line);
   assert.ok(place, line);
-  assert.match(readFileSync('src/cli/agent.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '', /text\.slice/);
+  assert.match(
+    readFileSync('src/cli/common/host-labels.ts', 'utf8').split('\n')[Number(place[1]) - 1] ?? '',
+    /text\.slice/,
+  );
   assert.match(trace, `\n    at hostLabels (${resolve('src/cli/common/host-labels.ts')}:`);
 });
 

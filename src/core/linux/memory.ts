@@ -37,7 +37,8 @@ type Caches = Readonly<Record<'total' | 'available' | 'free' | 'buffers' | 'file
  * @returns the caches that `MemAvailable` has room for; null if the slabs are the host's own.
  */
 export function cachedInGuest({ total, available, free, buffers, files, slabs }: Caches): number | null {
-  const isGuest = slabs > 0 && (free + buffers + files + slabs >= total || (buffers === 0 && available === free + files));
+  const isGuest =
+    slabs > 0 && (free + buffers + files + slabs >= total || (buffers === 0 && available === free + files));
   return isGuest ? within(total - free - buffers, Number.isNaN(available) ? files : available - free - buffers) : null;
 }
 
