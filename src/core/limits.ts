@@ -5,6 +5,7 @@ import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
+import { http } from './limits/http.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
@@ -38,6 +39,7 @@ export const limits = {
   overload,
   peers,
   transport,
+  http,
   rowQueue,
   moving,
   userFile: {

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline, Readable } from 'node:stream';
 import { gzip } from 'node:zlib';
 import { type ErrorCode, errorJson, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import type { Route } from '../api/http-route.ts';
 import { http } from './node-http.ts';
 
@@ -59,13 +60,17 @@ function sendStream(response: ServerResponse, body: Readable, status: number, co
 export const toVedetteError = (error: unknown): VedetteError =>
   error instanceof VedetteError ? error : new VedetteError('INTERNAL', 'internal error');
 
-export function refuseUpgrade(socket: Duplex, error: unknown): void {
-  const failure = toVedetteError(error);
-  const body = JSON.stringify({ error: errorJson(failure) });
+/** Answers on a connection that the HTTP server no longer serves, and closes it even if the client does not. */
+export function refuseSocket(socket: Duplex, error: unknown, status = STATUS[toVedetteError(error).code]): void {
+  const body = JSON.stringify({ error: errorJson(toVedetteError(error)) });
   socket.end(
-    `HTTP/1.1 ${STATUS[failure.code]} ${http.STATUS_CODES[STATUS[failure.code]]}\r\nConnection: close\r\n` +
+    `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n` +
       `Content-Type: application/json; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
   );
+  // A close with unread bytes resets the connection, and the client may lose the answer.
+  socket.resume();
+  const timer = setTimeout(() => socket.destroy(), limits.http.lingerMs);
+  socket.once('close', () => clearTimeout(timer));
 }
 
 export function sendError(

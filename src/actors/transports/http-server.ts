@@ -1,9 +1,7 @@
 // The HTTP server: admits each request, and passes it to its route, to the files of the web pages, or to the WebSocket server.
-import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
 import { assert } from '../../core/assert.ts';
 import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { jsonBytes } from '../../core/text-output.ts';
@@ -18,11 +16,11 @@ import { compilePath } from '../api/http-path.ts';
 import { type HttpRequest, isReply, type Route } from '../api/http-route.ts';
 import { type Audit, callOf, checkContentType, createOriginCheck, type Gate, openGate } from './access.ts';
 import { withoutBasePath } from './base-path.ts';
-import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
+import type { Certificates } from './certificates.ts';
 import { cannotListen } from './connection-problem.ts';
 import { readBody } from './http-body.ts';
-import { refuseUpgrade, send, sendError, toVedetteError } from './http-response.ts';
-import { http } from './node-http.ts';
+import { refuseSocket, send, sendError, toVedetteError } from './http-response.ts';
+import { createNodeServer } from './node-server.ts';
 import type { StaticFiles } from './static-files.ts';
 import { runTransportWork } from './transport-work.ts';
 
@@ -30,7 +28,7 @@ export type TakeUpgrade = (request: IncomingMessage, socket: Duplex, head: Buffe
 
 export interface HttpServer {
   readonly port: number;
-  /** Passes connections that request an upgrade at `path` to `take`. Can be called once. */
+  /** Passes connections that ask for a WebSocket at `path` to `take`. Can be called once. */
   upgrade(path: string, take: TakeUpgrade): void;
   stop(done: () => void): void;
 }
@@ -52,15 +50,6 @@ export interface HttpServerOptions {
   readonly audit?: Audit;
 }
 
-/** The response to plain HTTP on an HTTPS port. Its script opens the same address with https://. */
-const PLAIN_HTTP_ANSWER = [
-  'HTTP/1.1 400 Bad Request',
-  'Content-Type: text/html',
-  'Connection: close',
-  '',
-  "This address needs https://<script>location.protocol = 'https:'</script>\n",
-].join('\r\n');
-
 /** @throws VedetteError FAILED_PRECONDITION if the server cannot listen on the address. */
 export async function startHttpServer({
   address,
@@ -80,7 +69,7 @@ export async function startHttpServer({
   const { host, port } = splitAddress(address);
   const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);
   const patterns = routes.map((route) => ({ route, match: compilePath(route.path) }));
-  const server = serverFor(certificates, (request, response) => {
+  const server = createNodeServer(certificates, (request, response) => {
     handle(request, response).catch((error: unknown) => sendError(request, response, error));
   });
 
@@ -195,7 +184,7 @@ export async function startHttpServer({
             socket.off('error', failed);
             if (!socket.destroyed) take(request, socket, head, caller);
           },
-          (error: unknown) => refuseUpgrade(socket, error),
+          (error: unknown) => refuseSocket(socket, error),
         );
       });
     },
@@ -211,27 +200,6 @@ const wantsPage = ({ headers }: IncomingMessage): boolean => /\btext\/html\b/.te
 /** The URL fragment with which the login page explains why a browser that had logged in must do so again. */
 function loginProblem({ headers }: IncomingMessage, error: unknown): string {
   return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
-}
-
-function serverFor(certificates: Certificates | null, listener: RequestListener) {
-  if (certificates === null) return http.createServer(listener);
-  // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
-  const server = createTlsServer({ requestCert: certificates.role === 'broker', rejectUnauthorized: false }, listener);
-  const unfollow = certificates.follow(({ ca, own }) => {
-    if (own !== null) server.setSecureContext({ ca, cert: own.cert, key: own.key });
-  });
-  server.on('close', unfollow);
-  disconnectOnNewAuthority(server, certificates);
-  server.on('tlsClientError', answerPlainHttp);
-  return server;
-}
-
-/** Browsers try http:// if no scheme was entered. Without an answer they would only say that the page does not work. */
-function answerPlainHttp(error: NodeJS.ErrnoException, socket: TLSSocket): void {
-  if (error.code !== 'ERR_SSL_HTTP_REQUEST') return;
-  // The TCP socket under the TLS socket. Node.js has no public name for it.
-  const { _parent: connection } = socket as { _parent?: Socket };
-  connection?.end(PLAIN_HTTP_ANSWER);
 }
 
 /** The URL of a request, without the base path. Null if the request has no valid path. */

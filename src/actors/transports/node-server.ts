@@ -1,0 +1,75 @@
+// Creates the server of Node.js under http-server.ts, and answers what never becomes a request.
+import type { RequestListener, Server, ServerResponse } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
+import { sizeText } from '../../core/units.ts';
+import { type Certificates, disconnectOnNewAuthority } from './certificates.ts';
+import { refuseSocket } from './http-response.ts';
+import { http } from './node-http.ts';
+
+/** The response to plain HTTP on an HTTPS port. Its script opens the same address with https://. */
+const PLAIN_HTTP_ANSWER = [
+  'HTTP/1.1 400 Bad Request',
+  'Content-Type: text/html',
+  'Connection: close',
+  '',
+  "This address needs https://<script>location.protocol = 'https:'</script>\n",
+].join('\r\n');
+
+/**
+ * Java's client and `curl --http2` offer an upgrade to HTTP/2, and expect the ordinary answer if it is declined. Node.js gives every offer to
+ * the listener of `upgrade`, without its body. Version 20 has no option for this, but it decides by the request's field `upgrade`.
+ */
+class Request extends http.IncomingMessage {
+  /** The base class sets it, so it must have no initializer. */
+  declare private offersUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.offersUpgrade && (this.method === 'CONNECT' || this.headers.upgrade?.toLowerCase() === 'websocket');
+  }
+
+  set upgrade(offers: boolean) {
+    this.offersUpgrade = offers;
+  }
+}
+
+export function createNodeServer(certificates: Certificates | null, listener: RequestListener): Server {
+  const options = { IncomingMessage: Request, maxHeaderSize: limits.http.requestHeadBytesMax };
+  if (certificates === null) return http.createServer(options, listener).on('clientError', answerMalformed);
+  // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
+  const requestCert = certificates.role === 'broker';
+  const server = createTlsServer({ ...options, requestCert, rejectUnauthorized: false }, listener);
+  const unfollow = certificates.follow(({ ca, own }) => {
+    if (own !== null) server.setSecureContext({ ca, cert: own.cert, key: own.key });
+  });
+  server.on('close', unfollow);
+  disconnectOnNewAuthority(server, certificates);
+  return server.on('tlsClientError', answerPlainHttp).on('clientError', answerMalformed);
+}
+
+/** The answers of Node.js have no body, so they name no limit. */
+function answerMalformed({ code = '' }: NodeJS.ErrnoException, socket: Duplex): void {
+  // Each further piece of a refused request is an error again.
+  if (socket.writableEnded) return;
+  const { _httpMessage: response } = socket as { _httpMessage?: ServerResponse | null };
+  const limit = sizeText(limits.http.requestHeadBytesMax);
+  if (!socket.writable || response?.headersSent === true) socket.destroy();
+  else if (code === 'HPE_HEADER_OVERFLOW')
+    refuseSocket(socket, invalidArgument('path', `the URL and the headers must not be larger than ${limit}`), 431);
+  else if (code === 'ERR_HTTP_REQUEST_TIMEOUT')
+    refuseSocket(socket, new VedetteError('DEADLINE_EXCEEDED', 'the request did not arrive in time'), 408);
+  else if (code.startsWith('HPE_')) refuseSocket(socket, invalidArgument('request', 'the request is not valid HTTP'));
+  else socket.destroy();
+}
+
+/** Browsers try http:// if no scheme was entered. Without an answer they would only say that the page does not work. */
+function answerPlainHttp(error: NodeJS.ErrnoException, socket: TLSSocket): void {
+  if (error.code !== 'ERR_SSL_HTTP_REQUEST') return;
+  // The TCP socket under the TLS socket. Node.js has no public name for it.
+  const { _parent: connection } = socket as { _parent?: Socket };
+  connection?.end(PLAIN_HTTP_ANSWER);
+}

@@ -1,0 +1,18 @@
+// Limits of HTTP. See limits.ts.
+import { KIB, MIB } from './units.ts';
+
+/** The HTTP server, and the client for scrapes, remote write and notifications. */
+export const http = {
+  /** The URL and the headers of a request to vedette. Grafana puts all chosen hosts into the URL. More gives the status 431. */
+  requestHeadBytesMax: 1 * MIB,
+  /** A refused client has this time to read the answer. Then its connection is closed. */
+  lingerMs: 1_000,
+  /** The headers of a response to vedette. With more, the request fails. */
+  responseHeadBytesMax: 256 * KIB,
+  /** Remote write keeps an unused connection for this time. Most servers keep theirs for longer. */
+  idleMs: 4_000,
+  /** If a name has several addresses, the next one is tried after this time, and the earlier attempts go on. */
+  headStartMs: 250,
+  /** Connections to vedette's own HTTP ports and to Redis try one address after another, each but the last for this time. */
+  addressMs: 1_000,
+} as const;

@@ -1,0 +1,64 @@
+// Requests that the HTTP server meets before any route: offers to upgrade, and very long request lines.
+import { strict as assert } from 'node:assert';
+import { once } from 'node:events';
+import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
+import { json, text } from 'node:stream/consumers';
+import { suite } from 'uvu';
+import type { Route } from '../../src/actors/api/http-route.ts';
+import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
+
+const test = suite('upgrades and long requests');
+
+const ROUTES: Route[] = [
+  { method: 'GET', path: '/length', access: 'viewer', handle: ({ query }) => ({ length: query.get('q')?.length }) },
+  { method: 'PUT', path: '/echo', access: 'admin', handle: ({ body }) => ({ body }) },
+];
+
+async function start(): Promise<HttpServer> {
+  const server = await startHttpServer({ address: '127.0.0.1:0', routes: ROUTES });
+  server.upgrade('/stream', (_, socket) => socket.destroy());
+  return server;
+}
+
+const stop = (server: HttpServer) => new Promise<void>((done) => server.stop(done));
+
+async function ask({ port }: HttpServer, path: string, headers = {}, pieces: string[] = []): Promise<unknown[]> {
+  const sent = request({ host: '127.0.0.1', port, path, headers, method: pieces.length > 0 ? 'PUT' : 'GET' });
+  for (const piece of pieces) sent.write(piece);
+  const [response] = (await once(sent.end(), 'response')) as [IncomingMessage];
+  return [response.statusCode, await json(response)];
+}
+
+test('an offer to upgrade to anything but WebSocket gets the ordinary answer, also with a body', async () => {
+  const server = await start();
+  const long = 'x'.repeat(200_000);
+  for (const Upgrade of ['h2c', 'TLS/1.2, HTTP/1.1']) {
+    const offer = { Connection: 'Upgrade, HTTP2-Settings', Upgrade, 'Content-Type': 'application/json' };
+    assert.deepEqual(await ask(server, '/length?q=ab', offer), [200, { length: 2 }]);
+    assert.deepEqual(await ask(server, '/echo', { ...offer, 'Content-Length': 2 }, ['42']), [200, { body: 42 }]);
+    assert.deepEqual(await ask(server, '/echo', offer, ['"', long, '"']), [200, { body: long }]);
+  }
+  await stop(server);
+});
+
+test('a refused WebSocket learns why, and does not keep the server from stopping', async () => {
+  const server = await start();
+  const socket = connect({ host: '127.0.0.1', port: server.port, allowHalfOpen: true }).on('error', () => {});
+  socket.write('GET /other HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: WebSocket\r\n\r\n');
+  assert.match(String(await once(socket, 'data')), /^HTTP\/1.1 404 .*only \/stream can be upgraded/s);
+  await stop(server);
+  socket.destroy();
+});
+
+test('a request line may name thousands of hosts, and the answer to a longer one names the limit', async () => {
+  const server = await start();
+  assert.deepEqual(await ask(server, `/length?q=${'x'.repeat(1_000_000)}`), [200, { length: 1_000_000 }]);
+  const [status, body] = await ask(server, `/length?q=${'x'.repeat(1_500_000)}`);
+  assert.equal(status, 431);
+  assert.match(JSON.stringify(body), /must not be larger than 1 MiB/);
+  assert.match(await text(connect(server.port, '127.0.0.1').end('what?\r\n\r\n')), /^HTTP\/1.1 400 /);
+  await stop(server);
+});
+
+test.run();
