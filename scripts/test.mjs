@@ -19,6 +19,7 @@ const NEEDS = {
     debian: 'chromium',
     variable: 'VEDETTE_CHROMIUM',
   },
+  curl: { programs: ['curl'], debian: 'curl', variable: 'VEDETTE_CURL' },
   nginx: { programs: ['nginx'], debian: 'nginx', variable: 'VEDETTE_NGINX' },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },

@@ -15,13 +15,15 @@ export * from './exports.ts';
 const IDLE_MS = 4_000;
 /** A request fails if the server is silent for this time. The longest query takes 30 s, and a change less. */
 const SILENCE_MS = 60_000;
+/** If a name has several addresses, Node.js gives up each but the last after 250 ms. That is too short for a far server. */
+const PATIENT = { autoSelectFamilyAttemptTimeout: 1_000 };
 
 /** Returns a client of the dashboard at `url`. Queries also work with the HTTP address of a broker. */
 export function connect(url: string | URL, options: ConnectOptions = {}): Client {
   const ca = options.ca === undefined ? undefined : Buffer.from(options.ca).toString('utf8');
   if (ca?.includes('-----BEGIN') === false)
     throw new ApiError('INVALID_ARGUMENT', "ca must be the content of a PEM file: readFileSync('ca.crt')", 'ca');
-  const pool = { keepAlive: true, timeout: IDLE_MS };
+  const pool = { keepAlive: true, timeout: IDLE_MS, ...PATIENT };
   const [plain, secure] = [new HttpAgent(pool), new HttpsAgent({ ...pool, ca })];
   return createClient(url, options, (token) => ({
     async send(request) {
@@ -33,6 +35,7 @@ export function connect(url: string | URL, options: ConnectOptions = {}): Client
     },
     openSocket(url, subprotocol) {
       const socket = new WebSocket(url, subprotocol, {
+        ...PATIENT,
         ca,
         headers: token ? { Authorization: `Bearer ${token}` } : {},
       });

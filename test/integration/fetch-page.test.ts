@@ -32,9 +32,9 @@ test.after(({ servers }) => {
   for (const server of servers) server.close().closeAllConnections();
 });
 
-async function read(url: string, waitMs?: number): Promise<string> {
+async function read(url: string, timeoutMs = 10_000): Promise<string> {
   let page = '';
-  for await (const piece of fetchPage(url, new AbortController().signal, waitMs)) page += piece;
+  for await (const piece of fetchPage(url, new AbortController().signal, { timeoutMs })) page += piece;
   return page;
 }
 

@@ -125,11 +125,8 @@ test('the status decides what happens to rows, even if the answer is cut off', a
 });
 
 test('only the beginning of an endless answer to rows is read', async ({ url }) => {
-  const { timeout } = AbortSignal;
-  // Without a timeout, a reader that waits for the end never returns.
-  AbortSignal.timeout = () => new AbortController().signal;
-  const sent = openRemoteWriteTarget(`${url}/endless/503`).send(new Uint8Array());
-  AbortSignal.timeout = timeout;
+  // A reader that waits for the end does not return within the time of the test.
+  const sent = openRemoteWriteTarget(`${url}/endless/503`, { timeoutMs: 3_600_000 }).send(new Uint8Array());
   await rejects(sent, { code: 'UNAVAILABLE', message: `HTTP 503: ${'x'.repeat(200)}` });
 });
 

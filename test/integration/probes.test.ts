@@ -3,7 +3,6 @@ import { strict as assert } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { systemAuthorities } from '../../src/actors/transports/probes/authorities.ts';
 import { createNodeProbe } from '../../src/actors/transports/probes/node-probe.ts';
 import { isLinkLocal, usableAddresses } from '../../src/core/checks/addresses.ts';
 import { parseCheck, type ServiceCheck } from '../../src/core/checks/check.ts';
@@ -191,14 +190,10 @@ test('the end of a certificate is known even if it is invalid, and then nothing 
   assert.equal(await verdict(`https://127.0.0.1:${port}`, { ca: root.cert }), 'the server does not speak TLS');
 });
 
-test("a private authority is trusted only if the check or the agent's host has it", async () => {
+test("a private authority is not trusted by default, also after a redirect", async () => {
   const { reason, certificateEndMs } = await run(`${site}/moved?https://shop.test:${securePort}/`);
   assert.match(reason, /^certificate from an unknown authority.*redirected to https:\/\/shop.test/);
   assert.equal(certificateEndMs, inDays(60));
-  const file = join(directory, 'ca.pem');
-  writeFileSync(file, root.cert);
-  assert.deepEqual(systemAuthorities({ SSL_CERT_FILE: file }), [root.cert]);
-  assert.equal(systemAuthorities({ NODE_EXTRA_CA_CERTS: file }).slice(1).at(-1), root.cert);
 });
 
 test('the handshake names the site: in punycode, without a final dot, or as the header Host says', async () => {

@@ -9,7 +9,7 @@ import { test } from 'uvu';
 import { loadScenario } from '../../scenarios/engine/run-files.ts';
 import { errorText } from '../../src/actors/stores/error-text.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
-import { splitCredentials } from '../../src/actors/transports/fetch-text.ts';
+import { splitCredentials } from '../../src/actors/transports/outgoing/url-parts.ts';
 import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
 import { createAuthority } from '../../src/actors/transports/sign-certificates.ts';
 import { agentCommand, scrapeTargets } from '../../src/cli/agent.ts';

@@ -1,4 +1,6 @@
 // JSON over HTTP, from brokers and the dashboard.
+import { json } from 'node:stream/consumers';
+import { httpRequest } from '../../../src/actors/transports/outgoing/http-client.ts';
 import { VedetteError } from '../../../src/core/errors.ts';
 import type { FetchJson } from '../../../src/actors/dashboard/cluster-routes.ts';
 
@@ -6,16 +8,18 @@ const TIMEOUT_MS = 1_500;
 /** For changes that the brokers have to agree on. */
 const CHANGE_TIMEOUT_MS = 10_000;
 
+const QUICK = { timeoutMs: TIMEOUT_MS, keepAlive: true };
+/** A change must not be sent twice, so it has its own connection. */
+const CHANGE = { timeoutMs: TIMEOUT_MS, headers: { 'Content-Type': 'application/json' } };
+
 /** Rejects if no answer comes in time, or if it is not JSON. */
 export const fetchJson: FetchJson = async (address, path, change) => {
-  const needsConsensus = change !== undefined && path.startsWith('/api/v1/cluster/');
-  const response = await fetch(`http://${address}${path}`, {
-    signal: AbortSignal.timeout(needsConsensus ? CHANGE_TIMEOUT_MS : TIMEOUT_MS),
-    method: change?.method ?? 'GET',
-    ...(change === undefined ? {} : { headers: { 'Content-Type': 'application/json' } }),
-    ...(change?.body === undefined ? {} : { body: JSON.stringify(change.body) }),
-  });
-  return { status: response.status, body: await response.json() };
+  const slow = path.startsWith('/api/v1/cluster/') && { timeoutMs: CHANGE_TIMEOUT_MS };
+  const { status, body } = await httpRequest(
+    { method: change?.method ?? 'GET', url: `http://${address}${path}`, body: JSON.stringify(change?.body) },
+    change === undefined ? QUICK : { ...CHANGE, ...slow },
+  );
+  return { status, body: await json(body) };
 };
 
 /** @throws VedetteError with the server's message if the status is 300 or higher. */
@@ -38,7 +42,5 @@ export async function askWithRetries<T>(...request: Parameters<FetchJson>): Prom
 const ATTEMPTS = 10;
 
 /** True if the connection was refused, which means that the process is gone, not just silent. */
-export function isRefused(error: unknown): boolean {
-  const cause = error instanceof Error ? error.cause : undefined;
-  return typeof cause === 'object' && cause !== null && 'code' in cause && cause.code === 'ECONNREFUSED';
-}
+export const isRefused = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && error.code === 'ECONNREFUSED';

@@ -1,5 +1,7 @@
 // Records a running cluster by polling its dashboard, as the inspector's page does. Each response covers the last 8 seconds, so nothing is
 // lost unless the dashboard is silent for longer.
+import { json } from 'node:stream/consumers';
+import { httpRequest } from '../../../src/actors/transports/outgoing/http-client.ts';
 import type { Chart } from '../../../src/actors/inspector/chart.ts';
 import type { MachineList, TransitionList } from '../../../src/actors/inspector/machine-questions.ts';
 import type { RecordedFault, RecordedMessage, Recording } from '../../../src/actors/inspector/recording.ts';
@@ -95,10 +97,10 @@ export function startLiveRecording(dashboard: string, clock: Clock): LiveRecordi
 /** Returns the chart, or null if the request fails. This may take long, because the dashboard also draws the chart. */
 async function askChart(dashboard: string, name: string): Promise<Chart | null> {
   try {
-    const signal = AbortSignal.timeout(CHART_MS);
-    const response = await fetch(`http://${dashboard}/api/v1/charts/${encodeURIComponent(name)}`, { signal });
-    if (!response.ok) return null;
-    const { machine, root, arrows } = (await response.json()) as Chart;
+    const url = `http://${dashboard}/api/v1/charts/${encodeURIComponent(name)}`;
+    const { status, body } = await httpRequest({ method: 'GET', url }, { timeoutMs: CHART_MS });
+    const { machine, root, arrows } = (await json(body)) as Chart;
+    if (status !== 200) return null;
     return { machine, root, arrows };
   } catch {
     return null;

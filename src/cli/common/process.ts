@@ -1,6 +1,7 @@
 // The common part of all long-running commands: errors, signals, and the connection to their supervisor (`vedette up`).
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProcessFigures } from '../../actors/api/metrics-text.ts';
 import { errorText } from '../../actors/stores/error-text.ts';
@@ -71,6 +72,8 @@ let outputError: Error | null = null;
 export function prepareProcess(): void {
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
+  // By default, Node.js gives up an address after 250 ms, which is too short for a far server.
+  setDefaultAutoSelectFamilyAttemptTimeout(limits.http.addressMs);
   // A closed pipe must not end the process.
   process.stderr.on('error', () => {});
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -2,10 +2,8 @@
 import { BlockList, isIP } from 'node:net';
 import { NO_PROXY, type Receiver } from '../../../core/alerts/receiver.ts';
 import { isLoopback } from '../loopback.ts';
+import { hostOf, portOf } from '../outgoing/url-parts.ts';
 
-/** The host of a URL as sockets want it: an IPv6 address has no brackets. */
-export const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
-export const portOf = ({ port, protocol }: URL): number => Number(port) || (protocol === 'https:' ? 443 : 80);
 export const isThisHost = (host: string): boolean => host === 'localhost' || (isIP(host) !== 0 && isLoopback(host));
 
 /** @param entry of NO_PROXY: `*`, a domain with its subdomains, an address or a network. A domain or an address may have a port. */

@@ -1,11 +1,20 @@
 // Sends a message by e-mail. The URL has the sender and the recipients: smtp://user:password@host/?from=…&to=…
+import { hostname } from 'node:os';
+import { TLSSocket } from 'node:tls';
+import { domainToASCII } from 'node:url';
+import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { Fault } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
 import { mailAddresses, type Receiver } from '../../../core/alerts/receiver.ts';
+import { helloOf } from '../../../core/alerts/receiver-fields.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
+import { durationText } from '../../../core/units.ts';
 import { NotSent } from '../../alerts/send-message.ts';
-import { hostOf, isThisHost } from './proxy.ts';
+import { openTcp } from '../outgoing/open-socket.ts';
+import { trustOf } from '../outgoing/trust.ts';
+import { hostOf } from '../outgoing/url-parts.ts';
+import { isThisHost } from './proxy.ts';
 
 /** The fields that nodemailer adds to its errors. */
 interface MailError {
@@ -42,47 +51,87 @@ function notSent(error: MailError): NotSent {
   return new NotSent({ fault, reason, afterMs: null });
 }
 
+/** Some relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, as nodemailer does on a host whose name has no dot. */
+function greetingOf(url: URL, from: string): string {
+  const names = [hostname(), from.slice(from.lastIndexOf('@') + 1)]
+    .map((name) => domainToASCII(name))
+    .filter((name) => /^(?!localhost\b)[\w.-]*[a-z][\w.-]*$/.test(name));
+  return helloOf(url) || (names.find((name) => name.includes('.')) ?? names[0] ?? 'vedette');
+}
+
+/** nodemailer reports some errors to the callback of a step, and others as an event. */
+const step = <T>(smtp: SMTPConnection, begin: (done: (error?: Error | null, result?: T) => void) => void) =>
+  new Promise<T | undefined>((resolve, reject) => {
+    smtp.on('error', reject);
+    begin((error, result) => (error ? reject(error) : resolve(result)));
+  });
+
+/** The transports of nodemailer connect by themselves, and know only the trust of Node.js. So this uses the layer below them. */
+async function withServer<T>(
+  url: URL,
+  options: { readonly ca: string | undefined; readonly proxy: string; readonly name: string },
+  use: (smtp: SMTPConnection) => Promise<T>,
+): Promise<T> {
+  const { default: Connection } = await import('nodemailer/lib/smtp-connection');
+  const { ca, proxy, name } = options;
+  const [host, secure] = [hostOf(url), url.protocol === 'smtps:'];
+  const port = Number(url.port) || (secure ? 465 : 587);
+  const isLocal = proxy === '' && isThisHost(host);
+  const trust = trustOf({ ca });
+  const signal = AbortSignal.timeout(sendMs);
+  const connection = await openTcp({ host, port }, options, signal).catch((error: unknown) => {
+    throw signal.aborted ? new Error(`no connection within ${durationText(sendMs)}`) : error;
+  });
+  const smtp = new Connection({
+    ...{ connection, host, port, secure, name, tls: trust.optionsFor(host) },
+    ...{ connectionTimeout: sendMs, greetingTimeout: sendMs, socketTimeout: sendMs },
+    // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
+    requireTLS: (url.password !== '' && !isLocal) || ca !== undefined,
+  });
+  try {
+    await step(smtp, (done) => smtp.connect(done));
+    const { _socket: socket } = smtp;
+    // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
+    const isChecked = smtp.secure && (ca !== undefined || !isLocal);
+    if (isChecked && !(socket instanceof TLSSocket)) throw new Error('the mail server has closed the connection');
+    const problem = isChecked ? trust.problemOf(socket as TLSSocket, host) : null;
+    if (problem !== null) throw problem;
+    const [user, pass] = [decodeURIComponent(url.username), decodeURIComponent(url.password)];
+    if (user !== '' && smtp.allowsAuth) await step(smtp, (done) => smtp.login({ user, pass }, done));
+    return await use(smtp);
+  } finally {
+    smtp.close();
+    connection.destroy();
+  }
+}
+
 export async function sendMail(
   { ca }: Receiver,
   { subject, body, recipients, ...payload }: Payload,
   proxy: string,
 ): Promise<void> {
   // Few brokers send mail, and loading nodemailer takes a while.
-  const { createTransport } = await import('nodemailer');
+  const { default: MailComposer } = await import('nodemailer/lib/mail-composer');
   const url = new URL(payload.url);
-  const { protocol, port, username, password } = url;
-  const isLocal = proxy === '' && isThisHost(hostOf(url));
-  const transport = createTransport({
-    host: hostOf(url),
-    secure: protocol === 'smtps:',
-    ...(port !== '' && { port: Number(port) }),
-    ...(username !== '' && { auth: { user: decodeURIComponent(username), pass: decodeURIComponent(password) } }),
-    ...(proxy !== '' && { proxy }),
-    // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
-    requireTLS: (password !== '' && !isLocal) || ca !== undefined,
-    // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
-    tls: ca === undefined ? { rejectUnauthorized: !isLocal } : { ca },
-    connectionTimeout: sendMs,
-    greetingTimeout: sendMs,
-    socketTimeout: sendMs,
-  });
   const [from, to] = [mailAddresses(url, 'from'), mailAddresses(url, 'to')];
-  const { rejectedErrors = [] } = await transport
-    .sendMail({
-      from,
-      to,
-      ...(recipients !== undefined && { envelope: { from, to: [...recipients] } }),
-      // Mail programs would decode `=?…?=`.
-      subject: `[vedette] ${subject.replaceAll('=?', '=\u200b?')}`,
-      // Keeps out-of-office replies away.
-      headers: { 'Auto-Submitted': 'auto-generated' },
-      text: body,
-    })
-    .catch((error: MailError) => {
-      // The other recipients have the mail from an earlier attempt.
-      if (recipients !== undefined && error.rejectedErrors !== undefined) return error;
-      throw notSent(error);
-    })
-    .finally(() => transport.close());
-  if (rejectedErrors.length > 0) throw refusedRecipients(rejectedErrors);
+  const message = new MailComposer({
+    from,
+    to,
+    ...(recipients !== undefined && { envelope: { from, to: [...recipients] } }),
+    // Mail programs would decode `=?…?=`.
+    subject: `[vedette] ${subject.replaceAll('=?', '=\u200b?')}`,
+    // Keeps out-of-office replies away.
+    headers: { 'Auto-Submitted': 'auto-generated' },
+    text: body,
+  }).compile();
+  const envelope = message.getEnvelope();
+  const sent = await withServer(url, { ca, proxy, name: greetingOf(url, envelope.from || '') }, (smtp) =>
+    step<Pick<MailError, 'rejectedErrors'>>(smtp, (done) => smtp.send(envelope, message.createReadStream(), done)),
+  ).catch((error: MailError) => {
+    // The other recipients have the mail from an earlier attempt.
+    if (recipients !== undefined && error.rejectedErrors !== undefined) return error;
+    throw notSent(error);
+  });
+  const rejected = sent?.rejectedErrors ?? [];
+  if (rejected.length > 0) throw refusedRecipients(rejected);
 }

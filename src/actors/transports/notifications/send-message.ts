@@ -1,17 +1,22 @@
 // Sends messages about alerts over HTTP and SMTP.
 import { createHmac } from 'node:crypto';
-import { failureOf } from '../../../core/alerts/messages/answers.ts';
+import { type Answer, failureOf } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
-import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
+import { isProxyUrl, type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
+import { bearerTokenOf } from '../../../core/alerts/receiver-fields.ts';
 import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { durationText } from '../../../core/units.ts';
 import { NotSent, type SendMessage } from '../../alerts/send-message.ts';
+import { beginningOf, type HttpOptions, type HttpRequest, httpRequest, HttpTimeout } from '../outgoing/http-client.ts';
 import { encodedWord } from './encoded-word.ts';
-import { httpRequest } from './http-request.ts';
 import { proxyFor } from './proxy.ts';
 import { sendMail } from './send-mail.ts';
 
 /** The maximum number of characters to show of an error message. */
 const REASON_MAX = 250;
+/** The maximum number of bytes to read from a response. */
+const ANSWER_MAX = 16_384;
 const UNTRUSTED = /self.signed certificate|unable to (?:verify the first|get local issuer) certificate/;
 
 export const sendMessage: SendMessage = async (receiver, payload) => {
@@ -29,16 +34,28 @@ export const sendMessage: SendMessage = async (receiver, payload) => {
   }
 };
 
-async function post({ kind, secret, ca }: Receiver, { url, body, ...payload }: Payload, proxy: string): Promise<void> {
+async function ask(request: HttpRequest, options: HttpOptions & { readonly proxy: string }): Promise<Answer> {
+  const { proxy, timeoutMs } = options;
+  if (proxy !== '' && !isProxyUrl(proxy))
+    throw new Error('the proxy in HTTPS_PROXY or HTTP_PROXY cannot be used: write http://USER:PASSWORD@HOST:PORT');
+  const response = await httpRequest(request, options).catch((error: unknown) => {
+    const why = error instanceof HttpTimeout ? `within ${durationText(timeoutMs)}` : `(${describeError(error)})`;
+    throw new Error(`no answer ${proxy === '' ? '' : `through the proxy ${new URL(proxy).host} `}${why}`);
+  });
+  return { status: response.status, headers: response.headers, text: await beginningOf(response, ANSWER_MAX) };
+}
+
+async function post(receiver: Receiver, { url, body, ...payload }: Payload, proxy: string): Promise<void> {
+  const { kind, ca } = receiver;
+  const options = { proxy, ca, bearerToken: bearerTokenOf(receiver), timeoutMs: limits.alerts.sendMs };
   const headers = {
     'Content-Type': 'application/json',
     ...Object.fromEntries(Object.entries(payload.headers ?? {}).map(([name, text]) => [name, encodedWord(text)])),
-    ...(kind === 'ntfy' && secret !== '' && { Authorization: `Bearer ${secret}` }),
   };
-  let answer = await httpRequest({ method: 'POST', url, headers, body, proxy, ca });
+  let answer = await ask({ method: 'POST', url, body }, { ...options, headers });
   // Some services for heartbeats know only GET.
   if (kind === 'heartbeat' && [404, 405, 501].includes(answer.status))
-    answer = await httpRequest({ method: 'GET', url, headers: {}, body: '', proxy, ca });
+    answer = await ask({ method: 'GET', url }, options);
   const failure = failureOf(kind, answer, Date.now());
   if (failure !== null) throw new NotSent(failure);
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { TextDecoder } from 'node:util';
 import { limits } from '../../../core/limits.ts';
-import { bodyOf } from '../fetch-page.ts';
+import { bodyOf } from '../outgoing/exchange.ts';
 
 const CHARSET = /charset\s*=\s*["']?([\w-]+)/i;
 /** A page of HTML must name its charset within these bytes. */

@@ -5,14 +5,13 @@
 //   2. Runs share no connection, TLS session, cookie or DNS answer.
 //   3. A reason has no part of a path, a header or a body (reasons.ts).
 import { setMaxListeners } from 'node:events';
-import { createSecureContext, type SecureContext } from 'node:tls';
 import { usableAddresses } from '../../../core/checks/addresses.ts';
 import type { Phase, Probe, ProbeInput } from '../../../core/checks/probe.ts';
 import { parseTarget } from '../../../core/checks/target.ts';
 import { durationText } from '../../../core/units.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
-import { systemAuthorities } from './authorities.ts';
-import { type Network, openTcp, openTls, type Trust } from './connect.ts';
+import { trustOf } from '../outgoing/trust.ts';
+import { type Network, openTcp, openTls, type TlsSettings } from './connect.ts';
 import { probeDns } from './dns-probe.ts';
 import { probeHttp } from './http-probe.ts';
 import { createNames, type NameSources, SYSTEM_NAMES } from './names.ts';
@@ -27,12 +26,12 @@ const MISSING: Readonly<Record<Phase, string>> = {
   transfer: 'no complete answer',
 };
 
-async function perform(run: Run, network: Network, trust: Trust, input: ProbeInput): Promise<void> {
+async function perform(run: Run, network: Network, tls: TlsSettings, input: ProbeInput): Promise<void> {
   const target = parseTarget(input.url);
   if (target.protocol === 'dns') return probeDns(run, network, target, input);
-  if (target.protocol === 'http' || target.protocol === 'https') return probeHttp(run, network, trust, input);
+  if (target.protocol === 'http' || target.protocol === 'https') return probeHttp(run, network, tls, input);
   const socket = await openTcp(run, network, target);
-  if (target.protocol === 'tls') await openTls(run, socket, target.host, trust);
+  if (target.protocol === 'tls') await openTls(run, socket, target.host, tls);
 }
 
 export function createNodeProbe(
@@ -40,18 +39,14 @@ export function createNodeProbe(
   usable: Network['usable'] = usableAddresses,
 ): Probe {
   const network = { names: createNames(sources), usable };
-  // Created on first use, because it takes megabytes and a tenth of a second.
-  let usual: SecureContext | undefined;
-  const contextFor = (ca: string): SecureContext =>
-    ca === '' ? (usual ??= createSecureContext({ ca: systemAuthorities() })) : createSecureContext({ ca });
 
   return async (input, signal) => {
-    // That time must not count as the server's.
-    if (input.ca === '' && /^(?:https|tls):/i.test(input.url)) contextFor('');
+    const tls = { trust: () => trustOf({ ca: input.ca }), insecure: input.insecure };
+    // The time to read the host's authorities must not count as the server's.
+    if (/^(?:https|tls):/i.test(input.url)) tls.trust();
     const ending = new AbortController();
     setMaxListeners(0, ending.signal);
     const run = new Run(ending.signal);
-    const trust = { context: () => contextFor(input.ca), insecure: input.insecure };
     const timer = setTimeout(
       () => ending.abort(new Down(`${MISSING[run.phase]} within ${durationText(input.timeoutMs)}`)),
       input.timeoutMs,
@@ -60,7 +55,7 @@ export function createNodeProbe(
     const failure = await new Promise<string>((resolve) => {
       const fail = (error: unknown) => resolve(reasonOf(error));
       whenAborted(ending.signal, fail);
-      perform(run, network, trust, input).then(() => resolve(''), fail);
+      perform(run, network, tls, input).then(() => resolve(''), fail);
     });
     const times = run.finish();
     clearTimeout(timer);

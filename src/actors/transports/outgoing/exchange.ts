@@ -1,0 +1,101 @@
+// One HTTP request and its response, on a connection that the caller has opened and will close. It reads what browsers read.
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { Duplex, pipeline, Readable, type Transform } from 'node:stream';
+import { createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
+import { ResponseRepair } from '../../../core/sloppy-http.ts';
+import { http } from '../node-http.ts';
+
+export interface Outgoing {
+  readonly method: string;
+  readonly path: string;
+  /** With `host`. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array | undefined;
+  readonly headBytesMax: number;
+}
+
+export interface Exchange {
+  readonly response: IncomingMessage;
+  /** Stops reading the socket. Returns true if it can carry another request. */
+  release(): boolean;
+}
+
+export const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+
+/** Stands between a socket and the parser of Node.js. Destroying it leaves the socket open. */
+function withRepairs(socket: Socket, headBytesMax: number): Duplex {
+  const repair = new ResponseRepair(headBytesMax);
+
+  function pass(bytes: Buffer): void {
+    if (bytes.length > 0 && !stream.push(bytes)) socket.pause();
+  }
+
+  const onData = (bytes: Buffer) =>
+    pass(repair.isDone ? bytes : Buffer.from(repair.take(bytes.toString('latin1')), 'latin1'));
+
+  function onEnd(): void {
+    pass(Buffer.from(repair.end(), 'latin1'));
+    socket.off('close', onClose);
+    stream.push(null);
+  }
+
+  const onClose = () => stream.destroy(socket.errored ?? undefined);
+  const stream: Duplex = new Duplex({
+    read: () => void socket.resume(),
+    // A failure also closes the socket.
+    write: (chunk: Buffer, _, done) => void socket.write(chunk, () => done()),
+    destroy(error, done) {
+      socket.off('data', onData).off('end', onEnd).off('close', onClose);
+      done(error);
+    },
+  });
+  socket.on('data', onData).on('end', onEnd).on('close', onClose);
+  if (socket.destroyed) process.nextTick(onClose);
+  return stream.on('error', () => {});
+}
+
+/** Resolves when the head of the response has arrived. */
+export function exchange(socket: Socket, { body, headBytesMax, ...outgoing }: Outgoing): Promise<Exchange> {
+  return new Promise((resolve, reject) => {
+    const stream = withRepairs(socket, headBytesMax);
+    // The lenient parser is harmless here, because each request has its own, and no response is passed on.
+    const parsing = { insecureHTTPParser: true, maxHeaderSize: headBytesMax };
+    const request = http.request({ ...outgoing, ...parsing, setHost: false, createConnection: () => stream as Socket });
+    const arrived = (response: IncomingMessage) =>
+      resolve({
+        response: response.on('error', () => {}),
+        release() {
+          const isReusable = response.complete && request.shouldKeepAlive && request.writableFinished;
+          stream.destroy();
+          return isReusable && socket.readyState === 'open' && socket.writableLength === 0;
+        },
+      });
+    request.on('response', arrived).on('upgrade', arrived).on('error', reject).end(body);
+    request.on('connect', (response: IncomingMessage, _: Duplex, start: Buffer) => {
+      // A mail server greets first, so its bytes may arrive with the proxy's answer.
+      stream.destroy();
+      socket.pause().unshift(start);
+      arrived(response);
+    });
+  });
+}
+
+function decoderFor(encoding: string, [first = 0]: Buffer): Transform {
+  if (encoding === 'br') return createBrotliDecompress();
+  // Some servers send `deflate` without the wrapper of zlib, whose first byte names the method 8.
+  return encoding === 'deflate' && first % 16 !== 8 && first !== 0x1f ? createInflateRaw() : createUnzip();
+}
+
+/** Gives the body without its compression. */
+export async function* bodyOf(response: IncomingMessage): AsyncGenerator<Buffer> {
+  const encoding = response.headers['content-encoding']?.trim().toLowerCase() ?? '';
+  const pieces = response[Symbol.asyncIterator]() as AsyncIterableIterator<Buffer>;
+  if (!['gzip', 'x-gzip', 'deflate', 'br'].includes(encoding)) return yield* pieces;
+  const first = await pieces.next();
+  if (first.done === true) return;
+  const decoder = decoderFor(encoding, first.value);
+  decoder.write(first.value);
+  // Errors reach the reader through the decoder.
+  yield* pipeline(Readable.from(pieces, { objectMode: false }), decoder, () => {}) as AsyncIterable<Buffer>;
+}

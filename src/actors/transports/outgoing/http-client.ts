@@ -1,0 +1,183 @@
+// The HTTP client for scrapes, remote write and notifications. `fetch` will not do: it refuses some ports, takes no proxy and no CA, and needs
+// 11 MB of memory. Checks share only the parts in this folder, because they time each phase.
+//
+// Invariant: after a redirect to another origin, no password, token, header or client certificate is sent.
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Socket } from 'node:net';
+import { cached } from '../../../core/cached.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+import { bodyOf, type Exchange, exchange, REDIRECTS } from './exchange.ts';
+import { type ConnectionOptions, openHttp, proxyHeaders } from './open-socket.ts';
+import { basicAuthorization, lowerCaseNames, redirectOf, splitCredentials } from './url-parts.ts';
+
+/** How to talk to one server. Of the ways to log in, `headers` counts first, then `bearerToken`, `basicAuth` and the URL. */
+export interface HttpOptions extends ConnectionOptions {
+  readonly bearerToken?: string | undefined;
+  readonly basicAuth?: { readonly username: string; readonly password: string } | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** For the whole response, with its redirects, but without the time that the caller spends on the pieces of its body. */
+  readonly timeoutMs: Millis;
+  /** Without it, a redirect is the response. Set it only for GET. */
+  readonly redirectsMax?: number;
+  /** Requests with this same object share connections. If the server has just closed one, the request is sent again. */
+  readonly keepAlive?: boolean;
+}
+
+export interface HttpRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly body?: string | Uint8Array | undefined;
+  readonly signal?: AbortSignal;
+}
+
+/** Read the body, or call `close`. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  /** Without its compression. Throws if it is incomplete. */
+  readonly body: AsyncIterable<Buffer>;
+  close(): void;
+}
+
+export class HttpTimeout extends Error {}
+
+interface Answered extends Pick<Exchange, 'response'> {
+  close(): void;
+}
+
+/** For each origin, functions that take an unused connection out of the set. */
+const unused = new WeakMap<HttpOptions, Map<string, Set<() => Socket>>>();
+
+function keep(socket: Socket, others: Set<() => Socket>): void {
+  const discard = () => take().destroy();
+  const timer = setTimeout(discard, limits.http.idleMs).unref();
+  function take(): Socket {
+    others.delete(take);
+    clearTimeout(timer);
+    return socket.off('data', discard).off('end', discard).off('close', discard).ref();
+  }
+  others.add(take);
+  socket.on('data', discard).on('end', discard).on('close', discard).resume().unref();
+}
+
+function headersFor({ url: text, body }: HttpRequest, options: HttpOptions): Readonly<Record<string, string>> {
+  const { url, headers: login } = splitCredentials(text);
+  const { basicAuth, bearerToken = '', proxy = '' } = options;
+  return lowerCaseNames({
+    ...{ host: url.host, 'user-agent': 'vedette', connection: options.keepAlive === true ? 'keep-alive' : 'close' },
+    ...login,
+    ...(basicAuth !== undefined && { authorization: basicAuthorization(basicAuth.username, basicAuth.password) }),
+    ...(bearerToken !== '' && { authorization: `Bearer ${bearerToken}` }),
+    ...(proxy !== '' && url.protocol === 'http:' && proxyHeaders(proxy)),
+    ...lowerCaseNames(options.headers ?? {}),
+    ...(body !== undefined && { 'content-length': String(Buffer.byteLength(body)) }),
+  });
+}
+
+async function send(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
+  const url = new URL(request.url);
+  const origins = cached(unused, options, () => new Map());
+  const others = options.keepAlive === true ? cached(origins, url.origin, () => new Set()) : null;
+  const [take] = others ?? [];
+  const socket = take?.() ?? (await openHttp(url, options, signal));
+  const stopListening = whenAborted(signal, () => socket.destroy());
+  try {
+    const { response, release } = await exchange(socket, {
+      ...{ method: request.method, body: request.body, headers: headersFor(request, options) },
+      path: `${options.proxy && url.protocol === 'http:' ? url.origin : ''}${url.pathname}${url.search}`,
+      headBytesMax: limits.http.responseHeadBytesMax,
+    });
+    function close(): void {
+      stopListening();
+      if (release() && others !== null) keep(socket, others);
+      else socket.destroy();
+    }
+    return { response, close };
+  } catch (error) {
+    stopListening();
+    socket.destroy();
+    if (take === undefined || signal.aborted) throw error;
+    return send(request, options, signal);
+  }
+}
+
+async function follow(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
+  const { ca, insecure, proxy, timeoutMs, redirectsMax } = options;
+  const first = new URL(request.url);
+  let url = first;
+  for (let redirects = 0; ; redirects++) {
+    const isHome = url.origin === first.origin;
+    [url.username, url.password] = isHome ? [first.username, first.password] : ['', ''];
+    const headers = Object.entries(options.headers ?? {}).filter(([name]) => /^accept(?:-encoding)?$/i.test(name));
+    const allowed = isHome ? options : { ca, insecure, proxy, timeoutMs, headers: Object.fromEntries(headers) };
+    const answered = await send({ ...request, url: url.href }, allowed, signal);
+    const { statusCode = 0, headers: received } = answered.response;
+    if (redirectsMax === undefined || !REDIRECTS.has(statusCode) || received.location === undefined) return answered;
+    answered.close();
+    const next = redirectOf(received.location, url);
+    if (next === null) throw new Error('it redirects to something other than HTTP');
+    if (redirects === redirectsMax) throw new Error(`it redirects more than ${redirectsMax} times`);
+    url = next;
+  }
+}
+
+/** Resolves when the head of the response has arrived. Rejects with `HttpTimeout`, the reason of the signal, or an error of Node.js. */
+export async function httpRequest(request: HttpRequest, options: HttpOptions): Promise<HttpResponse> {
+  const ending = new AbortController();
+  const { signal } = ending;
+  const stopListening = whenAborted(request.signal, (reason) => ending.abort(reason));
+  const giveUp = () => ending.abort(new HttpTimeout(`no complete response within ${options.timeoutMs / 1000} s`));
+  let deadline = performance.now() + options.timeoutMs;
+  let timer = setTimeout(giveUp, options.timeoutMs);
+  let answered: Answered | null = null;
+
+  function close(): void {
+    clearTimeout(timer);
+    stopListening();
+    answered?.close();
+    answered = null;
+  }
+
+  function failed(error: unknown): never {
+    close();
+    throw signal.aborted ? signal.reason : error;
+  }
+
+  async function* body(): AsyncGenerator<Buffer> {
+    try {
+      for await (const piece of bodyOf(response)) {
+        clearTimeout(timer);
+        const leftMs = deadline - performance.now();
+        yield piece;
+        deadline = performance.now() + leftMs;
+        timer = setTimeout(giveUp, Math.max(1, leftMs));
+      }
+      // A body without a length ends when its connection closes, even if this side closed it.
+      signal.throwIfAborted();
+    } catch (error) {
+      failed(error);
+    } finally {
+      close();
+    }
+  }
+
+  answered = await follow(request, options, signal).catch(failed);
+  const { response } = answered;
+  return { status: response.statusCode ?? 0, headers: response.headers, body: body(), close };
+}
+
+/** Reads only the first bytes of a body. Never rejects, because the status decides even if the rest is cut off. */
+export async function beginningOf({ body }: HttpResponse, bytesMax: number): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  try {
+    for await (const piece of body) {
+      bytes = Buffer.concat([bytes, piece]);
+      if (bytes.length >= bytesMax) break;
+    }
+    return bytes.toString('utf8', 0, bytesMax);
+  } catch {
+    return `${bytes.toString()}…`;
+  }
+}

@@ -1,0 +1,92 @@
+// Opens a connection to another system: directly or through an HTTP proxy, with or without TLS.
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { connect } from 'node:tls';
+import type { Endpoint } from '../../../core/checks/target.ts';
+import { limits } from '../../../core/limits.ts';
+import { whenAborted } from '../../../streams/run-work.ts';
+import { exchange } from './exchange.ts';
+import { race } from './race.ts';
+import { type TlsOptions, type Trust, trustOf } from './trust.ts';
+import { hostOf, portOf, splitCredentials } from './url-parts.ts';
+
+export interface ConnectionOptions extends TlsOptions {
+  /** The name that the server's certificate must have, if not the host of the URL. */
+  readonly serverName?: string | undefined;
+  /** Accepts any certificate. */
+  readonly insecure?: boolean | undefined;
+  /** The URL of an HTTP proxy, which may have a user and a password. Without it, no proxy is used, whatever the environment says. */
+  readonly proxy?: string | undefined;
+}
+
+/** Runs a step on a socket that nobody else has yet, and closes it if the step fails or the signal ends it. */
+async function prepare<T>(socket: Socket, signal: AbortSignal, step: () => Promise<T>): Promise<T> {
+  const stopListening = whenAborted(signal, () => socket.destroy());
+  try {
+    return await step();
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  } finally {
+    stopListening();
+  }
+}
+
+async function openDirectly({ host, port }: Endpoint, signal: AbortSignal): Promise<Socket> {
+  let stopListening = () => {};
+  // A look-up cannot be cancelled.
+  const found = await new Promise<{ address: string }[]>((resolve, reject) => {
+    stopListening = whenAborted(signal, reject);
+    lookup(host, { all: true }).then(resolve, reject);
+  }).finally(() => stopListening());
+  return race([...new Set(found.map(({ address }) => address))], port, signal);
+}
+
+function withTls(plain: Socket, name: string, trust: Trust, insecure: boolean, signal: AbortSignal): Promise<Socket> {
+  const socket = connect({ socket: plain, ...trust.optionsFor(name) }).on('error', () => {});
+  return prepare(socket, signal, async () => {
+    await once(socket, 'secureConnect', { signal });
+    const problem = insecure ? null : trust.problemOf(socket, name);
+    if (problem !== null) throw problem;
+    return socket;
+  });
+}
+
+export function proxyHeaders(proxy: string): Readonly<Record<string, string>> {
+  const authorization = splitCredentials(proxy).headers['Authorization'];
+  return authorization === undefined ? {} : { 'proxy-authorization': authorization };
+}
+
+async function openProxy(proxy: string, { ca }: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
+  const url = new URL(proxy);
+  // A company's proxy may have a certificate of the company's CA, or a public one.
+  const trust = url.protocol === 'https:' ? trustOf({ ca }, true) : null;
+  const socket = await openDirectly({ host: hostOf(url), port: portOf(url) }, signal);
+  return trust === null ? socket : withTls(socket, hostOf(url), trust, false, signal);
+}
+
+/** A proxy sees the host of such a connection, but not what it carries. */
+export async function openTcp(to: Endpoint, options: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
+  const { proxy = '' } = options;
+  if (proxy === '') return openDirectly(to, signal);
+  const socket = await openProxy(proxy, options, signal);
+  const path = `${to.host.includes(':') ? `[${to.host}]` : to.host}:${to.port}`;
+  const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy) };
+  return prepare(socket, signal, async () => {
+    const headBytesMax = limits.http.responseHeadBytesMax;
+    const { response } = await exchange(socket, { method: 'CONNECT', path, headers, headBytesMax });
+    const { statusCode = 0, statusMessage } = response;
+    if (statusCode >= 300) throw new Error(`the proxy answered ${statusCode} ${statusMessage}`);
+    return socket;
+  });
+}
+
+/** For `http:` with a proxy, the socket leads to the proxy, which wants the whole URL in each request. */
+export async function openHttp(url: URL, options: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
+  const { proxy = '', serverName = hostOf(url), insecure = false } = options;
+  const to = { host: hostOf(url), port: portOf(url) };
+  if (url.protocol === 'http:') return proxy === '' ? openDirectly(to, signal) : openProxy(proxy, options, signal);
+  const trust = trustOf(options);
+  return withTls(await openTcp(to, options, signal), serverName, trust, insecure, signal);
+}
