@@ -16,8 +16,10 @@ import { parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { splitSelectors } from '../core/names.ts';
 import { parseDuration } from '../core/units.ts';
+import { hasUnescapedLogin } from '../core/url-login.ts';
 import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
+import { scrapeHttpFlags, scrapeOptions } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { protectData } from './common/protect-data.ts';
@@ -53,6 +55,7 @@ export const agentCommand: Command = {
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     programs: programsFlag,
     scrape: scrapeFlag,
+    ...scrapeHttpFlags,
     textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
     'scrape-interval': {
       value: 'DURATION',
@@ -81,7 +84,7 @@ async function runAgent(values: Values): Promise<number> {
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
   const hasPrograms = reportsPrograms(values);
-  const targets = scrapeTargets(values);
+  const [targets, options] = [scrapeTargets(values), scrapeOptions(values)];
   const textfile = values.optional('textfile');
   if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
     throw invalidArgument(
@@ -129,7 +132,7 @@ async function runAgent(values: Values): Promise<number> {
             targets,
             ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
             intervalMs: scrapeMs,
-            fetchPage: scraping.fetchPage,
+            fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),
             queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
           }),
       }),
@@ -185,11 +188,11 @@ export function scrapeTargets(values: Values) {
 
 function scrapeTarget(text: string): { readonly job: string; readonly url: string } {
   const [, job = '', url = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
-  if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol)) return { job, url };
+  if (URL.canParse(url) && /^https?:$/.test(new URL(url).protocol) && !hasUnescapedLogin(url)) return { job, url };
   // The text may be a piece of a password, so the message does not quote it.
   const hint =
     job === '' || /^https?:/.test(url)
-      ? 'Write a comma in a URL as %2C, and / ? # in a password as %2F %3F %23'
+      ? 'Write a comma in a URL as %2C, / ? # in a password as %2F %3F %23, and @ after the host as %40'
       : 'The URL must begin with http:// or https://';
   throw invalidArgument(
     'scrape',

@@ -44,6 +44,7 @@ import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
+import { remoteWriteHttpFlags, remoteWriteOptions } from './common/http-flags.ts';
 import { limitHeapGrowth } from './common/heap-growth.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
@@ -98,6 +99,7 @@ export const brokerCommand: Command = {
     },
     storage: storageFlag,
     'remote-write': remoteWriteFlag,
+    ...remoteWriteHttpFlags,
     'log-format': logFormatFlag,
     check: checkFlag,
     'allow-faults': { help: 'let scenarios break its links, disk, clock and memory; only for tests' },
@@ -135,8 +137,8 @@ async function runBroker(values: Values): Promise<number> {
   // Check the certificate before joining. Otherwise the cluster could add a member that it cannot reach.
   if (certificates !== null && !isKnown && values.optional('join') !== undefined) checkNames(certificates, [self.grpc]);
   const storage = parseStorageUrl(values.text('storage'));
-  const remoteWrite = values.optional('remote-write');
-  const remoteWriteTarget = remoteWrite === undefined ? {} : { remoteWrite: openRemoteWriteTarget(remoteWrite) };
+  const [onwards, options] = [values.optional('remote-write'), remoteWriteOptions(values)];
+  const remoteWriteTarget = onwards === undefined ? {} : { remoteWrite: openRemoteWriteTarget(onwards, options) };
 
   const memoryBytes = parseSize(values.text('memory'), 'memory');
   const retention = retentionOf(values);

@@ -62,6 +62,8 @@ import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
 import { ofMessages, variantsOf } from './messages.ts';
 import { limits } from '../../src/core/limits.ts';
+import { ResponseRepair } from '../../src/core/sloppy-http.ts';
+import { checkLogin } from '../../src/core/url-login.ts';
 import { finish } from '../../src/core/work.ts';
 
 const { v1 } = vedette;
@@ -264,6 +266,15 @@ export const networkParsers: readonly Parser[] = [
         failureOf(kind, { status: 200, headers: { 'retry-after': text }, text }, NOW),
       ),
   ),
+  ofText(
+    'responses of other servers',
+    ['HTTP/1.1 100 Go\n\nHTTP/1.1 200 OK\r\nA : b\r\n c\r\nTransfer-Encoding: chunked\r\n\r\n2;a\nhi\n0\nX: 1\n\n'],
+    (text) => {
+      const repair = new ResponseRepair(100);
+      return [repair.take(text.slice(0, 20)), repair.take(text.slice(20)), repair.end()];
+    },
+  ),
+  ofText('logins in URLs', ['http://ops:12#a/b@db:80/p?to=a@b'], (url) => checkLogin(url, 'url')),
   ofText('page tokens', [encodePageToken('request', 'next')], (token) => decodePageToken(token, 'request')),
   ofMessages(
     'queries for rows',

@@ -190,7 +190,7 @@ test('the end of a certificate is known even if it is invalid, and then nothing 
   assert.equal(await verdict(`https://127.0.0.1:${port}`, { ca: root.cert }), 'the server does not speak TLS');
 });
 
-test("a private authority is not trusted by default, also after a redirect", async () => {
+test('a private authority is not trusted by default, also after a redirect', async () => {
   const { reason, certificateEndMs } = await run(`${site}/moved?https://shop.test:${securePort}/`);
   assert.match(reason, /^certificate from an unknown authority.*redirected to https:\/\/shop.test/);
   assert.equal(certificateEndMs, inDays(60));

@@ -3,7 +3,7 @@ import SnappyJS from 'snappyjs';
 import { describeError, invalidArgument, unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { quotedAddress } from '../../core/secrets.ts';
-import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../core/url-login.ts';
+import { checkLogin } from '../../core/url-login.ts';
 import type { RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import { beginningOf, type HttpOptions, httpRequest, type HttpResponse } from './outgoing/http-client.ts';
 
@@ -18,8 +18,7 @@ const HEADERS = {
 
 /** @param url may have a user and a password. @throws VedetteError INVALID_ARGUMENT if it is not an HTTP or HTTPS URL. */
 export function openRemoteWriteTarget(url: string, given: Partial<HttpOptions> = {}): RemoteWriteTarget {
-  if (hasUnescapedLogin(url))
-    throw invalidArgument('remote-write', `--remote-write has an @ after the end of its host. ${ESCAPE_LOGIN}`);
+  checkLogin(url, 'remote-write', '--remote-write');
   if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol))
     throw invalidArgument(
       'remote-write',

@@ -28,6 +28,7 @@ import {
   storageFlag,
   type Values,
 } from '../common/flags.ts';
+import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
 import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, hint, randomName, stopSignal } from '../common/process.ts';
@@ -53,7 +54,9 @@ export const upCommand: Command = {
     data: { value: 'DIR', default: './.vedette', help: 'data directory' },
     storage: storageFlag,
     'remote-write': remoteWriteFlag,
+    ...remoteWriteHttpFlags,
     scrape: scrapeFlag,
+    ...scrapeHttpFlags,
     programs: programsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
@@ -92,6 +95,21 @@ const PORT_MAX = 65_535;
 const WITHOUT_CERTIFICATES =
   'but "vedette up" has no certificates. Install the brokers and the dashboard with them: docs/install.md.';
 
+/** These URLs may contain passwords, so they are passed in the environment. */
+function passOtherSystems(values: Values): void {
+  const remoteWrite = values.optional('remote-write');
+  if (remoteWrite !== undefined) {
+    openRemoteWriteTarget(remoteWrite);
+    process.env['VEDETTE_REMOTE_WRITE'] = remoteWrite;
+  }
+  const scrape = values.optional('scrape');
+  if (scrape !== undefined) {
+    scrapeTargets(values);
+    process.env['VEDETTE_SCRAPE'] = scrape;
+  }
+  passHttpFlags(values);
+}
+
 /** @throws VedetteError INVALID_ARGUMENT that names the flag. */
 function planOf(values: Values, data: string, disk: Disk): Plan {
   const count = parseCount(values.text('brokers'), 'brokers', 1, limits.peers.foundersMax);
@@ -115,16 +133,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
   process.env['VEDETTE_STORAGE'] = storage;
   // These variables are for commands that talk to another cluster.
   for (const name of ['CERTS', 'TOKEN', 'TOKEN_FILE']) delete process.env[`VEDETTE_${name}`];
-  const remoteWrite = values.optional('remote-write');
-  if (remoteWrite !== undefined) {
-    openRemoteWriteTarget(remoteWrite);
-    process.env['VEDETTE_REMOTE_WRITE'] = remoteWrite;
-  }
-  const scrape = values.optional('scrape');
-  if (scrape !== undefined) {
-    scrapeTargets(values);
-    process.env['VEDETTE_SCRAPE'] = scrape;
-  }
+  passOtherSystems(values);
   process.env['VEDETTE_PROGRAMS'] = reportsPrograms(values) ? 'on' : 'off';
   process.env['VEDETTE_LOG_FORMAT'] = values.text('log-format');
   const founders = Array.from({ length: count }, (_, at) => ({

@@ -11,6 +11,8 @@
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
+import { checkLogin } from '../url-login.ts';
+import { unusedFieldsOf } from './receiver-fields.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './fields.ts';
 
@@ -34,7 +36,7 @@ export type ReceiverKind = (typeof RECEIVER_KINDS)[number];
 export interface Receiver extends Routing {
   readonly kind: ReceiverKind;
   readonly url: string;
-  /** The key with which DingTalk and Feishu sign, the token of ntfy, or the integration key of PagerDuty. '' for none. */
+  /** The key with which DingTalk and Feishu sign, the integration key of PagerDuty, or a bearer token. '' for none. */
   readonly secret: string;
   /** The address of the dashboard for browsers. Without it, messages have no links. */
   readonly dashboard: string;
@@ -97,7 +99,10 @@ export function parseReceiver(written: unknown): Receiver {
       'url',
       `for e-mail to ${address}, write the address of your mail server: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=${encodeURIComponent(address).replace('%40', '@')}`,
     );
-  if (!URL.canParse(text)) throw invalidArgument('url', 'url is missing, or is no URL: write https://… or smtp://…');
+  if (!URL.canParse(text)) {
+    checkLogin(text, 'url');
+    throw invalidArgument('url', 'url is missing, or is no URL: write https://… or smtp://…');
+  }
   const url = new URL(text);
   if (decoded(`${url.username}:${url.password}`) === null)
     throw invalidArgument('url', 'the user or the password in url has a %: write it as %25');
@@ -147,7 +152,7 @@ function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'c
   if (proxy !== '' && proxy !== NO_PROXY && !isProxyUrl(proxy))
     throw invalidArgument(
       'proxy',
-      `proxy is not the URL of an HTTP proxy: write http://USER:PASSWORD@HOST:PORT, with %25 for a %, or "${NO_PROXY}"`,
+      `proxy is not the URL of an HTTP proxy: write http://USER:PASSWORD@HOST:PORT, with %25 for a % and %23 for a #, or "${NO_PROXY}"`,
     );
   if (ca !== '' && !/^-----BEGIN CERTIFICATE-----\r?\n/m.test(ca))
     throw invalidArgument(
@@ -171,13 +176,11 @@ export const newFieldOf = (receiver: Receiver): string | undefined =>
   NEW_KINDS.includes(receiver.kind) ? 'kind' : ['proxy', 'ca', ...ROUTING_FIELDS].find((field) => field in receiver);
 
 /** Problems that do not keep a receiver from being stored. */
-export function warningsAboutReceiver({ kind, url }: Receiver): string[] {
-  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(new URL(url).hostname);
-  return kind === 'teams' && isConnector
-    ? [
-        'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL',
-      ]
-    : [];
+export function warningsAboutReceiver(receiver: Receiver): string[] {
+  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(new URL(receiver.url).hostname);
+  const retired =
+    'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL';
+  return [...(receiver.kind === 'teams' && isConnector ? [retired] : []), ...unusedFieldsOf(receiver)];
 }
 
 export const routingKeyOf = ({ url, secret }: Pick<Receiver, 'url' | 'secret'>): string =>
@@ -213,7 +216,7 @@ export function withoutSecrets(text: string, { kind, url, secret, proxy = '' }: 
   const path = kind === 'email' ? '' : `${pathname}${search}`.slice(1);
   const tokens = [path, ...path.split(/[/?&=]/), username].filter((part) => part.length >= TOKEN_LENGTH_MIN);
   const login = isProxyUrl(proxy) ? [new URL(proxy).password, new URL(proxy).username] : [];
-  return [...tokens, password, secret, ...login]
+  return [...tokens, password, secret.trim().replace(/^Bearer +/i, ''), ...login]
     .flatMap((part) => [part, decoded(part) ?? ''])
     .reduce((hidden, part) => (part === '' ? hidden : hidden.replaceAll(part, '…')), text);
 }

@@ -5,6 +5,7 @@
 //   dns://example.com?type=MX        asks the resolver of the agent's host
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
 import { invalidArgument } from '../errors.ts';
+import { checkLogin } from '../url-login.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 
@@ -32,7 +33,10 @@ export function parseTarget(text: string): Target {
   const scheme = /^(https?|tcp|tls|dns):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
   if (scheme === undefined) throw wrong('url must begin with http://, https://, tcp://, tls:// or dns://, and a host');
   const protocol = scheme as keyof typeof PORTS;
-  if (!URL.canParse(text)) throw wrong(`url has no valid host or port: write ${protocol}://HOST:PORT`);
+  if (!URL.canParse(text)) {
+    checkLogin(text, 'url');
+    throw wrong(`url has no valid host or port: write ${protocol}://HOST:PORT`);
+  }
   const url = new URL(text);
   const endpoint = { host: asciiName(url.hostname), port: url.port === '' ? PORTS[protocol] : Number(url.port) };
   if (endpoint.port === 0) throw wrong(`url needs a port from 1 to 65535: write ${protocol}://HOST:PORT`);

@@ -72,7 +72,9 @@ function anchorsIn(texts: readonly string[], now: number) {
     const needsMark = subject !== issuer && !block.includes('TRUSTED ') && (keyUsage?.includes(SERVER_AUTH) ?? true);
     if (needsMark) untilMs = Math.min(untilMs, ...[fromMs, toMs].filter((ms) => ms > now));
     if (needsMark && fromMs <= now && now < toMs) {
-      const marked = Buffer.concat([raw, TRUSTED_FOR_SERVERS]).toString('base64').replace(/.{64}(?!$)/g, '$&\n');
+      const marked = Buffer.concat([raw, TRUSTED_FOR_SERVERS])
+        .toString('base64')
+        .replace(/.{64}(?!$)/g, '$&\n');
       ca.push(`-----BEGIN TRUSTED CERTIFICATE-----\n${marked}\n-----END TRUSTED CERTIFICATE-----\n`);
       fingerprints.add(certificate.fingerprint256);
     } else ca.push(block);

@@ -97,7 +97,11 @@ export function failureOf(kind: ReceiverKind, answer: Answer, now: Millis): Fail
     if (code === -1 || faultOfStatus(status) === 'passing') return failure('passing');
     return failure(codes.message.includes(code) ? 'message' : 'receiver');
   }
-  if (status >= 200 && status < 300)
-    return (kind === 'slack' || kind === 'telegram') && report.ok === false ? failure('receiver') : null;
+  if (status >= 200 && status < 300) {
+    // Healthchecks answers 200 to a call that it has ignored, and says why in the text.
+    const ignored = kind === 'heartbeat' ? /^OK \((not found|rate limited)\)$/i.exec(text)?.[1] : undefined;
+    if (ignored !== undefined) return failure(/rate/i.test(ignored) ? 'passing' : 'receiver');
+    return ['slack', 'telegram', 'heartbeat'].includes(kind) && report.ok === false ? failure('receiver') : null;
+  }
   return failure(status === 400 && WRONG_SETTINGS[kind]?.test(text) === true ? 'receiver' : faultOfStatus(status));
 }
