@@ -109,6 +109,16 @@ test('ntfy gets a title in any script, and a service for heartbeats may know onl
   deepEqual(seen, [[title, '5', 'Bearer tk_1', '🔴 数据库 Email: a@b is busy · critical'], 'POST', 'GET']);
 });
 
+test('a secret is sent as a bearer token, unless the URL has a password', async () => {
+  const seen: unknown[] = [];
+  const server = createServer(({ headers }, response) => response.end(String(seen.push(headers.authorization))));
+  const address = `127.0.0.1:${await listen(server)}`;
+  for (const kind of ['webhook', 'alertmanager', 'heartbeat', 'slack'])
+    await sendAlert({ url: `http://${address}/`, kind, secret: 'k3y\n' });
+  await sendAlert({ url: `http://a:b@${address}/`, secret: 'k3y' });
+  deepEqual(seen, ['Bearer k3y', 'Bearer k3y', 'Bearer k3y', undefined, `Basic ${btoa('a:b')}`]);
+});
+
 test('messages and rows are not lost at an address that has moved', async ({ url }) => {
   await rejects(send(`${url}/old`), /it has moved to another address/);
   await rejects(openRemoteWriteTarget(`${url}/old`).send(new Uint8Array()), {

@@ -1,5 +1,7 @@
 // Alerts by e-mail, to an SMTP server on a socket.
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -15,6 +17,7 @@ const test = suite('alerts by e-mail');
 /** Answers commands; those that are not in `refusals` succeed. A refusal is used once. With a certificate, it offers STARTTLS. */
 async function startMailServer(refusals: Map<string, string>, signed?: Signed) {
   const mails: { to: string[]; text: string; isSecure: boolean }[] = [];
+  const greetings: string[] = [];
   function serve(socket: Socket): void {
     const isSecure = socket instanceof TLSSocket;
     let to: string[] = [];
@@ -25,6 +28,7 @@ async function startMailServer(refusals: Map<string, string>, signed?: Signed) {
       const refusal = refusals.get(verb);
       refusals.delete(verb);
       if (refusal !== undefined) return answer(refusal);
+      if (verb === 'EHLO') greetings.push(line);
       if (verb === 'RCPT') to.push(line.slice('RCPT TO:<'.length, -1));
       if (verb === 'DATA') text = '';
       const extensions = `250-mail.example.com\r\n${signed && !isSecure ? '250-STARTTLS\r\n' : ''}250 AUTH PLAIN`;
@@ -47,7 +51,13 @@ async function startMailServer(refusals: Map<string, string>, signed?: Signed) {
   const server = createServer(serve).unref();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  return { address: `127.0.0.1:${port}/?from=vedette@example.com`, mails, close: () => server.close() };
+  return {
+    address: `127.0.0.1:${port}/?from=vedette@example.com`,
+    port,
+    mails,
+    greetings,
+    close: () => server.close(),
+  };
 }
 
 function senderTo(written: object, text = 'CPU of web-3 is above 90 %') {
@@ -113,6 +123,37 @@ test('a server on this host may have any certificate, but with ca it must have t
   );
   stock.close();
   known.close();
+});
+
+test('the greeting has a real name, which can be set', async () => {
+  const { address, greetings, close } = await startMailServer(new Map());
+  for (const more of ['', '&hello=mon.example.com'])
+    assert.is(await senderTo({ url: `smtp://${address}&to=ops@example.com${more}` })(), 'sent');
+  const usual = /^(?!localhost).*\./.test(hostname()) ? hostname().toLowerCase() : 'example.com';
+  assert.equal(greetings, [`EHLO ${usual}`, 'EHLO mon.example.com']);
+  close();
+});
+
+test('mail passes a proxy, whose answer may come together with the greeting of the server', async () => {
+  const authority = await createAuthority();
+  const { port, mails, close } = await startMailServer(new Map(), await authority.sign('broker', ['mail.example']));
+  const tunnels = createServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', () => {
+      const onwards = connect(port, '127.0.0.1').on('error', () => {});
+      onwards.once('data', (greeting) => {
+        socket.write(`HTTP/1.1 200 OK\r\n\r\n${String(greeting)}`);
+        socket.pipe(onwards).pipe(socket);
+      });
+    });
+  });
+  await once(tunnels.listen(0, '127.0.0.1').unref(), 'listening');
+  const proxy = `http://127.0.0.1:${(tunnels.address() as AddressInfo).port}`;
+  const url = 'smtp://ops:hunter2@mail.example/?from=a@example.com&to=b@example.com';
+  assert.match(await senderTo({ url, proxy })(), /^retry: unable to verify the first certificate/);
+  assert.is(await senderTo({ url, proxy, ca: authority.certificate })(), 'sent');
+  assert.is(mails.length, 1);
+  close();
 });
 
 test.run();

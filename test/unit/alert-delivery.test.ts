@@ -53,6 +53,10 @@ test('the answer of each service says whether another attempt is worth it, and w
     ['feishu', 400, '{"code":11232}', 'passing 60000'],
     ['wecom', 200, '{"errcode":40058}', 'message'],
     ['wecom', 200, '{"errcode":-1}', 'passing'],
+    ['heartbeat', 200, 'OK', 'sent'],
+    ['heartbeat', 200, 'OK (not found)\n', 'receiver'],
+    ['heartbeat', 200, 'OK (rate limited)', 'passing'],
+    ['heartbeat', 200, '{"ok":false,"msg":"no such monitor"}', 'receiver'],
     ['pagerduty', 400, 'Invalid routing key', 'receiver'],
   ];
   for (const [kind, status, text, meaning, headers = {}] of table) {
@@ -220,6 +224,31 @@ test('a retired connector of Teams gets a warning, and a workflow does not', () 
   assert.match(warnings('https://x.webhook.office.com/webhookb2/1'), /retired/);
   assert.match(warnings('https://outlook.office.com/webhook/1'), /retired/);
   assert.is(warnings('https://x.environment.api.powerplatform.com/powerautomate/1'), '');
+});
+
+test('a field that a receiver does not use gets a warning, which shows no secret', () => {
+  const mail = 'smtp://mail/?from=a@example.com&to=b@example.com';
+  const ca = '-----BEGIN CERTIFICATE-----\nA';
+  const table: readonly [written: object, warning: RegExp][] = [
+    [{ ...HOOK, secret: 'hunter', dashboard: 'http://mon', repeat: '1h' }, /^$/],
+    [{ url: `${mail}&hello=mon.example.com`, ca }, /^$/],
+    [{ ...HOOK, kind: 'slack', secret: 'hunter' }, /secret is not used/],
+    [{ url: mail, secret: 'hunter' }, /write the password into url/],
+    [{ url: 'http://a:hunter@x/', secret: 'hunter' }, /sent in its place/],
+    [{ ...HOOK, secret: 'hunter\nä' }, /only printable ASCII/],
+    [{ url: 'https://a:hunter@ntfy.sh/ops', secret: 'hunter' }, /password in url are not used/],
+    [{ url: 'https://events.pagerduty.com/?routing_key=hunter', secret: 'other' }, /routing_key in url is not used/],
+    [{ url: `${mail}&cc=hunter@example.com` }, /knows only from, to, hello/],
+    [{ url: `${mail}&hello=a%0D%0Ahunter` }, /hello in url is not used/],
+    [{ ...HOOK, kind: 'heartbeat', dashboard: 'http://mon' }, /dashboard is not used/],
+    [{ ...HOOK, kind: 'alertmanager', repeat: '1h' }, /repeat is not used/],
+    [{ ...HOOK, ca }, /ca is not used/],
+  ];
+  for (const [written, warning] of table) {
+    const warnings = warningsAboutReceiver(parseReceiver(written)).join();
+    assert.match(warnings, warning);
+    assert.not.match(warnings, 'hunter');
+  }
 });
 
 test.run();

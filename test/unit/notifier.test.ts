@@ -33,7 +33,7 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
       ...{ clock, random: createRandom(1), warn: (message) => void warnings.push(message) },
       ...{
         isLeading: () => true,
-        hasNewFormats: () => true,
+        hasFeature: () => true,
         isExplaining: () => false,
         isAnnounced: () => false,
         hosts: () => new Map(),
@@ -134,6 +134,21 @@ test('a new leader keeps the rhythm of reminders, and those that are nearly due 
   await wait(150);
   assert.equal(sent, ['3: a', '11: b', '103: a, b', '203: a, b']);
 });
+
+for (const everySeconds of [1, 3])
+  test(`if an alert arrives every ${everySeconds} s, the first message leaves early, and the rest follow together`, async () => {
+    const { sent, change, wait } = story({});
+    for (let host = 0; host < 18 / everySeconds; host++) {
+      change(`${host}`, 'firing');
+      await wait(everySeconds);
+    }
+    await wait(30);
+    const expected =
+      everySeconds === 1
+        ? ['6: 0, 1, 2, 3, 4, 5', '22: 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17']
+        : ['3: 0', '20: 1, 2, 3, 4, 5'];
+    assert.equal(sent, expected);
+  });
 
 test('a receiver that an alert was escalated to hears of a further series and of the end, also after an acknowledgement', async () => {
   const { sent, change, apply, wait } = story({ after: '10s' });

@@ -10,6 +10,9 @@ import { loadScenario } from '../../scenarios/engine/run-files.ts';
 import { errorText } from '../../src/actors/stores/error-text.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { splitCredentials } from '../../src/actors/transports/outgoing/url-parts.ts';
+import { scrapeOptions } from '../../src/cli/common/http-flags.ts';
+import { receiverKind } from '../../src/core/alerts/kinds.ts';
+import { checkKind } from '../../src/core/checks/stored-check.ts';
 import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
 import { createAuthority } from '../../src/actors/transports/sign-certificates.ts';
 import { agentCommand, scrapeTargets } from '../../src/cli/agent.ts';
@@ -140,6 +143,29 @@ test('an error shows neither a token nor the password of a URL', async () => {
     await refusal(() => agent([url.replace(/^[uh]\b.*/, 'redis://:hunter@h')]));
   }
   assert.deepEqual(splitCredentials('http://u:10%@h/').headers, { Authorization: `Basic ${btoa('u:10%')}` });
+});
+
+test('a password with # / or ? is refused wherever a URL is taken, but an @ in a path is not', async () => {
+  const takers = [
+    (url: string) => scrapeTargets(agent(['--scrape', `db=${url}`])),
+    (url: string) => scrapeOptions(agent(['--scrape', 'db=http://db/', '--scrape-proxy', url])),
+    (url: string) => openRemoteWriteTarget(url),
+    (url: string) => checkKind.parse('db', { url }, { now: 0 }),
+    (url: string) => receiverKind.parse('db', { url }, { now: 0 }),
+    (proxy: string) => receiverKind.parse('db', { url: 'http://db/', proxy }, { now: 0 }),
+  ];
+  const passwords = ['2024#hunter', '2024/hunter', '2024?hunter', '/hunter', 'hunter#1', 'a@b#hunter', '1#hunter?a=b'];
+  const wrong = [...passwords.map((password) => `ops:${password}@db.example.com/a`), 'ops:1/a/hunter@10.0.0.1:81'];
+  const right = ['db:81/@scope/a', 'db:81/users/ann@example.com', 'db:81/probe?target=root@10.0.0.1:22'];
+  for (const take of takers) {
+    for (const url of wrong) assert.match(await refusal(() => take(`http://${url}`)), /%23/, url);
+    for (const url of [...right, 'ops:1%23a@db/', '[::1]/a@b', 'db:81/#/ann@example.com']) take(`http://${url}`);
+  }
+  const mail = (start: string) => ({ url: `smtp://${start}/?from=a@example.com&to=b@example.com` });
+  assert.match(await refusal(() => receiverKind.parse('mail', mail('ops:1/hunter@mail:587'), { now: 0 })), /%2F/);
+  receiverKind.parse('mail', mail('mail:587'), { now: 0 });
+  // What an earlier release has stored stays readable.
+  assert.equal(receiverKind.read('mail', mail('ops:1/hunter@mail:587'), 1).kind, 'email');
 });
 
 test('flags may stand before the command, and an unknown word gets advice that helps', async () => {

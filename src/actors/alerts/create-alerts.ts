@@ -124,7 +124,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...common,
     dispatch,
     hosts: readings.hosts,
-    hasNewFormats,
+    hasFeature: (feature) => control.features.has(feature),
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     isExplaining: (alert) => explainer.isExplaining(alert),
     send,
@@ -196,7 +196,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   return {
     ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
     ...silenceStore,
-    ...createReceivers({ documents, store: stores.receivers, readNames: names.read }),
+    ...createReceivers({ documents, store: stores.receivers, readNames: names.read, features: control.features }),
     completeness: stores.rules.completeness,
     runs: evaluator.runs,
     isAnnouncingOverload: () => overloadAlarm.hasFired(),

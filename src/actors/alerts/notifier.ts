@@ -17,11 +17,13 @@ import {
   isFromPrometheus,
 } from '../../core/alerts/alert-log.ts';
 import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
+import { formerTargetOf, targetOf } from '../../core/alerts/former-keys.ts';
 import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
 import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
+import type { Feature } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
@@ -29,6 +31,7 @@ import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
+import { createFormerIncidents } from './former-incidents.ts';
 import type { Outcome, SendAlerts } from './sender.ts';
 
 export interface NotifierPorts {
@@ -36,8 +39,7 @@ export interface NotifierPorts {
   readonly dispatch: () => Dispatch;
   /** The hosts, as the last evaluation saw them. */
   readonly hosts: () => ReadonlyMap<string, HostAnswer>;
-  /** False while the cluster keeps to the formats of release 0.1.0. */
-  readonly hasNewFormats: () => boolean;
+  readonly hasFeature: (feature: Feature) => boolean;
   /** True if the receivers were told of this alert in another way. */
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** True while the broker is finding out what has changed on the alert's host. */
@@ -61,6 +63,8 @@ interface Outbox {
   readonly name: string;
   receiver: Receiver;
   gathering: Gathering | null;
+  /** The last time at which the receiver was told of a new alert. */
+  toldAt: Millis;
   /** Nothing is sent before this time. */
   retryAt: Millis;
   failures: number;
@@ -76,9 +80,17 @@ const CHECK_EVERY_MS = 1_000;
 
 const isNews = ({ occasion }: Due): boolean => ['fired', 'escalation', 'ended'].includes(occasion);
 
-function notificationOf(name: string, { alert, occasion }: Due, { rules, heldBy }: Dispatch): NotifiedAlert {
+const isRaising = (due: Due): boolean => isNews(due) && due.occasion !== 'ended';
+
+function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, dispatch: Dispatch): NotifiedAlert {
+  const { rules, heldBy } = dispatch;
+  const delivery = deliveryOf(alert, name);
+  const wasSent = alert.notified.includes(name) || alert.deliveries.includes(delivery);
+  const formerTarget = wasSent ? formerTargetOf(delivery, receiver) : undefined;
+  // An end opens no incident at a new key, because the former key has paged for the alert.
+  const isUnheard = isRaising({ alert, occasion }) || !wasSent || delivery.refusedVersion !== 0;
   // A further series of the alert has failed.
-  const isSentAgain = !alert.notified.includes(name) && alert.deliveries.some(({ receiver }) => receiver === name);
+  const isSentAgain = !alert.notified.includes(name) && wasSent;
   const notification = toNotification(name, alert, rules.get(alert.rule));
   const isUnwatched = occasion === 'ended' && isFromPrometheus(alert) && (heldBy(alert)?.state ?? 'ended') !== 'ended';
   return {
@@ -86,14 +98,42 @@ function notificationOf(name: string, { alert, occasion }: Due, { rules, heldBy 
     ...(isUnwatched && { text: `${notification.text} (its host is offline, so it is no longer watched)` }),
     acknowledged: alert.acknowledged && { by: alert.acknowledged.by, atMs: alert.acknowledged.atMs },
     ...((occasion === 'reminder' || occasion === 'escalation') && { occasion }),
-    ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: deliveryOf(alert, name).atMs }),
+    ...((occasion === 'reminder' || isSentAgain) && { lastSentMs: delivery.atMs }),
+    isUnheard,
+    ...(formerTarget !== undefined && { formerTarget }),
   };
+}
+
+/** @param dispatch the state in which the message was made. */
+function recordsOf(
+  ports: NotifierPorts,
+  { name, receiver }: Outbox,
+  due: readonly Due[],
+  isRefused: boolean,
+  dispatch: Dispatch,
+): ControlChange[] {
+  const log = ports.dispatch().alerts;
+  // A series that has failed while the message was on its way needs another one.
+  const isOutdated = (alert: AgreedAlert) => hasFurtherSeries(alert, activeAlert(log, alertId(alert)) ?? alert);
+  const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' || isOutdated(alert) ? [] : alert));
+  // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
+  const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
+  const delivery = {
+    ...(ports.hasFeature('alerts') && { atMs, refusedVersion: isRefused ? dispatch.versionOf(name) : 0 }),
+    ...(ports.hasFeature('pagerduty-keys') && { target: targetOf(receiver) }),
+  };
+  return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {
+    const part = alerts.slice(at * perEntryMax, (at + 1) * perEntryMax);
+    const idsOf = (isEnded: boolean) => part.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
+    return { alertsNotified: { receiver: name, fired: idsOf(false), ended: idsOf(true), ...delivery } };
+  });
 }
 
 export function createNotifier(ports: NotifierPorts): Notifier {
   const { clock, random } = ports;
   const outboxes = new Map<string, Outbox>();
   const outcomes = new Map<string, string | null>();
+  const formerIncidents = createFormerIncidents(ports);
 
   /** The hosts that have missed heartbeats, and may soon have an alert about that. */
   function fadingHosts({ rules, now, offlineAlertOf }: Dispatch): Set<string> {
@@ -116,25 +156,10 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     if (outbox.failures === 1) ports.warn(`alerts cannot be sent to ${where}, trying again: ${outcome.reason}`);
   }
 
-  function recordsOf(name: string, due: readonly Due[], isRefused: boolean, dispatch: Dispatch): ControlChange[] {
-    const log = ports.dispatch().alerts;
-    // A series that has failed while the message was on its way needs another one.
-    const isOutdated = (alert: AgreedAlert) => hasFurtherSeries(alert, activeAlert(log, alertId(alert)) ?? alert);
-    const alerts = due.flatMap(({ alert, occasion }) => (occasion === 'again' || isOutdated(alert) ? [] : alert));
-    // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
-    const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
-    const delivery = ports.hasNewFormats() && { atMs, refusedVersion: isRefused ? dispatch.versionOf(name) : 0 };
-    return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {
-      const part = alerts.slice(at * perEntryMax, (at + 1) * perEntryMax);
-      const idsOf = (isEnded: boolean) => part.filter(({ state }) => (state === 'ended') === isEnded).map(alertId);
-      return { alertsNotified: { receiver: name, fired: idsOf(false), ended: idsOf(true), ...delivery } };
-    });
-  }
-
   async function deliver(outbox: Outbox, due: readonly Due[], dispatch: Dispatch): Promise<void> {
     const { name, receiver } = outbox;
     const began = clock.monotonic();
-    const alerts = due.map((each) => notificationOf(name, each, dispatch));
+    const alerts = due.map((each) => notificationOf(outbox, each, dispatch));
     const outcome = await ports.send(receiver, alerts);
     // This broker may have stopped leading meanwhile.
     if (outboxes.get(name) !== outbox) return;
@@ -143,10 +168,15 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     const hasArrived = alerts.map((alert) => arrived.has(alert));
     const taken = due.filter((_, at) => hasArrived[at]);
     const refused = outcome.type === 'refused' ? due.filter((_, at) => !hasArrived[at]) : [];
+    await formerIncidents.resolve(name, receiver, outcome.type === 'retry' ? [...arrived] : alerts);
     // This includes the part that has arrived before a failure. Without a record, the receiver might never get its end.
-    outbox.unrecorded = [...recordsOf(name, taken, false, dispatch), ...recordsOf(name, refused, true, dispatch)];
+    outbox.unrecorded = [
+      ...recordsOf(ports, outbox, taken, false, dispatch),
+      ...recordsOf(ports, outbox, refused, true, dispatch),
+    ];
     if (outcome.type !== 'retry') {
       outbox.gathering = null;
+      if (due.some(isRaising)) outbox.toldAt = clock.monotonic();
       if (began >= outbox.resendAt) outbox.resendAt = began + resendMs;
     }
     await record(outbox);
@@ -173,7 +203,11 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     const at = clock.monotonic();
     const due = dueFor(outbox, dispatch);
     const news = due.filter(isNews).map(({ alert }) => alert);
-    const awaited = { ...dispatch, fading: receiver.kind === 'alertmanager' ? new Set<string>() : fading };
+    const awaited = {
+      ...dispatch,
+      toldAt: outbox.toldAt,
+      fading: receiver.kind === 'alertmanager' ? new Set<string>() : fading,
+    };
     outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
     if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
     const extraMs = news.some(ports.isExplaining) ? limits.alerts.explanations.waitMs : 0;
@@ -182,6 +216,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
   }
 
   function runRound(): void {
+    formerIncidents.retry();
     const dispatch = ports.isLeading() ? ports.dispatch() : null;
     for (const name of outboxes.keys()) {
       if (dispatch?.receivers.has(name) === true) continue;
@@ -193,7 +228,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     for (const [name, receiver] of dispatch.receivers) {
       const outbox = cached(outboxes, name, () => ({
         ...{ name, receiver, gathering: null, isBusy: false, unrecorded: [] },
-        ...{ retryAt: 0, failures: 0, resendAt: 0 },
+        ...{ retryAt: 0, failures: 0, resendAt: 0, toldAt: Number.NEGATIVE_INFINITY },
       }));
       const work = outbox.isBusy ? null : serve(outbox, receiver, dispatch, fading);
       if (work === null) continue;

@@ -1,6 +1,7 @@
 // Lists, stores and deletes receivers.
 import { type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import { hostWarnings, type KnownNames } from '../../core/alerts/warnings.ts';
+import type { Feature } from '../../core/control/features.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { instanceName } from '../../core/instances.ts';
 import { matchNames } from '../../core/names.ts';
@@ -13,7 +14,11 @@ export interface ReceiversPorts {
   readonly documents: AlertDocuments;
   readonly store: AlertStores['receivers'];
   readonly readNames: () => Promise<KnownNames | null>;
+  readonly features: Pick<ReadonlySet<Feature>, 'has'>;
 }
+
+const NOT_MOVED =
+  'the open incidents stay at the former key of PagerDuty, because the format "pagerduty-keys" is off: resolve them yourself. The new key gets only new alerts';
 
 export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver'> {
   const { documents, store } = ports;
@@ -47,7 +52,8 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
     async putReceiver(name, written, version) {
       const saved = await store.save(name, written, version);
       const { warnings, ...answer } = answerOf(saved);
-      return { ...answer, warnings: [...warnings, ...(await warningsAboutHosts(saved.value))] };
+      const unmoved = saved.value.former === undefined || ports.features.has('pagerduty-keys') ? [] : [NOT_MOVED];
+      return { ...answer, warnings: [...warnings, ...unmoved, ...(await warningsAboutHosts(saved.value))] };
     },
     deleteReceiver: store.remove,
   };

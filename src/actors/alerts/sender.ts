@@ -63,6 +63,27 @@ const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series }: NotifiedAlert)
 
 const hasArrived = (known: Progress | undefined): boolean => known?.owed.length === 0 && known.refusal === null;
 
+/** Resolves to null if the message has arrived. */
+async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
+  const { alerts, recipients } = part;
+  const [alert] = alerts;
+  try {
+    // PagerDuty drops any other event for an alert that it does not know.
+    if (receiver.kind === 'pagerduty' && alert?.isUnheard && (alert.endedMs !== null || alert.acknowledged)) {
+      const trigger = { ...alert, endedMs: null, acknowledged: null };
+      await send(receiver, payloadOf(receiver, [trigger], clock.now())).catch((error: unknown) => {
+        // An earlier trigger may have opened an incident, which must end.
+        if (alert.endedMs === null || !(error instanceof NotSent) || error.failure.fault !== 'message') throw error;
+      });
+    }
+    await send(receiver, { ...payloadOf(receiver, alerts, clock.now()), ...(recipients.length > 0 && { recipients }) });
+    return null;
+  } catch (error) {
+    if (error instanceof NotSent) return error;
+    return new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
+  }
+}
+
 export function createSender(send: SendMessage, clock: Clock): SendAlerts {
   const memories = new WeakMap<Receiver, Memory>();
 
@@ -76,20 +97,6 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
     for (const [key, { usedAt }] of memory.progress)
       if (clock.monotonic() - usedAt > 2 * retryAfterMaxMs) memory.progress.delete(key);
     return memory;
-  }
-
-  /** Resolves to null if the message has arrived. */
-  async function request(receiver: Receiver, { alerts, recipients }: Part): Promise<NotSent | null> {
-    try {
-      await send(receiver, {
-        ...payloadOf(receiver, alerts, clock.now()),
-        ...(recipients.length > 0 && { recipients }),
-      });
-      return null;
-    } catch (error) {
-      if (error instanceof NotSent) return error;
-      return new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
-    }
   }
 
   function partsOf(receiver: Receiver, alerts: readonly NotifiedAlert[], { progress }: Memory): Part[] {
@@ -149,14 +156,14 @@ export function createSender(send: SendMessage, clock: Clock): SendAlerts {
       if (newest === undefined || isAlone || memory.probed === keyOf(newest)) return false;
       memory.probed = keyOf(newest);
       const probe = { alerts: [newest], recipients: (queue.at(-1) ?? failed).recipients };
-      const error = await request(receiver, probe);
+      const error = await request(send, clock, receiver, probe);
       if (error !== null) return false;
       note(probe, null);
       return true;
     }
 
     for (let part = queue.shift(); part !== undefined; part = queue.shift()) {
-      const error = await request(receiver, part);
+      const error = await request(send, clock, receiver, part);
       if (error === null) {
         note(part, null);
         refusals = 0;

@@ -65,7 +65,7 @@ export function createUnrecordedAlarm(
     const alert: NotifiedAlert = {
       ...{ id: `${rule}/cluster/${firedMs}`, rule, severity: severity(), value: 1, why, ...ABOUT_CLUSTER },
       severityLabel: severity(),
-      ...{ text: isLate ? lateText(text, endedMs - firedMs) : text, firedMs, endedMs },
+      ...{ text: isLate ? lateText(text, endedMs - firedMs) : text, firedMs, endedMs, isUnheard: isLate },
     };
     unsent.set(name, { alert, hasFailed: false });
   }

@@ -59,6 +59,8 @@ export interface Delivery {
   readonly atMs: Millis;
   /** The version of the receiver, if it refused the message for good; otherwise 0. */
   readonly refusedVersion: number;
+  /** Where it went (former-keys.ts). Release 0.2.0 did not record it. */
+  readonly target?: number;
 }
 
 /** What had changed on the host when the alert fired (explanation.ts). */
@@ -249,10 +251,11 @@ export const alertToProto = (alert: AgreedAlert): vedette.v1.IAlert => ({
   explanation: alert.explanation === undefined ? null : explanationToProto(alert.explanation),
 });
 
-export const deliveryFromProto = ({ receiver, atMs, refusedVersion }: vedette.v1.IAlertDelivery): Delivery => ({
+export const deliveryFromProto = ({ receiver, atMs, refusedVersion, target }: vedette.v1.IAlertDelivery): Delivery => ({
   receiver: receiver ?? '',
   atMs: atMs ?? 0,
   refusedVersion: refusedVersion ?? 0,
+  ...(target ? { target } : {}),
 });
 
 const acknowledgementFromProto = ({ by, atMs, index }: vedette.v1.IAlertAcknowledgement): Acknowledgement => ({

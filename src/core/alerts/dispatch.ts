@@ -14,6 +14,7 @@ import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type AgreedAlert, type Alert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
+import { formerTargetOf } from './former-keys.ts';
 import { URGENCIES, urgencyOf } from './messages/facts.ts';
 import type { Receiver } from './receiver.ts';
 import { routeOf } from './routing.ts';
@@ -122,14 +123,13 @@ export function createDispatch(state: DispatchState): Dispatch {
   function occasionOf(alert: AgreedAlert, name: string, receiver: Receiver, share: number): Due['occasion'] | null {
     const { afterMs, repeatMs } = routeOf(receiver);
     const { kind } = receiver;
-    const { atMs, refusedVersion } = deliveryOf(alert, name);
-    // Somebody may have repaired the receiver that refused the alert.
-    const knows = alert.notified.includes(name) && [0, state.versionOf(name)].includes(refusedVersion);
+    const { atMs } = deliveryOf(alert, name);
+    const knows = isDealtWith(alert, name, receiver, state.versionOf(name));
     if (knows && alert.acknowledged !== null)
       return kind === 'pagerduty' && atMs < alert.acknowledged.atMs ? 'acknowledged' : null;
     if (knows && (repeatMs === 0 || kind === 'alertmanager' || now - atMs < share * repeatMs)) return null;
     if (alert.state !== 'firing' || isSilenced(alert)) return null;
-    // A further series has failed. An acknowledgement was not about that one.
+    // A further series has failed, or the receiver has changed. An acknowledgement was not about that one.
     if (!knows && alert.deliveries.some((each) => each.receiver === name))
       return isChosen(alert, name, receiver) ? 'fired' : null;
     if (!mustKnow(alert, name, receiver)) return null;
@@ -186,6 +186,13 @@ export function createDispatch(state: DispatchState): Dispatch {
       return [...ended, ...active].map((alert) => ({ alert, occasion: 'again' }));
     },
   };
+}
+
+/** False again after somebody has repaired a receiver that refused the alert, or has given it another key. */
+function isDealtWith(alert: AgreedAlert, name: string, receiver: Receiver, version: number): boolean {
+  const delivery = deliveryOf(alert, name);
+  if (!alert.notified.includes(name) || ![0, version].includes(delivery.refusedVersion)) return false;
+  return formerTargetOf(delivery, receiver) === undefined;
 }
 
 /** The last message about an alert to a receiver. Release 0.1.0 did not record it. */

@@ -1,5 +1,6 @@
-// Decides how long a message waits for more alerts. A lone alert waits for a moment. The hosts behind a broken switch miss their third
-// heartbeat at different times, and their message waits for the last of them.
+// Decides how long a message waits for more alerts. A lone alert waits for a moment. If alerts keep arriving, the first message leaves early,
+// and the rest follow together. The hosts behind a broken switch miss their third heartbeat at different times, and their message waits for
+// the last of them.
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { type AgreedAlert, alertId, isFromPrometheus } from './alert-log.ts';
@@ -13,24 +14,39 @@ export interface Gathering {
   readonly ids: ReadonlySet<string>;
   /** The hosts whose fate changes the message: it will name them as offline, or leave out their other alerts. */
   readonly awaited: readonly string[];
+  /** False if the receiver has just had a message. */
+  readonly isFirst: boolean;
+  readonly namesOffline: boolean;
 }
 
-const { groupMs, groupQuietMs, groupMaxMs } = limits.alerts;
+export interface Situation extends Pick<Dispatch, 'isAboutOffline'> {
+  /** The hosts that have missed heartbeats, but have no alert about that yet. */
+  readonly fading: ReadonlySet<string>;
+  /** The last time at which the receiver was told of a new alert. */
+  readonly toldAt: Millis;
+}
 
-/** @param fading the hosts that have missed heartbeats, but have no alert about that yet. */
+const { groupMs, groupQuietMs, groupFirstMs, groupMaxMs } = limits.alerts;
+
 export function gather(
   before: Gathering | null,
   news: readonly AgreedAlert[],
-  { fading, isAboutOffline }: Pick<Dispatch, 'isAboutOffline'> & { readonly fading: ReadonlySet<string> },
+  { fading, isAboutOffline, toldAt }: Situation,
   at: Millis,
 ): Gathering {
   const ids = new Set(news.map(alertId));
   if (before !== null && [...ids].every((id) => before.ids.has(id)))
     return { ...before, ids, awaited: before.awaited.filter((host) => fading.has(host)) };
+  const { beganAt = at, isFirst = at - toldAt >= groupQuietMs } = before ?? {};
   const holdable = news.filter((alert) => alert.state !== 'ended' || isFromPrometheus(alert));
-  const hosts = holdable.some(isAboutOffline) ? [...fading] : holdable.map(({ host }) => host);
-  return { beganAt: before?.beganAt ?? at, grewAt: at, ids, awaited: hosts.filter((host) => fading.has(host)) };
+  const namesOffline = holdable.some(isAboutOffline);
+  // Hosts that fade only after the first one is offline have another cause, or are the rest of a long row.
+  const others = !namesOffline ? [] : isFirst && before?.namesOffline === true ? before.awaited : fading;
+  const awaited = [...new Set([...others, ...holdable.map(({ host }) => host)])].filter((host) => fading.has(host));
+  return { beganAt, grewAt: at, ids, awaited, isFirst, namesOffline };
 }
 
-export const isGathered = ({ beganAt, grewAt, ids, awaited }: Gathering, at: Millis): boolean =>
-  at - beganAt >= groupMaxMs || (awaited.length === 0 && at - grewAt >= (ids.size > 1 ? groupQuietMs : groupMs));
+export function isGathered({ beganAt, grewAt, ids, awaited, isFirst }: Gathering, at: Millis): boolean {
+  const isQuiet = at - grewAt >= (isFirst && ids.size === 1 ? groupMs : groupQuietMs);
+  return at - beganAt >= groupMaxMs || (awaited.length === 0 && (isQuiet || (isFirst && at - beganAt >= groupFirstMs)));
+}

@@ -1,8 +1,10 @@
 // Rules, silences and receivers as kinds of documents.
 import { documentKind } from '../control/document-kind.ts';
+import { checkLogin } from '../url-login.ts';
 import { withBuiltIn } from './built-in.ts';
+import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
-import { newFieldOf, parseReceiver } from './receiver.ts';
+import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
 import { NEW_SILENCE_FIELDS, parseSilence } from './silence.ts';
 import { storedRule } from './stored-rule.ts';
@@ -38,11 +40,15 @@ export const receiverKind = documentKind({
   name: 'receiver',
   plural: 'receivers',
   path: '/api/v1/alerts/receivers',
-  read: (_, stored) => parseReceiver(stored),
-  parse(name, written) {
+  read: (_, stored) => parseStoredReceiver(stored),
+  parse(name, written, { before }): Receiver {
     checkName(name);
-    return parseReceiver(written);
+    const receiver = parseReceiver(written);
+    for (const field of ['url', 'proxy'] as const)
+      if (receiver[field] !== before?.[field]) checkLogin(receiver[field] ?? '', field);
+    return withFormerKeys(receiver, before);
   },
+  stored: ({ former, ...receiver }: Receiver, has) => ({ ...receiver, ...(has('pagerduty-keys') && { former }) }),
   formats(receiver) {
     const field = newFieldOf(receiver);
     const what = field === 'kind' ? `the kind ${receiver.kind}` : field;

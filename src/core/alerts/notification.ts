@@ -33,6 +33,10 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly severityLabel?: string;
   /** Who has acknowledged the alert. PagerDuty gets such an alert as an acknowledgement. */
   readonly acknowledged?: { readonly by: string; readonly atMs: Millis } | null;
+  /** True if no message about it has reached the receiver. PagerDuty then gets a trigger before the acknowledgement or the end. */
+  readonly isUnheard?: boolean;
+  /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
+  readonly formerTarget?: number;
 }
 
 /** The rule that a test message names. */

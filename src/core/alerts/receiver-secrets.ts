@@ -3,7 +3,7 @@ import { type Fields, HIDDEN, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { maskedUrl, type Receiver } from './receiver.ts';
 
-export function shownReceiver({ kind, url, secret: _, ca: __, proxy, ...open }: Receiver) {
+export function shownReceiver({ kind, url, secret: _, ca: __, former: ___, proxy, ...open }: Receiver) {
   return { kind, url: maskedUrl(url), ...open, ...(proxy !== undefined && { proxy: maskedUrl(proxy) }) };
 }
 
@@ -26,6 +26,12 @@ function withStored(written: Fields, before: Receiver, isEdit: boolean): Fields 
   };
 }
 
+/** Only the parameters that the kind needs, because others get a warning. */
+function standInQuery({ url, kind, secret }: Fields): string {
+  if (String(url).startsWith('smtp')) return '?from=a@b&to=a@b';
+  return kind === 'telegram' || /\/\/api\.telegram\./.test(String(url)) ? '?chat_id=1' : secret ? '' : '?routing_key=1';
+}
+
 export const receiverSecrets: Secrets<Receiver> = {
   restore(written, before, isEdit) {
     const whole = before === undefined ? written : withStored(written, before, isEdit);
@@ -41,7 +47,7 @@ export const receiverSecrets: Secrets<Receiver> = {
   },
   standIn: (written) => ({
     ...written,
-    ...(isMasked(written['url']) && { url: `${written['url']}?from=a@b&to=a@b&chat_id=1&routing_key=1` }),
+    ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written)}` }),
     ...(written['secret'] === HIDDEN && { secret: '1' }),
   }),
 };

@@ -44,6 +44,8 @@ export interface Receiver extends Routing {
   readonly proxy?: string;
   /** The certificates to trust instead of the usual ones, as PEM. Release 0.1.0 cannot read this field either. */
   readonly ca?: string;
+  /** The receiver as it was with its earlier keys of PagerDuty, oldest first (former-keys.ts). Users neither write nor see it. */
+  readonly former?: readonly Receiver[];
 }
 
 export const NO_PROXY = 'none';

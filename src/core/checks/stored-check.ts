@@ -5,6 +5,7 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
+import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
@@ -45,6 +46,8 @@ export const checkKind = documentKind({
   parse(name, written, { now, before }): StoredCheck {
     checkName(name);
     const check = parseCheck(written);
+    const [url, urlBefore] = [check, before?.check].map((each) => (each?.kind === 'service' ? each.url : ''));
+    if (url && url !== urlBefore) checkLogin(url, 'url');
     const createdMs = before?.check.kind === check.kind ? before.createdMs : Math.floor(now);
     // The defaults make the document longer than it was written, and it must stay readable.
     return parseStoredCheck(storedJson({ check, createdMs }), 0);

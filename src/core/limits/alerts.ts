@@ -75,10 +75,12 @@ export const alerts = {
   entryLengthMax: 300_000,
   /**
    * A message waits `groupMs` for a second alert. With several, it waits until none has been added for `groupQuietMs`, which is longer
-   * than `everyMs`. It never waits longer than `groupMaxMs`.
+   * than `everyMs`. The first message of a series leaves after `groupFirstMs`, unless it waits for hosts that miss heartbeats. No
+   * message waits longer than `groupMaxMs`.
    */
   groupMs: 2_000,
   groupQuietMs: 4_000,
+  groupFirstMs: 5_000,
   groupMaxMs: 20_000,
   /** The other alerts of an offline host are held back until it has been online for this time. A query needs `rowsLateMs` to end one. */
   backOnlineMs: { metric: 9_000, query: 20_000 },
@@ -112,6 +114,8 @@ export const alerts = {
   /** For how long, and at least how often, a recipient is tried again whom the mail server puts off while it accepts others. */
   deferredMaxMs: 30 * 60 * 1000,
   deferredRetryMaxMs: 30_000,
+  /** The former keys that a receiver of PagerDuty remembers, to resolve their incidents. One that fails is tried like such a recipient. */
+  formerKeysMax: 5,
   /** How often a receiver of heartbeats is called, and how soon after a failure. */
   heartbeatMs: 60_000,
   heartbeatRetryMs: 10_000,

@@ -1,0 +1,36 @@
+// PagerDuty drops the end of an incident unless it comes with the key that opened it. So a receiver remembers its former keys, and each
+// delivery records where it went. Both need the feature `pagerduty-keys`.
+import { hash32 } from '../hash.ts';
+import { isObject } from '../is-object.ts';
+import { limits } from '../limits.ts';
+import type { Delivery } from './alert-log.ts';
+import { parseReceiver, type Receiver, routingKeyOf } from './receiver.ts';
+
+const NOT_PAGERDUTY = 1;
+
+/** Stands for the key of PagerDuty. It is never 0, which is a missing field in the log. */
+export const targetOf = (receiver: Receiver): number =>
+  receiver.kind === 'pagerduty' ? Math.max(hash32(routingKeyOf(receiver)), NOT_PAGERDUTY + 1) : NOT_PAGERDUTY;
+
+/** Returns where the delivery went, if the receiver no longer leads there. One without a target is older than all former keys. */
+export function formerTargetOf({ target }: Delivery, receiver: Receiver): number | undefined {
+  const [oldest = receiver] = receiver.former ?? [];
+  const former = target ?? targetOf(oldest);
+  return former === targetOf(receiver) ? undefined : former;
+}
+
+/** Returns the receiver that replaces `before`, with the keys that may still have open incidents. */
+export function withFormerKeys(receiver: Receiver, before: Receiver | undefined): Receiver {
+  if (before === undefined) return receiver;
+  const { kind, url, secret, proxy, ca, former: older = [] } = before;
+  const isNew = kind === 'pagerduty' && targetOf(before) !== targetOf(receiver);
+  const former = isNew ? [...older, parseReceiver({ kind, url, secret, proxy, ca })] : older;
+  return former.length === 0 ? receiver : { ...receiver, former: former.slice(-limits.alerts.formerKeysMax) };
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function parseStoredReceiver(stored: unknown): Receiver {
+  if (!isObject(stored) || !Array.isArray(stored['former'])) return parseReceiver(stored);
+  const { former, ...written } = stored;
+  return { ...parseReceiver(written), former: former.map(parseReceiver) };
+}
