@@ -1,4 +1,5 @@
 // What PagerDuty makes of vedette's events. A complete broker runs on virtual time.
+// level: full
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
@@ -13,13 +14,13 @@ const PAGERDUTY = 'https://events.pagerduty.com/v2/enqueue';
 
 /** Begins with the key `old`, and one alert that is about to fire. */
 async function paging() {
-  /** `KEY ACTION`, for the events that were accepted. */
+  /** `KEY ACTION`, for the accepted events about this alert. */
   const events: string[] = [];
   const busy = new Set<string>();
   const sendMessage: SendMessage = async (_, { body }) => {
     const { routing_key: key = 'webhook', event_action: action = 'told' } = JSON.parse(body) as Record<string, string>;
     if (busy.has(key)) throw new NotSent({ fault: 'passing', reason: 'it answered 429', afterMs: 5_000 });
-    events.push(`${key} ${action}`);
+    if (body.includes('always')) events.push(`${key} ${action}`);
   };
   const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage });
   cluster.start(BROKER);
@@ -29,7 +30,10 @@ async function paging() {
   const put = (fields: object) => done(alerts().putReceiver('pager', { url: PAGERDUTY, ...fields }));
   await put({ secret: 'old' });
   await done(alerts().putRule('always', { promql: 'vector(1)' }, undefined));
-  const id = () => alerts().list().alerts[0]?.id ?? '';
+  const id = () =>
+    alerts()
+      .list()
+      .alerts.find(({ rule }) => rule === 'always')?.id ?? '';
   return {
     ...{ busy, put },
     acknowledge: () => done(alerts().acknowledge(id(), 'Anna')),
