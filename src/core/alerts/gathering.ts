@@ -16,7 +16,6 @@ export interface Gathering {
   readonly awaited: readonly string[];
   /** False if the receiver has just had a message. */
   readonly isFirst: boolean;
-  readonly namesOffline: boolean;
 }
 
 export interface Situation extends Pick<Dispatch, 'isAboutOffline'> {
@@ -39,11 +38,8 @@ export function gather(
     return { ...before, ids, awaited: before.awaited.filter((host) => fading.has(host)) };
   const { beganAt = at, isFirst = at - toldAt >= groupQuietMs } = before ?? {};
   const holdable = news.filter((alert) => alert.state !== 'ended' || isFromPrometheus(alert));
-  const namesOffline = holdable.some(isAboutOffline);
-  // Hosts that fade only after the first one is offline have another cause, or are the rest of a long row.
-  const others = !namesOffline ? [] : isFirst && before?.namesOffline === true ? before.awaited : fading;
-  const awaited = [...new Set([...others, ...holdable.map(({ host }) => host)])].filter((host) => fading.has(host));
-  return { beganAt, grewAt: at, ids, awaited, isFirst, namesOffline };
+  const hosts = holdable.some(isAboutOffline) ? [...fading] : holdable.map(({ host }) => host);
+  return { beganAt, grewAt: at, ids, awaited: hosts.filter((host) => fading.has(host)), isFirst };
 }
 
 export function isGathered({ beganAt, grewAt, ids, awaited, isFirst }: Gathering, at: Millis): boolean {
