@@ -115,6 +115,7 @@ interface Failure {
   readonly error?: string | { readonly code?: string; readonly message?: string; readonly field?: string };
   readonly message?: string;
   readonly errorType?: string;
+  readonly field?: string;
 }
 
 function answerOf({ status, contentType, body }: HttpResponse, url: string): unknown {
@@ -128,11 +129,11 @@ function answerOf({ status, contentType, body }: HttpResponse, url: string): unk
       `${url} answers with a page instead of data. Check the address and the proxy`,
     );
   }
-  const { error, message = error, errorType } = (json ?? {}) as Failure;
+  const { error, message = error, errorType, field } = (json ?? {}) as Failure;
   if (typeof message === 'object' && message?.code !== undefined)
     throw new ApiError(message.code, message.message ?? message.code, message.field);
   if (typeof message === 'string')
-    throw new ApiError(errorType === 'timeout' ? 'DEADLINE_EXCEEDED' : (CODES[status] ?? 'INTERNAL'), message);
+    throw new ApiError(errorType === 'timeout' ? 'DEADLINE_EXCEEDED' : (CODES[status] ?? 'INTERNAL'), message, field);
   // Both the dashboard and nginx name HTTPS in their answer to plain HTTP.
   if (status === 400 && url.startsWith('http:') && /https/i.test(text()))
     throw new ApiError('FAILED_PRECONDITION', `${url} does not speak plain HTTP; try https://`, 'url');

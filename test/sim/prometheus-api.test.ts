@@ -222,4 +222,66 @@ test('ALERTS shows when an alert was pending, and when it fired', async () => {
   assert.match(await page('label/alertname/values', { 'match[]': 'ALERTS' }), '"early"');
 });
 
+test('computed series have no samples in the future', async () => {
+  const later = (seconds: number) => ({ time: String(cluster.clock.now() / 1000 + seconds) });
+  for (const name of ['up', 'target_info', 'ALERTS']) {
+    assert.equal(await valuesOf(`count_over_time(${name}[1h])`, later(365 * 86_400)), [], name);
+    assert.equal(await valuesOf(name, later(600)), [], name);
+    assert.equal((await ask('series', { 'match[]': name, start: later(600).time, end: later(900).time })).data, []);
+  }
+  assert.equal(await valuesOf('count(up)', later(120)), await valuesOf('count(up)'));
+  assert.equal(await valuesOf('max(count_over_time(target_info[1h]))', later(1_800)), [120]);
+});
+
+test('both spellings of `le` match, also in lists of labels, and the stored one is shown', async () => {
+  const samples = [{ timestamp: cluster.clock.now(), value: 1 }];
+  await remoteWrite(...['1', '2.0'].map((le) => [{ __name__: 'wait_bucket', le }, { samples }] as const));
+  assert.equal(await valuesOf('wait_bucket{le="1.0"} + ignoring (le) wait_bucket{le="2"}'), [2]);
+  assert.equal((await ask('label/le/values', { 'match[]': 'wait_bucket{le="1.0"}' })).data, ['1']);
+  assert.equal((await ask('label/le/values', { 'match[]': 'wait_bucket{le!~"1.0"}' })).data, ['2.0']);
+});
+
+test('brokers aggregate as if names were dropped first; only a rule may add up metrics with equal labels', async () => {
+  const samples = [{ timestamp: cluster.clock.now(), value: 1 }];
+  await remoteWrite(
+    ...['one', 'two'].map((name) => [{ __name__: name, job: 'twins', __type__: 'gauge' }, { samples }] as const),
+  );
+  for (const grouping of ['by (__name__, __type__)', 'without (job)']) {
+    const { data } = await ask('query', { query: `count ${grouping} (max_over_time(one[1m]))` });
+    assert.equal(
+      data?.result.map(({ metric }) => metric),
+      [{}],
+    );
+  }
+  const promql = 'sum(max_over_time({job="twins"}[1m]))';
+  assert.match((await ask('query', { query: promql })).error ?? '', /same labelset/);
+  await answerOf(cluster, 'the rule is stored', broker.recordingRules.put('twins:sum', { promql, every: '5s' }));
+  await cluster.advance(15_000);
+  assert.equal(await valuesOf('twins:sum'), [2]);
+});
+
+test('a query that fails while it runs gets 422, and names the field `step` if a longer one helps', async () => {
+  async function failureOf(path: string, parameters: Record<string, string>) {
+    const request = vedette.v1.PrometheusRequest.create({
+      path,
+      parameters: new URLSearchParams(parameters).toString(),
+    });
+    const { status, body } = await answerOf(cluster, 'the answer', broker.service.prometheus(request, CALLER));
+    const { errorType, field } = JSON.parse(new TextDecoder().decode(body ?? undefined)) as Record<string, string>;
+    return [status, errorType, field].join(' ').trim();
+  }
+  for (const query of [
+    'abs({job="twins"})',
+    'one + on () {job="twins"}',
+    'topk(NaN, one)',
+    'max_over_time(one[30d:1s])',
+  ])
+    assert.is(await failureOf('query', { query }), '422 execution', query);
+  for (const query of ['sum(', 'rate(one)', 'one{job=~"("}'])
+    assert.is(await failureOf('query', { query }), '400 bad_data', query);
+  assert.is(await failureOf('labels', { limit: 'many' }), '400 bad_data');
+  const range = { query: 'count_values("time", vector(time()))', start: '0', end: '10000', step: '1' };
+  assert.is(await failureOf('query_range', range), '422 execution step');
+});
+
 test.run();

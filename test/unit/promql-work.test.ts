@@ -105,7 +105,7 @@ test('a regular expression pauses between label values', () => {
 
 test('a large answer pauses while it is encoded', () => {
   const [values, has] = [new Float64Array(10_000), new Uint8Array(10_000).fill(1)];
-  const series = Array.from({ length: 10 }, (_, at) => ({ labels: { a: `${at}` }, values, has, dropsName: false }));
+  const series = Array.from({ length: 10 }, (_, at) => ({ labels: { a: `${at}` }, values, has }));
   const range = { startMs: 0, endMs: 9_999, stepMs: 1 };
   check('encoding', encodeResult({ value: { type: 'vector', series }, warnings: [] }, range, series.length));
 });

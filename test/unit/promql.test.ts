@@ -144,7 +144,7 @@ const budget = createWindowBudget(() => 0);
 function readShardsWith(samples: Files['samples']) {
   const series: Files['series'] = async () => ({ kind: 'found', series: [], missingThroughMs: null });
   const reader = createReader({ budget, pool: createInlinePool(reduce), files: { samples, series } as Files });
-  return createReadShards({ clock: createVirtualClock(), reader });
+  return createReadShards({ clock: createVirtualClock({ startMs: Date.UTC(2026) }), reader });
 }
 
 test('a range that is too long even for rollups is refused, and series can be listed over it', async () => {
@@ -185,9 +185,7 @@ test("an agent's series in files ends 15 seconds after its last row, and does no
 
 test('an alert rule sees a value of minus infinity', () => {
   const rule = parseRule('low', { promql: 'ln(x)', when: 'below', threshold: 0 });
-  const series = [
-    { labels: { instance: 'web-1' }, values: Float64Array.of(-Infinity), has: Uint8Array.of(1), dropsName: false },
-  ];
+  const series = [{ labels: { instance: 'web-1' }, values: Float64Array.of(-Infinity), has: Uint8Array.of(1) }];
   const answer = { value: { type: 'vector', series } as const, warnings: [] };
   assert.is(finish(promqlValues(answer, rule)).values.get('web-1'), Number.NEGATIVE_INFINITY);
 });

@@ -24,7 +24,7 @@ export interface PromqlValues {
 }
 
 /** The series of the answer to a rule's query. @throws VedetteError INVALID_ARGUMENT if it is too large, or no vector or scalar. */
-export function resultSeries(result: QueryValue): readonly Omit<StepSeries, 'dropsName'>[] {
+export function resultSeries(result: QueryValue): readonly StepSeries[] {
   checkAnswerValues(result);
   if (result.type === 'vector') return result.series;
   if (result.type === 'scalar')

@@ -31,6 +31,7 @@ export function* selectAlerts(
   warnings: Warning[],
 ): Work<SelectedSeries[]> {
   const { fromMs, toMs } = spanOf(selection);
+  if (fromMs >= now) return [];
   const matches = yield* compileMatchers(selection.matchers);
   const found = new Map<string, { readonly labels: Labels; readonly periods: Period[] }>();
   // The past ones come first, so that the periods of a series ascend.

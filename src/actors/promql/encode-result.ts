@@ -4,7 +4,14 @@ import { limits } from '../../core/limits.ts';
 import { sortedLabels } from '../../core/names.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { numberText } from '../../core/promql/literals.ts';
-import { type Labels, labelUnits, sortedByLabels, stepsBetween, timeOf } from '../../core/promql/samples.ts';
+import {
+  type Labels,
+  labelUnits,
+  sortedByLabels,
+  stepsBetween,
+  timeOf,
+  tooManySteps,
+} from '../../core/promql/samples.ts';
 import { warningTexts } from '../../core/promql/warnings.ts';
 import { TextOutput } from '../../core/text-output.ts';
 import { SLICE, type Work } from '../../core/work.ts';
@@ -19,8 +26,7 @@ export function checkAnswerValues(value: QueryValue): void {
   const all: readonly { values: Float64Array }[] = 'series' in value ? value.series : [];
   const count = all.reduce((sum, series) => sum + series.values.length, 0);
   if (count > answerValuesMax)
-    throw invalidArgument(
-      'query',
+    throw tooManySteps(
       `the answer has ${count} values; at most ${answerValuesMax} are allowed: aggregate, add matchers, or use a longer step`,
     );
 }

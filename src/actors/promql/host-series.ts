@@ -6,9 +6,10 @@
 //   up            0 while the host is offline, and otherwise 1. Hosts without labels do not have it: their samples come from other
 //                 programs, and Prometheus sends an `up` of its own.
 //
-// A host's record says when its current state began. Earlier states follow from the times of the host's rows.
+// A host's record says when its current state began. Earlier states follow from the times of the host's rows. Like a stored series, these
+// have no samples in the future.
 import type { HostRecord } from '../../core/frame.ts';
-import type { HostId } from '../../core/ids.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { NO_HOST } from '../../core/own-hosts.ts';
 import { promqlLabel } from '../../core/prometheus/names.ts';
@@ -28,6 +29,7 @@ export interface HostSeriesRequest {
   readonly selector: SeriesSelector;
   readonly reader: Reader;
   readonly pace: Pace;
+  readonly now: Millis;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -43,9 +45,9 @@ const INFO = { __name__: 'target_info' };
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
 export async function addHostSeries(request: HostSeriesRequest, results: Results): Promise<{ isEstimate: boolean }> {
-  const { selection, selector, pace } = request;
-  if (!(await runPaced(matchesEither(selector), pace))) return { isEstimate: false };
-  const times = timesOf(selection);
+  const { selection, selector, pace, now } = request;
+  if (spanOf(selection).fromMs >= now || !(await runPaced(matchesEither(selector), pace))) return { isEstimate: false };
+  const times = timesOf(selection, now);
   const records = await runPaced(addTargetInfo(request, times, await hostsWithInfo(request), results), pace);
   if (!(await runPaced(selector.series(UP), pace))) return { isEstimate: false };
   const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
@@ -114,13 +116,16 @@ function* addTargetInfo(
 }
 
 /** The times that need a sample: each step, or often enough for functions over a range. */
-function timesOf(selection: Selection): Float64Array {
+function timesOf(selection: Selection, now: Millis): Float64Array {
   const { fn, steps, atMs, offsetMs } = selection;
-  if (isInstant(fn))
-    return atMs === null
-      ? Float64Array.from({ length: steps.count }, (_, step) => timeOf(steps, step) - offsetMs)
-      : Float64Array.of(atMs - offsetMs);
-  const { fromMs, toMs } = spanOf(selection);
+  if (isInstant(fn)) {
+    const length = atMs === null ? steps.count : 1;
+    const times = Float64Array.from({ length }, (_, step) => Math.min(now, (atMs ?? timeOf(steps, step)) - offsetMs));
+    // Later steps look back to the sample of this moment.
+    return times.includes(now) ? times.subarray(0, times.indexOf(now) + 1) : times;
+  }
+  const { fromMs, toMs: lastMs } = spanOf(selection);
+  const toMs = Math.min(lastMs, now);
   const every = EVERY_MS * Math.ceil((toMs - fromMs) / SAMPLES_MAX / EVERY_MS);
   const first = Math.floor(fromMs / every) + 1;
   return Float64Array.from({ length: Math.floor(toMs / every) - first + 1 }, (_, at) => (first + at) * every);

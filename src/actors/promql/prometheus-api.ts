@@ -44,6 +44,19 @@ export function errorJson(error: VedetteError): { readonly status: number; reado
   return { status, body: { status: 'error', errorType, error: error.message } };
 }
 
+/** A request that was valid, but failed while it ran. Prometheus tells these from wrong requests. */
+function executionJson({ message, field }: VedetteError): ReturnType<typeof errorJson> {
+  return {
+    status: 422,
+    body: { status: 'error', errorType: 'execution', error: message, ...(field === 'step' && { field }) },
+  };
+}
+
+class Parameters extends URLSearchParams {
+  /** Set when the query or the selectors have been parsed. */
+  isRunning = false;
+}
+
 /** Errors that every broker would return, such as a query that takes too long. Other errors are thrown, so that the dashboard asks another broker. */
 const FINAL: ReadonlySet<ErrorCode> = new Set(['INVALID_ARGUMENT', 'UNIMPLEMENTED', 'NOT_FOUND', 'DEADLINE_EXCEEDED']);
 
@@ -56,17 +69,15 @@ export type PrometheusApi = (
 export function createPrometheusApi(promql: Promql, clock: Clock, sources: () => RuleSources): PrometheusApi {
   const rules = createPrometheusRules(sources);
 
-  function* query(parameters: URLSearchParams, range: PromqlRange, warnings: Warning[]): Evaluation<Uint8Array> {
+  function* query(parameters: Parameters, range: PromqlRange, warnings: Warning[]): Evaluation<Uint8Array> {
     const limit = limitFrom(parameters);
     const largest = limitFrom(parameters, false, 'largest');
-    const whole = yield* evaluateText(textFrom(parameters), range, warnings);
+    const whole = yield* evaluateText(textFrom(parameters), range, warnings, () => (parameters.isRunning = true));
     return yield* encodeResult({ ...(yield* keepLargest(whole, largest)), warnings }, range, limit);
   }
 
   /** The calls that read series. They wait in the queue of queries. */
-  const reading: Readonly<
-    Record<string, (parameters: URLSearchParams, warnings: Warning[]) => Evaluation<Uint8Array>>
-  > = {
+  const reading: Readonly<Record<string, (parameters: Parameters, warnings: Warning[]) => Evaluation<Uint8Array>>> = {
     query: (parameters, warnings) => query(parameters, instantFrom(parameters, clock.now()), warnings),
     [FEDERATE_PATH]: (parameters, warnings) => federate(parameters, clock.now(), warnings),
     query_range: (parameters, warnings) => query(parameters, rangeFrom(parameters), warnings),
@@ -116,7 +127,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
 
   /** Visits the labels of the series that match each `match[]`. */
   function* visitSeries(
-    parameters: URLSearchParams,
+    parameters: Parameters,
     visit: (labels: Labels) => void,
     narrow = (selection: Selection) => selection,
   ): Evaluation<void> {
@@ -126,6 +137,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     if (endMs < startMs) throw invalidArgument('end', 'end timestamp must not be before start time');
     const steps = { startMs: endMs, stepMs: 1, count: 1 };
     const rangeMs = endMs - startMs + 1;
+    parameters.isRunning = true;
     for (const matchers of selectors.length === 0 ? [EVERYTHING] : selectors) {
       const series = yield narrow({ matchers, fn: 'series', parameters: [], rangeMs, offsetMs: 0, atMs: null, steps });
       yield* each(series, labelUnits, ({ labels }) => visit(labels));
@@ -133,7 +145,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   }
 
   /** The values of a label in the matching series, sorted. @param name null gives the names of the labels. */
-  function* distinct(parameters: URLSearchParams, name: string | null): Evaluation<string[]> {
+  function* distinct(parameters: Parameters, name: string | null): Evaluation<string[]> {
     const texts = new Set<string>();
     yield* visitSeries(
       parameters,
@@ -145,12 +157,12 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     return yield* sortedTexts(texts);
   }
 
-  function* labelValues(name: string, parameters: URLSearchParams, warnings: Warning[]): Evaluation<Uint8Array> {
+  function* labelValues(name: string, parameters: Parameters, warnings: Warning[]): Evaluation<Uint8Array> {
     const values = yield* distinct(parameters, name);
     return yield* listAnswer(values, parameters, warnings);
   }
 
-  function call(path: string, parameters: URLSearchParams, signal?: AbortSignal): Promise<Uint8Array> {
+  function call(path: string, parameters: Parameters, signal?: AbortSignal): Promise<Uint8Array> {
     const label = /^label\/([^/]+)\/values$/.exec(path)?.[1];
     if (label !== undefined)
       return promql.run((warnings) => labelValues(decodeLabel(decodeURIComponent(label)), parameters, warnings), {
@@ -164,21 +176,27 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     return runWork(other(parameters), clock, signal);
   }
 
-  return async ({ path, parameters }, signal) => {
-    try {
-      const { parametersLengthMax } = limits.promql;
-      if (parameters.length > parametersLengthMax)
-        throw invalidArgument(
-          'parameters',
-          `the parameters have ${parameters.length} characters; the limit is ${parametersLengthMax}`,
-        );
-      return { status: 200, body: await call(path, new URLSearchParams(parameters), signal) };
-    } catch (error) {
-      if (!(error instanceof VedetteError && FINAL.has(error.code))) throw error;
-      const { status, body } = errorJson(error);
-      return { status, body: new TextEncoder().encode(JSON.stringify(body)) };
-    }
-  };
+  return (request, signal) => respond(request.parameters, (parameters) => call(request.path, parameters, signal));
+}
+
+async function respond(text: string, call: (parameters: Parameters) => Promise<Uint8Array>): ReturnType<PrometheusApi> {
+  let parameters: Parameters | undefined;
+  try {
+    const { parametersLengthMax } = limits.promql;
+    if (text.length > parametersLengthMax)
+      throw invalidArgument(
+        'parameters',
+        `the parameters have ${text.length} characters; the limit is ${parametersLengthMax}`,
+      );
+    parameters = new Parameters(text);
+    return { status: 200, body: await call(parameters) };
+  } catch (error) {
+    if (!(error instanceof VedetteError && FINAL.has(error.code))) throw error;
+    // Lists read their `limit` last.
+    const hasRun = parameters?.isRunning === true && error.code === 'INVALID_ARGUMENT' && error.field !== 'limit';
+    const { status, body } = hasRun ? executionJson(error) : errorJson(error);
+    return { status, body: new TextEncoder().encode(JSON.stringify(body)) };
+  }
 }
 
 const EVERYTHING: readonly Matcher[] = [{ label: '__name__', op: '!=', value: '' }];

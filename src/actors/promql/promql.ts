@@ -38,6 +38,8 @@ export interface PromqlRange {
   readonly stepMs: Millis;
   /** Prometheus's `lookback_delta`; positive. Other brokers get it as the range of each selection. */
   readonly lookbackMs?: Millis | undefined;
+  /** See `Query` in evaluate.ts. */
+  readonly allowsDuplicates?: boolean;
 }
 
 export interface PromqlAnswer<Value> {
@@ -75,8 +77,15 @@ export interface Promql {
   answer(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
 }
 
-export function* evaluateText(text: string, range: PromqlRange, warnings: Warning[]): Evaluation<QueryValue> {
+/** @param parsed is called when the query is known to be valid. */
+export function* evaluateText(
+  text: string,
+  range: PromqlRange,
+  warnings: Warning[],
+  parsed?: () => void,
+): Evaluation<QueryValue> {
   const expr = yield* parseQuery(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
+  parsed?.();
   return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
 }
 
@@ -170,7 +179,7 @@ export function createPromql(ports: PromqlPorts): Promql {
     run,
     query: (text, range, options) =>
       run(function* (warnings) {
-        const value = yield* evaluateText(text, range, warnings);
+        const value = yield* evaluateText(text, { ...range, allowsDuplicates: options?.isRule === true }, warnings);
         if (options?.isRule === true) warnOfEstimate(text, warnings);
         return { value, warnings };
       }, options),

@@ -37,12 +37,13 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
-    if (isLabelList(selection)) return readLabelList({ shards, selection, selector, reader, pace, signal });
+    const request = { shards, selection, selector, reader, pace, signal, now: clock.now() };
+    if (isLabelList(selection)) return readLabelList(request);
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
     function* addAll(batch: readonly (HostSeries | HostSamples)[]): Work<void> {
       for (const series of batch) yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
     }
-    const ofHosts = await addHostSeries({ shards, selection, selector, reader, pace, signal }, results);
+    const ofHosts = await addHostSeries(request, results);
     const read: SeriesSet<HostSeries> & Partial<Pick<SampleSet, 'isEstimate'>> = results.listsOnly
       ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
       : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
@@ -116,6 +117,7 @@ function createResults(
           selection,
           `more than ${valuesMax} values (series × steps)`,
           'add matchers, or use a longer step',
+          'step',
         );
     },
   };
@@ -123,7 +125,8 @@ function createResults(
 
 const NOTHING: Pick<Samples, 'times' | 'values'> = { times: new Float64Array(0), values: new Float64Array(0) };
 
-function tooMuch({ matchers }: Selection, what: string, hint: string): VedetteError {
+/** @param field `step` as in `tooManySteps`. */
+function tooMuch({ matchers }: Selection, what: string, hint: string, field = 'query'): VedetteError {
   const text = matchers.map(({ label, op, value }) => `${label}${op}${JSON.stringify(cutText(value, 100))}`).join(', ');
-  return invalidArgument('query', `{${text}} selects ${what}: ${hint}`);
+  return invalidArgument(field, `{${text}} selects ${what}: ${hint}`);
 }

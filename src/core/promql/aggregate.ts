@@ -101,7 +101,7 @@ function* accumulate(op: string, { labels, members }: Group, steps: number, numb
   yield* each(has.keys(), op === 'quantile' ? 20 + 10 * members.length : 2, (step) => {
     if (has[step] === 1) values[step] = accumulator?.result(step) ?? 0;
   });
-  return { labels, values, has, dropsName: members.some(({ dropsName }) => dropsName) };
+  return { labels, values, has };
 }
 
 /** Keeps k series at each step: the highest (topk), the lowest (bottomk) or the first (limitk). For a single step, they come in this order. */
@@ -152,7 +152,7 @@ function* countValues(groups: readonly Group[], steps: number, name: string): Wo
         if (counted === undefined) {
           checkResultSize('count_values', results.length + 1, steps);
           const own = setLabel(labels, name, value);
-          counted = { labels: own, values: new Float64Array(steps), has: new Uint8Array(steps), dropsName: false };
+          counted = { labels: own, values: new Float64Array(steps), has: new Uint8Array(steps) };
           byValue.set(value, counted);
           results.push(counted);
         }

@@ -3,6 +3,7 @@ import { cached } from '../cached.ts';
 import { invalidArgument } from '../errors.ts';
 import { labelOf } from '../names.ts';
 import { each, mapped, type Work } from '../work.ts';
+import { dropNames } from './label-functions.ts';
 import {
   checkHeld,
   checkResultSize,
@@ -11,6 +12,7 @@ import {
   type Labels,
   labelsText,
   labelUnits,
+  METADATA_LABELS,
   presenceOf,
   presentSteps,
   seriesUnits,
@@ -18,6 +20,7 @@ import {
   sizeOf,
   type StepSeries,
   stepUnits,
+  withoutMetadata,
 } from './samples.ts';
 import { type Binary, COMPARISONS, type Matching } from './syntax.ts';
 import { withoutRepeatedInfo } from './target-info.ts';
@@ -57,7 +60,7 @@ export function scalarOperation(op: string, left: Float64Array, right: Float64Ar
 const isFilter = ({ op, bool }: Operator): boolean => COMPARISONS.has(op) && !bool;
 
 /** @param isScalarLeft `scalar op vector` instead of `vector op scalar`. */
-export function withScalar(
+export function* withScalar(
   operator: Operator,
   series: readonly StepSeries[],
   scalars: Float64Array,
@@ -65,7 +68,7 @@ export function withScalar(
 ): Work<StepSeries[]> {
   const compute = computeOf(operator.op);
   const filters = isFilter(operator);
-  return mapped(series, stepUnits, ({ labels, dropsName, ...one }) => {
+  const results = yield* mapped(series, stepUnits, ({ labels, ...one }) => {
     const values = one.values.slice();
     const has = one.has.slice();
     for (let step = 0; step < has.length; step++) {
@@ -75,15 +78,18 @@ export function withScalar(
       if (filters) has[step] = Number(result);
       else values[step] = Number(result);
     }
-    return { labels, values, has, dropsName: dropsName || !filters };
+    return { labels, values, has };
   });
+  return filters ? results : yield* dropNames(results);
 }
 
 /** Returns a function that picks the labels by which series are matched. Two series match if these are equal. */
-function matchKey({ on, labels: names }: Matching): (labels: Labels) => Labels {
-  const set = new Set(names);
-  return (labels) =>
-    filterLabels(labels, on ? (name) => set.has(name) : (name) => name !== '__name__' && !set.has(name));
+function matchKey({ on, labels: names }: Matching, ...sides: (readonly StepSeries[])[]): (labels: Labels) => Labels {
+  // `rate(x[5m]) / x` must match, although one side has lost its type and its unit.
+  const isIgnored = (name: string) =>
+    name === '__name__' || sides.some((side) => !side.some(({ labels }) => name in labels));
+  const set = new Set(on ? names : [...names, ...METADATA_LABELS.filter(isIgnored)]);
+  return (labels) => filterLabels(labels, (name) => set.has(name) === on);
 }
 
 interface Side {
@@ -141,7 +147,7 @@ export function* combine(
   const filters = isFilter({ op, bool });
   const isSwapped = matching.many === 'right';
   const [manySide, oneSide] = isSwapped ? [right, left] : [left, right];
-  const matchOf = matchKey(matching);
+  const matchOf = matchKey(matching, left, right);
   const oneGroups = yield* group(oneSide, matchOf);
   for (const [key, { match, series }] of oneGroups)
     if (series.length > 1) oneGroups.set(key, { match, series: yield* withoutRepeatedInfo(series, matching.include) });
@@ -163,13 +169,12 @@ export function* combine(
     const taken = new Uint8Array(series[0]?.has.length ?? 0);
     for (const many of series)
       for (const { one, present } of partners) {
-        const labels = labelsOf(many.labels, one.labels);
+        const labels = labelsOf(filters ? many.labels : withoutMetadata(many.labels), one.labels);
         const id = labelKey(labels);
         const result = cached(results, id, () => {
           const steps = many.has.length;
           checkResultSize(`the operator ${op}`, results.size + 1, steps);
-          const dropsName = !filters || many.dropsName;
-          const created = { labels, values: new Float64Array(steps), has: new Uint8Array(steps), dropsName };
+          const created = { labels, values: new Float64Array(steps), has: new Uint8Array(steps) };
           size += sizeOf(created);
           checkHeld(size);
           return created;
@@ -199,7 +204,7 @@ function* fillGaps(side: Map<string, Side>, other: ReadonlyMap<string, Side>, va
     const steps = series[0]?.has.length ?? 0;
     const taken = yield* presenceOf(existing, steps);
     const has = (yield* presenceOf(series, steps)).map((present, step) => (taken[step] === 1 ? 0 : present));
-    const filler = { labels: match, values: new Float64Array(has.length).fill(value), has, dropsName: false };
+    const filler = { labels: match, values: new Float64Array(has.length).fill(value), has };
     side.set(key, { match, series: [...existing, filler] });
   }
 }
@@ -218,7 +223,7 @@ export function* combineSets(
   left: readonly StepSeries[],
   right: readonly StepSeries[],
 ): Work<StepSeries[]> {
-  const matchOf = matchKey(matching);
+  const matchOf = matchKey(matching, left, right);
   function* present(side: readonly StepSeries[]): Work<Map<string, Uint8Array>> {
     const found = new Map<string, Uint8Array>();
     for (const [key, { series }] of yield* group(side, matchOf))

@@ -3,7 +3,7 @@ import { VedetteError } from '../errors.ts';
 import { each, mapped, sorted, type Work } from '../work.ts';
 import { compareValues } from './aggregate.ts';
 import { type Bucket, histogramFraction, histogramQuantile, overHistograms } from './histogram.ts';
-import { joinEqual, labelJoin, labelReplace, sortByLabels } from './label-functions.ts';
+import { dropNames, joinEqual, labelJoin, labelReplace, sortByLabels } from './label-functions.ts';
 import { type Labels, presenceOf, type Steps, type StepSeries, stepUnits, timeOf } from './samples.ts';
 import { type Call, type Expr, type SourceRange, withoutParens } from './syntax.ts';
 import { BOUNDED_FUNCTIONS, DATE_FUNCTIONS, MATH_FUNCTIONS } from './vector-functions.ts';
@@ -40,8 +40,7 @@ export function* callFunction({
     fn,
     args: [first],
   } = expr;
-  const map = (compute: (value: number, step: number) => number): Work<StepSeries[]> =>
-    mapped(series, stepUnits, (one) => ({ ...one, values: one.values.map(compute), dropsName: true }));
+  const map = (compute: (value: number, step: number) => number) => mapValues(series, compute);
   const [a = NONE, b = NONE] = scalars;
 
   const compute = MATH_FUNCTIONS[fn] ?? BOUNDED_FUNCTIONS[fn];
@@ -76,15 +75,11 @@ export function* callFunction({
     if (malformed !== undefined) {
       const { le = '', __name__: name = '' } = malformed;
       const what = `bucket label "le" is missing or has a malformed value of ${JSON.stringify(le)}`;
-      note(argument ?? expr, 'warning', `${what} for metric name ${JSON.stringify(name)}`);
+      note(argument ?? expr, 'warning', what + forMetric(name));
     }
     if (name !== undefined)
-      note(
-        argument ?? expr,
-        'info',
-        `input to ${fn} needed to be fixed for monotonicity for metric name ${JSON.stringify(name)}`,
-      );
-    return result;
+      note(argument ?? expr, 'info', `input to ${fn} needed to be fixed for monotonicity${forMetric(name)}`);
+    return yield* dropNames(result);
   }
   switch (fn) {
     case 'vector':
@@ -99,9 +94,9 @@ export function* callFunction({
     case 'histogram_fraction':
       return yield* histogram((buckets, step) => histogramFraction(a[step] ?? 0, b[step] ?? 0, buckets));
     case 'label_replace':
-      return yield* joinEqual(yield* labelReplace(series, texts), false);
+      return yield* joinEqual(yield* labelReplace(series, texts));
     case 'label_join':
-      return yield* joinEqual(yield* labelJoin(series, texts), false);
+      return yield* joinEqual(yield* labelJoin(series, texts));
     default:
   }
   if (!fn.startsWith('sort')) throw new VedetteError('UNIMPLEMENTED', `${fn} is not supported`, { field: 'query' });
@@ -110,6 +105,16 @@ export function* callFunction({
   const sign = fn.endsWith('_desc') ? -1 : 1;
   if (fn.startsWith('sort_by_label')) return yield* sortByLabels(series, texts, sign);
   return yield* sorted(series, 5, (one, other) => compareValues(one.values[0] ?? 0, other.values[0] ?? 0, sign));
+}
+
+const forMetric = (name: string): string => (name === '' ? '' : ` for metric name ${JSON.stringify(name)}`);
+
+/** Computes new values, which are no longer those of the metric. */
+export function* mapValues(
+  series: readonly StepSeries[],
+  compute: (value: number, step: number) => number,
+): Work<StepSeries[]> {
+  return yield* dropNames(yield* mapped(series, stepUnits, (one) => ({ ...one, values: one.values.map(compute) })));
 }
 
 /** Warns if a quantile is not between 0 and 1. */
@@ -128,7 +133,6 @@ const constant = (values: Float64Array): StepSeries => ({
   labels: {},
   values,
   has: new Uint8Array(values.length).fill(1),
-  dropsName: false,
 });
 
 /** `scalar()`: the value of each step that has exactly one series; NaN for the others. */
@@ -158,5 +162,5 @@ export function* absent(series: readonly StepSeries[], argument: Expr | undefine
       .map(({ label, value }) => [label, value]),
   );
   const has = (yield* presenceOf(series, steps)).map((present) => 1 - present);
-  return [{ labels, values: new Float64Array(steps).fill(1), has, dropsName: false }];
+  return [{ labels, values: new Float64Array(steps).fill(1), has }];
 }

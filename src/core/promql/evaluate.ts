@@ -10,14 +10,23 @@ import { limits } from '../limits.ts';
 import { each, mapped } from '../work.ts';
 import { aggregate, type Grouping, IN_PARTS } from './aggregate.ts';
 import { combine, combineSets, scalarOperation, withScalar } from './binary.ts';
-import { absent, callFunction, checkQuantiles, type AddWarning, onlyValues, timesOf } from './call-function.ts';
+import {
+  absent,
+  callFunction,
+  checkQuantiles,
+  type AddWarning,
+  mapValues,
+  onlyValues,
+  timesOf,
+} from './call-function.ts';
 import { typeOf } from './check.ts';
-import { joinEqual } from './label-functions.ts';
+import { dropNames, joinEqual, sameLabels } from './label-functions.ts';
 import { KEEPS_NAME, RANGE_FUNCTIONS } from './range-functions.ts';
 import {
   checkHeld,
   checkResultSize,
   type Labels,
+  METADATA_LABELS,
   type Samples,
   seriesUnits,
   sizeOf,
@@ -72,6 +81,11 @@ export interface Query {
   readonly stepMs: Millis;
   /** The greatest age at which a sample counts as the current value. The default is five minutes. */
   readonly lookbackMs?: Millis | undefined;
+  /**
+   * Prometheus refuses `sum(rate({job="x"}[5m]))` if two metrics have equal labels. Release 0.2.0 added them up, and its stored rules must
+   * keep working. With this, only the last result must not have duplicates.
+   */
+  readonly allowsDuplicates?: boolean;
   /** Called with warnings about the query. */
   readonly warn: (warning: Warning) => void;
 }
@@ -89,10 +103,10 @@ export function* evaluate(query: Query): Evaluation<QueryValue> {
   if (inner.type === 'string') return { type: 'string', value: inner.value };
   if (typeOf(expr) === 'matrix') return { type: 'matrix', series: yield* evaluator.matrix(expr, steps) };
   if (typeOf(expr) === 'scalar') return { type: 'scalar', values: yield* evaluator.scalar(expr, steps) };
-  return { type: 'vector', series: yield* joinEqual(yield* evaluator.vector(expr, steps), true) };
+  return { type: 'vector', series: yield* joinEqual(yield* evaluator.vector(expr, steps)) };
 }
 
-function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_MS, warn }: Query) {
+function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_MS, allowsDuplicates, warn }: Query) {
   const note: AddWarning = (at, kind, message) => warn({ kind, message: `${message} (${positionOf(text, at)})` });
 
   const atOf = ({ at }: Shift): Millis | null => (at === 'start' ? startMs : at === 'end' ? endMs : at);
@@ -107,18 +121,8 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
     return { matchers, fn, parameters, rangeMs, offsetMs: shift.offsetMs, atMs: atOf(shift), steps };
   }
 
-  function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
-    const found = yield selection;
-    return yield* mapped(found, 10, ({ labels, values, has, counts }) =>
-      counts === undefined ? { labels, values, has, dropsName } : { labels, values, has, dropsName, counts },
-    );
-  }
-
   /** The samples of a range, for all steps together. */
-  function* samplesOf(
-    expr: RangeSelector | Subquery,
-    steps: Steps,
-  ): Evaluation<(Samples & { labels: Labels; dropsName: boolean })[]> {
+  function* samplesOf(expr: RangeSelector | Subquery, steps: Steps): Evaluation<(Samples & { labels: Labels })[]> {
     if (expr.type === 'range') {
       const { fromMs, toMs } = spanOf(select(expr.selector, steps, 'samples', expr.rangeMs));
       const { matchers } = expr.selector;
@@ -136,11 +140,10 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
         labels,
         values,
         times: times ?? new Float64Array(0),
-        dropsName: false,
       }));
     }
     const inner = innerSteps(expr, steps);
-    return yield* mapped(yield* vector(expr.expr, inner), stepUnits, ({ labels, values, has, dropsName }) => {
+    return yield* mapped(yield* vector(expr.expr, inner), stepUnits, ({ labels, values, has }) => {
       const samples = { times: new Float64Array(inner.count), values: new Float64Array(inner.count) };
       let count = 0;
       for (let step = 0; step < inner.count; step++) {
@@ -148,7 +151,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
         samples.times[count] = timeOf(inner, step);
         samples.values[count++] = values[step] ?? 0;
       }
-      return { labels, times: samples.times.subarray(0, count), values: samples.values.subarray(0, count), dropsName };
+      return { labels, times: samples.times.subarray(0, count), values: samples.values.subarray(0, count) };
     });
   }
 
@@ -177,7 +180,8 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
     const parameters: Float64Array[] = [];
     for (const arg of call.args) if (typeOf(arg) === 'scalar') parameters.push(yield* scalar(arg, steps));
     checkParameters(call, parameters);
-    const dropsName = !KEEPS_NAME.has(fn);
+    // `absent_over_time` asks only whether there is any series.
+    const dropsName = !KEEPS_NAME.has(fn) && call.fn !== 'absent_over_time';
     const constants = parameters.map(([value = Number.NaN]) => value);
     const isConstant = parameters.every((values, at) => values.every((value) => Object.is(value, constants[at])));
     if (range.type === 'range' && isConstant)
@@ -195,9 +199,9 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
     const results: StepSeries[] = [];
     for (const one of series) {
       const found = yield* selectSteps(one, selection, parameters);
-      if (found !== null) results.push({ ...found, labels: one.labels, dropsName: dropsName || one.dropsName });
+      if (found !== null) results.push({ ...found, labels: one.labels });
     }
-    return results;
+    return dropsName ? yield* dropNames(results) : results;
   }
 
   function checkParameters({ fn, args }: Call, [first = NONE, second = NONE]: readonly Float64Array[]): void {
@@ -224,6 +228,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
     heldValues = before;
     yield* each(computed, seriesUnits, (one) => {
       if (!one.has.includes(1)) return;
+      if (one.isDuplicate === true && allowsDuplicates !== true) throw sameLabels();
       series.push(one);
       heldValues += sizeOf(one);
     });
@@ -248,13 +253,7 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
         return yield* vector(expr.expr, steps, grouping);
       case 'unary': {
         const series = yield* vector(expr.expr, steps);
-        return expr.op === '+'
-          ? series
-          : yield* mapped(series, stepUnits, (one) => ({
-              ...one,
-              values: one.values.map((value) => -value),
-              dropsName: true,
-            }));
+        return expr.op === '+' ? series : yield* mapValues(series, (value) => -value);
       }
       case 'aggregation':
         return yield* aggregation(expr, steps);
@@ -342,6 +341,21 @@ function createEvaluator({ text, startMs, endMs, stepMs, lookbackMs = LOOKBACK_M
   }
 
   return { vector, matrix, scalar };
+}
+
+function* selected(selection: Selection, dropsName: boolean): Evaluation<StepSeries[]> {
+  const found = yield dropsName ? { ...selection, grouping: groupingWithoutNames(selection) } : selection;
+  const series = yield* mapped(found, 10, ({ labels, values, has, counts }) =>
+    counts === undefined ? { labels, values, has } : { labels, values, has, counts },
+  );
+  return dropsName ? yield* dropNames(series) : series;
+}
+
+/** The brokers group series that still have their names. Series of several metrics must come singly, so that equal ones are noticed. */
+function groupingWithoutNames({ grouping, matchers }: Selection): Grouping | undefined {
+  if (grouping === undefined || !matchers.some(({ label, op }) => label === '__name__' && op === '=')) return undefined;
+  const others = grouping.labels.filter((name) => !METADATA_LABELS.includes(name));
+  return { ...grouping, labels: grouping.without ? [...others, ...METADATA_LABELS] : others };
 }
 
 function stringOf(expr: Expr): string {

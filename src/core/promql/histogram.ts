@@ -15,6 +15,7 @@ function boundOf({ le = '' }: Labels): number | null {
 }
 
 /**
+ * The results keep their names, so that the buckets of different metrics are never added up.
  * @param compute gets the buckets in ascending order, with cumulative counts.
  * @param repaired is called for histograms whose counts fall from one bucket to the next.
  * @param malformed is called for series that are no buckets.
@@ -30,7 +31,7 @@ export function* overHistograms(
   yield* each(series, labelUnits, (one) => {
     const bound = boundOf(one.labels);
     if (bound === null) return malformed(one.labels);
-    const labels = filterLabels(one.labels, (name) => name !== 'le' && name !== '__name__');
+    const labels = filterLabels(one.labels, (name) => name !== 'le');
     const key = labelKey(labels);
     const histogram = histograms.get(key) ?? { labels, buckets: [] };
     histograms.set(key, histogram);
@@ -53,7 +54,7 @@ export function* overHistograms(
         step,
       );
     });
-    results.push({ labels, values, has, dropsName: false });
+    results.push({ labels, values, has });
   }
   return results;
 }

@@ -1,5 +1,5 @@
 // Functions that change labels, or sort by them.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument, type VedetteError } from '../errors.ts';
 import { labelOf } from '../names.ts';
 import { each, mapped, sorted, type Work } from '../work.ts';
 import { COMPILE_UNITS, compileRegex, regexSize } from './regex.ts';
@@ -8,10 +8,12 @@ import {
   checkLabelsLength,
   labelKey,
   labelUnits,
+  METADATA_LABELS,
   seriesUnits,
   setLabel,
   sizeOf,
   type StepSeries,
+  withoutMetadata,
 } from './samples.ts';
 
 /**
@@ -33,7 +35,7 @@ function relabel(
       parts.reduce((sum, part) => sum + part.length, 0),
     );
     const labels = setLabel(one.labels, label, parts.join(''));
-    const renamed = { ...one, labels, dropsName: one.dropsName && label !== '__name__' };
+    const renamed = { ...one, labels };
     size += sizeOf(renamed);
     checkHeld(size);
     return renamed;
@@ -109,29 +111,40 @@ function compareNaturally(a: string, b: string): number {
   return -1;
 }
 
-/**
- * Joins series with equal labels that have values at different steps. With `removeNames`, those marked `dropsName` lose their names first.
- * @throws VedetteError INVALID_ARGUMENT if two have a value at the same step.
- */
-export function* joinEqual(series: readonly StepSeries[], removeNames: boolean): Work<StepSeries[]> {
+export const sameLabels = (): VedetteError =>
+  invalidArgument('query', 'vector cannot contain metrics with the same labelset');
+
+/** Joins series with equal labels that have values at different steps. If two have a value at the same step, the later is a duplicate. */
+function* join(series: readonly StepSeries[]): Work<[joined: StepSeries[], duplicates: StepSeries[]]> {
   const joined = new Map<string, StepSeries>();
+  const duplicates: StepSeries[] = [];
   yield* each(series, seriesUnits, (one) => {
-    const isRemoved = removeNames && one.dropsName;
-    const labels = isRemoved ? setLabel(one.labels, '__name__', '') : one.labels;
-    const key = labelKey(labels);
+    const key = labelKey(one.labels);
     const existing = joined.get(key);
-    if (existing === undefined) {
-      joined.set(key, isRemoved ? { ...one, labels, dropsName: false } : one);
-      return;
-    }
-    const [values, has] = [existing.values.slice(), existing.has.slice()];
-    one.has.forEach((value, step) => {
-      if (value !== 1) return;
-      if (has[step] === 1) throw invalidArgument('query', 'vector cannot contain metrics with the same labelset');
-      has[step] = 1;
-      values[step] = one.values[step] ?? 0;
-    });
-    joined.set(key, { ...existing, values, has });
+    if (existing === undefined) return joined.set(key, one);
+    if (one.has.some((has, step) => has === 1 && existing.has[step] === 1)) return duplicates.push(one);
+    const values = existing.values.map((value, step) => (one.has[step] === 1 ? (one.values[step] ?? 0) : value));
+    return joined.set(key, { ...existing, values, has: existing.has.map((has, step) => has | (one.has[step] ?? 0)) });
   });
-  return [...joined.values()];
+  return [[...joined.values()], duplicates];
+}
+
+/** Like `join`. @throws VedetteError INVALID_ARGUMENT for a duplicate. */
+export function* joinEqual(series: readonly StepSeries[]): Work<StepSeries[]> {
+  const [joined, duplicates] = yield* join(series);
+  if (duplicates.length > 0) throw sameLabels();
+  return joined;
+}
+
+/** Removes the names of the metrics at once, as Prometheus does by default. The evaluator refuses the series that get `isDuplicate`. */
+export function* dropNames(series: readonly StepSeries[]): Work<StepSeries[]> {
+  const first = series[0]?.labels ?? {};
+  let isOneMetric = true;
+  const unnamed = yield* mapped(series, labelUnits, (one) => {
+    isOneMetric &&= METADATA_LABELS.every((name) => one.labels[name] === first[name]);
+    return { ...one, labels: withoutMetadata(one.labels) };
+  });
+  if (isOneMetric) return unnamed;
+  const [joined, duplicates] = yield* join(unnamed);
+  return [...joined, ...duplicates.map((one) => ({ ...one, isDuplicate: true }))];
 }

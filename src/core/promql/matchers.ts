@@ -1,6 +1,7 @@
 // Label matchers.
 import { labelOf } from '../names.ts';
 import type { Work } from '../work.ts';
+import { boundIn, isBoundLabel, spellingsOf } from './bound-labels.ts';
 import { COMPILE_UNITS, compileRegex, partsOfRegex, type Regex, regexSize } from './regex.ts';
 import type { Labels } from './samples.ts';
 import type { Matcher } from './syntax.ts';
@@ -47,6 +48,22 @@ function* compileText(pattern: string): Work<ValueTest> {
   return (value) => known.get(value) ?? match(value);
 }
 
+function* compileValue({ label, op, value: expected }: Matcher): Work<ValueTest> {
+  const isEquality = op === '=' || op === '!=';
+  const test = isEquality ? (value: string) => value === expected : yield* compileText(expected);
+  if (!isBoundLabel(label)) return test;
+  const bound = boundIn(expected);
+  if (isEquality) return (value) => value === expected || boundIn(value) === bound;
+  const known = new Map<string, boolean>();
+  function* matchAny(value: string): Work<boolean> {
+    let matches = false;
+    for (const spelling of spellingsOf(value)) matches ||= yield* resolved(test(spelling));
+    known.set(value, matches);
+    return matches;
+  }
+  return (value) => known.get(value) ?? matchAny(value);
+}
+
 /** Most answers are known at once, and a generator for each would make ordinary queries slower. */
 export type LabelsTest = (labels: Labels) => boolean | Work<boolean>;
 
@@ -57,8 +74,9 @@ export function* resolved(answer: boolean | Work<boolean>): Work<boolean> {
 /** @throws VedetteError INVALID_ARGUMENT for a regular expression that is invalid or too large; the test may throw the latter, too. */
 export function* compileMatchers(matchers: readonly Matcher[]): Work<LabelsTest> {
   const tests: { readonly label: string; readonly test: ValueTest; readonly wanted: boolean }[] = [];
-  for (const { label, op, value: expected } of matchers) {
-    const test = op === '=' || op === '!=' ? (value: string) => value === expected : yield* compileText(expected);
+  for (const matcher of matchers) {
+    const { label, op } = matcher;
+    const test = yield* compileValue(matcher);
     tests.push({ label, test, wanted: op === '=' || op === '=~' });
   }
   function* slowly(labels: Labels): Work<boolean> {

@@ -1,5 +1,5 @@
 // Samples, and series with one value for each step of a query.
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument, type VedetteError } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { each, mapped, sorted, type Work } from '../work.ts';
@@ -29,8 +29,8 @@ export interface StepSeries {
   readonly values: Float64Array;
   /** 1 for each step that has a value. NaN is a value, too. */
   readonly has: Uint8Array;
-  /** True if the name of the metric is to be removed at the end of the query. Until then, `by (__name__)` can still use it. */
-  readonly dropsName: boolean;
+  /** True if only the name that it has lost told it from another series. */
+  readonly isDuplicate?: boolean;
   /** As in `SelectedSeries` (evaluate.ts). Only the aggregation that asked for it sees such a series. */
   readonly counts?: Float64Array | undefined;
 }
@@ -86,11 +86,13 @@ export const seriesUnits = (series: Pick<StepSeries, 'values' | 'labels'>): numb
 export const sizeOf = ({ values, labels }: Pick<StepSeries, 'values' | 'labels'>): number =>
   values.length + 32 + lengthOf(labels) / 8;
 
+/** A refusal against which a longer step helps. Pages know it by its field, and ask again. */
+export const tooManySteps = (message: string): VedetteError => invalidArgument('step', message);
+
 /** @throws VedetteError INVALID_ARGUMENT if `size` (from `sizeOf`) is more than a query may keep in memory. */
 export function checkHeld(size: number): void {
   if (size > heldValuesMax)
-    throw invalidArgument(
-      'query',
+    throw tooManySteps(
       `the query needs more than ${heldValuesMax} values at once (series × steps, and labels): add matchers, or use a longer step`,
     );
 }
@@ -99,6 +101,14 @@ export function* sortedByLabels<T extends { readonly labels: Labels }>(series: r
   const keyed = yield* mapped(series, labelUnits, (item) => ({ key: labelKey(item.labels), item }));
   return yield* mapped(yield* sorted(keyed, 20, (a, b) => (a.key < b.key ? -1 : 1)), 2, ({ item }) => item);
 }
+
+/** The labels that describe the metric. A result that is no longer that metric loses all of them. */
+export const METADATA_LABELS: readonly string[] = ['__name__', '__type__', '__unit__'];
+
+export const withoutMetadata = (labels: Labels): Labels =>
+  METADATA_LABELS.some((name) => name in labels)
+    ? filterLabels(labels, (name) => !METADATA_LABELS.includes(name))
+    : labels;
 
 /** @param keep whether a label stays. */
 export function filterLabels(labels: Labels, keep: (name: string) => boolean): Labels {
@@ -130,8 +140,7 @@ export function checkLabelsLength(name: string, length: number): void {
 /** For operations that can give more series than they get. @throws VedetteError INVALID_ARGUMENT */
 export function checkResultSize(operation: string, series: number, steps: number): void {
   if (series * steps > valuesMax)
-    throw invalidArgument(
-      'query',
+    throw tooManySteps(
       `${operation} gives more than ${valuesMax} values (series × steps): add matchers, or use a longer step`,
     );
 }

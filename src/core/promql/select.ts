@@ -1,12 +1,11 @@
 // Reads the samples of a series for each step of a query. This usually runs on the broker that has the samples, so that it sends a few
 // values instead of all samples.
-import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { SLICE, type Work } from '../work.ts';
 import type { Grouping } from './aggregate.ts';
 import { RANGE_FUNCTIONS, unitsPerSample, type Window } from './range-functions.ts';
-import { type Samples, type Steps, timeOf } from './samples.ts';
+import { type Samples, type Steps, timeOf, tooManySteps } from './samples.ts';
 import type { Matcher } from './syntax.ts';
 
 /** The samples or values that a selector needs of each series that it matches. */
@@ -56,8 +55,7 @@ export function checkWindows(selection: Selection, samples: number): void {
   const visited = Math.round(steps.count * samples * (rangeMs / (toMs - fromMs)));
   const visitedMax = Math.floor(limits.promql.windowUnitsMax / unitsPerSample(fn));
   if (visited > visitedMax)
-    throw invalidArgument(
-      'query',
+    throw tooManySteps(
       `${fn} would read about ${visited} samples (series × steps × samples in the range); at most ${visitedMax} are allowed: use a longer step, a shorter range in the brackets, or fewer series`,
     );
 }

@@ -5,7 +5,7 @@ import { labelOf } from '../names.ts';
 import type { Work } from '../work.ts';
 import { type StepSeries, stepUnits } from './samples.ts';
 
-const isTargetInfo = ({ labels, dropsName }: StepSeries): boolean => labels['__name__'] === 'target_info' && !dropsName;
+const isTargetInfo = ({ labels }: StepSeries): boolean => labels['__name__'] === 'target_info';
 
 /**
  * At each step, keeps the series that have the most of the included labels, and one of those that agree on them. Other metrics than

@@ -9,6 +9,7 @@ import type { SeriesDefinition } from '../frame.ts';
 import { hash32 } from '../hash.ts';
 import { identityOf, labelsOf } from '../prometheus/selector.ts';
 import type { Labels } from '../promql/samples.ts';
+import { isBoundLabel } from '../promql/bound-labels.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { definitionBytes } from '../series-codec.ts';
 
@@ -103,7 +104,7 @@ export class SeriesIndex<Series> {
   candidates(matchers: readonly Matcher[]): Iterable<Indexed<Series>> {
     let shortest: readonly Indexed<Series>[] | null = null;
     for (const { label, op, value } of matchers) {
-      if (op !== '=' || value === '' || label === 'instance') continue;
+      if (op !== '=' || value === '' || label === 'instance' || isBoundLabel(label)) continue;
       const list = this.#postings.get(label)?.get(value) ?? [];
       if (shortest === null || list.length < shortest.length) shortest = list;
     }

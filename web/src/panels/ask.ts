@@ -60,12 +60,8 @@ async function askOne(promql: string, { start, end, step }: Grid, largest: numbe
   };
 }
 
-/** The brokers give this advice whenever series × steps exceed a limit. */
-const hasTooManySteps = (error: unknown) =>
-  error instanceof ApiError &&
-  !isTransient(error) &&
-  /longer step/.test(error.message) &&
-  !/subquery/.test(error.message);
+/** The brokers name this field whenever series × steps exceed a limit. */
+const hasTooManySteps = (error: unknown) => error instanceof ApiError && error.field === 'step';
 
 /**
  * Never rejects: a query that fails has a `problem`. All queries get the same steps, which become longer if one has too many values.

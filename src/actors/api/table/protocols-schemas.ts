@@ -77,7 +77,12 @@ export const protocolSchemas = {
   PrometheusAlert,
   PrometheusRules: success(z.object({ groups: z.array(ruleGroup) })),
   PrometheusAlerts: success(z.object({ alerts: z.array(PrometheusAlert) })),
-  PrometheusFailure: z.object({ status: z.literal('error'), errorType: text, error: text }),
+  PrometheusFailure: z.object({
+    status: z.literal('error'),
+    errorType: text,
+    error: text,
+    field: text.exactOptional().describe('`step` if the query has too many values, and a longer step would help'),
+  }),
   OtlpAnswer: z.object({
     partialSuccess: z.object({ rejectedDataPoints: count, errorMessage: text }).exactOptional(),
   }),

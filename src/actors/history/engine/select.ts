@@ -19,6 +19,7 @@ import { type RunDefinition, type SeriesRun, seriesRuns } from '../../../core/hi
 import { ROLLUP_FIELDS } from '../../../core/history/summaries.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { OUTSIDE_STEM, stemOf } from '../../../core/prometheus/names.ts';
+import { isBoundLabel } from '../../../core/promql/bound-labels.ts';
 import type { KeptFiles, SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
 import { keptMarksIn, type VisitExtent, visitSeries } from './catalog.ts';
 import { checkedFiles, filesBetween } from './check-files.ts';
@@ -198,6 +199,7 @@ function labelCondition({ matchers }: Selection): string {
     .filter(
       ({ label, op, value }) => op === '=' && /^[^;]+$/.test(value) && label !== '__name__' && label !== 'instance',
     )
+    .filter(({ label }) => !isBoundLabel(label))
     .map(({ value }) => `contains(labels, ${quoted(`:${JSON.stringify(value)}`)})`);
   return ['true', ...values.slice(0, 8)].join(' and ');
 }
