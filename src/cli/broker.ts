@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { getHeapStatistics } from 'node:v8';
 import { firstValueFrom } from 'rxjs';
 import { createBroker } from '../actors/broker/create-broker.ts';
 import { createThreadPool } from '../actors/compute/thread-pool.ts';
@@ -234,6 +235,7 @@ async function runBroker(values: Values): Promise<number> {
     certificateExpiresMs,
     newClusterId: () => randomName(8) as ClusterId,
     memoryBytes,
+    heapBytes: getHeapStatistics().heap_size_limit,
     holdsFormats: values.switch('hold-formats'),
     freeMemory: faults?.freeMemory ?? freeMemory,
     compute: threads,

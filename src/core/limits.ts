@@ -10,6 +10,7 @@ import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
+import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
 import { figures, series } from './limits/series.ts';
@@ -115,6 +116,7 @@ export const limits = {
     waitingMax: 100,
   },
   ingest,
+  requests,
   protocols,
   remoteWrite,
   redis,

@@ -49,6 +49,7 @@ import { type Selection, selectSteps } from '../../src/core/promql/select.ts';
 import { KnownSeries } from '../../src/core/protocols/scrape/known-series.ts';
 import { Scrape } from '../../src/core/protocols/scrape/scrape.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
+import { decodeOtlp, measureOtlp } from '../../src/core/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
 import { describeError, invalidArgument } from '../../src/core/errors.ts';
@@ -71,6 +72,11 @@ const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1
 const NOW = 1_800_000_000_000;
 const CLUSTER = 'cluster' as ClusterId;
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
+
+function readOtlp(body: Uint8Array, isJson: boolean): void {
+  finish(measureOtlp(body, isJson));
+  finish(decodeOtlp(body, isJson));
+}
 
 /** The requests that a query sends to the brokers of its shards. */
 function selectionsOf(text: string): Selection[] {
@@ -367,6 +373,10 @@ export const networkParsers: readonly Parser[] = [
   ),
   ofMessages('OTLP', ExportMetricsServiceRequest, [ExportMetricsServiceRequest.decode(otlpRequest)], (request) =>
     finish(reportFromOtlp(request)),
+  ),
+  ofBytes('bodies of OTLP', [otlpRequest], (bytes) => readOtlp(bytes, false)),
+  ofText('bodies of OTLP in JSON', [JSON.stringify(ExportMetricsServiceRequest.decode(otlpRequest))], (json) =>
+    readOtlp(text(json), true),
   ),
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),

@@ -13,6 +13,7 @@ import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-clie
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../../src/actors/transports/grpc/grpc-server.ts';
 import { startHttpServer } from '../../src/actors/transports/http-server.ts';
+import type { VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -74,6 +75,13 @@ test('a query ends at its timeout as in Prometheus, and no other broker is asked
     errorType: 'bad_data',
     error: 'invalid parameter "timeout": cannot parse "soon" to a valid duration',
   });
+});
+
+test('a message of gRPC with too many items is refused before it is decoded', async () => {
+  const hostIds = Array.from({ length: 250_000 }, () => 'a');
+  const call = clients.get(seeds[0] ?? '').listHosts({ hostIds }, { deadlineMs: 30_000 });
+  const { code, message } = (await call.catch((error: unknown) => error)) as VedetteError;
+  assert.equal([code, /items in one list/.test(message)], ['RESOURCE_EXHAUSTED', true]);
 });
 
 test('a timeout must be positive', async () => {

@@ -81,6 +81,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     config,
     clock,
     random: random.fork('protocols'),
+    heapBytes: broker.heapBytes,
   });
   stops.add(samples);
   const history =

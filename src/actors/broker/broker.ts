@@ -52,6 +52,8 @@ export interface BrokerPorts {
   readonly newSecret: () => string;
   /** The memory for the rows of all shards, unless the cluster's setting `memory.windowBytes` overrides it. */
   readonly memoryBytes: number;
+  /** The limit of this process's heap, if it is known. */
+  readonly heapBytes?: number;
   /** The number of bytes that this process can still allocate. */
   readonly freeMemory: () => number;
   /** The threads that compute aggregates. */

@@ -1,6 +1,7 @@
 // Parses the messages of browsers on the WebSocket. docs/protocol.md describes them.
 import { z } from 'zod';
 import { errorJson, invalidArgument } from '../../core/errors.ts';
+import { checkJsonSize } from '../../core/json-size.ts';
 import { limits } from '../../core/limits.ts';
 
 /** With this subprotocol, data is sent in binary messages (docs/protocol.md). */
@@ -94,6 +95,7 @@ export function idOf(text: string): string | undefined {
 
 /** @throws VedetteError INVALID_ARGUMENT that names the field. */
 export function parseBrowserMessage(text: string): BrowserMessage {
+  checkJsonSize(text, 'message');
   let value: unknown;
   try {
     value = JSON.parse(text);

@@ -1,5 +1,6 @@
 // Asks an agent for its statecharts over its session.
 import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
+import { checkJsonSize } from '../../core/json-size.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -110,6 +111,7 @@ const isMachine = (fields: Fields) =>
   areTexts(fields['machine'], fields['state']);
 
 function parse(answer: string): unknown {
+  checkJsonSize(answer, 'machines.answer');
   try {
     return JSON.parse(answer);
   } catch {

@@ -252,7 +252,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       waitingBytes -= first.bytes;
       ports.addWaitingBytes(-first.bytes);
       ports.acked(first.rows, tookMs);
-      rejections.push(...first.rejections);
+      for (const rejection of first.rejections) rejections.push(rejection);
       for (const id of first.unknownSchemas) unknownSchemas.add(id);
       ackedBatches++;
     }

@@ -8,6 +8,7 @@
 //    "faults":      [[kind, from µs, to µs, process, …], …],  "messagesLeftOut": 0}
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { invalidArgument } from '../../core/errors.ts';
+import { checkJsonSize } from '../../core/json-size.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
 import type { Recording } from './recording.ts';
@@ -124,7 +125,9 @@ export function decodeRecording(bytes: Uint8Array, path: string): Recording {
 function parse(bytes: Uint8Array, path: string): Stored {
   let stored: Partial<Stored> | null;
   try {
-    stored = JSON.parse(gunzipSync(bytes, { maxOutputLength: limits.inspector.recordingBytesMax }).toString('utf8'));
+    const text = gunzipSync(bytes, { maxOutputLength: limits.inspector.recordingBytesMax }).toString('utf8');
+    checkJsonSize(text, 'file', limits.requests.fileBytesMax);
+    stored = JSON.parse(text);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE')
       throw invalidArgument('file', `${path} holds more than ${sizeText(limits.inspector.recordingBytesMax)}`);

@@ -34,6 +34,7 @@ export interface BrokerIntakePorts {
   readonly config: () => ClusterConfig;
   readonly clock: Clock;
   readonly random: Random;
+  readonly heapBytes?: number | undefined;
 }
 
 type Parts = ReturnType<BatchSplit['finish']>;

@@ -9,10 +9,10 @@ import type { AcceptedTimes, InternSchema } from '../../core/frame-check.ts';
 import type { HostId } from '../../core/ids.ts';
 import { formerHostId } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
-import { opentelemetry, vedette } from '../../core/proto.ts';
-import { decodeInParts } from '../../core/proto-parts.ts';
+import { vedette } from '../../core/proto.ts';
 import { oldRowsOf } from '../../core/protocols/old-rows.ts';
 import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
+import { decodeOtlp, measureOtlp } from '../../core/protocols/otlp-request.ts';
 import { readRemoteWrite } from '../../core/protocols/remote-write.ts';
 import type { ReportedSeries } from '../../core/protocols/reported-series.ts';
 import type { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
@@ -23,6 +23,7 @@ import { MalformedMessage } from '../../core/protocols/wire-reader.ts';
 import { sizeText } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import { runWork, whenAborted } from '../../streams/run-work.ts';
@@ -67,23 +68,33 @@ export interface SampleIntakePorts {
   readonly intern: InternSchema;
   readonly clock: Clock;
   readonly random: Random;
+  /** The limit of this process's heap, if it is known. */
+  readonly heapBytes?: number | undefined;
 }
 
 interface Request {
   /** The memory that its body takes. */
   readonly bytes: number;
+  /** Returns the memory that `read` takes for the decoded body, if it decodes it. */
+  readonly measure?: () => Work<number>;
   readonly read: (batch: SampleBatch) => Work<void>;
   readonly checkHost: (host: HostId) => void;
   readonly showsLife: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-const { ExportMetricsServiceRequest } = opentelemetry.proto.collector.metrics.v1;
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
-const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs } = limits.protocols;
+const { requestBytesMax, waitingBytesMax, waitingSamplesMax, sweepEveryMs, largeBytes, cacheBytesMax, heapShare } =
+  limits.protocols;
 
-export function createSampleIntake({ sink, hosts, intern, clock, random }: SampleIntakePorts): SampleIntake {
-  const blocks = new SeriesBlocks(random.integer(0, 0xffff_ffff));
+/** `waitingBytesMax` limits the requests that wait. */
+const oneAtATime = () => createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINITY });
+
+export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
+  const { sink, hosts, intern, clock, random, heapBytes = Number.POSITIVE_INFINITY } = ports;
+  const newBytesMax = Math.floor(heapShare * heapBytes);
+  const blocks = new SeriesBlocks(random.integer(0, 0xffff_ffff), Math.min(cacheBytesMax, newBytesMax));
+  const [small, large] = [oneAtATime(), oneAtATime()];
   const open = new Set<AbortController>();
   const waiting = { bytes: 0, samples: 0 };
   let sweep: Promise<void> | null = null;
@@ -108,6 +119,13 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
     return { rows, samples: [] };
   }
 
+  /** Decoded bodies take turns, or many small requests would fill the memory together. There is one thread anyway. */
+  async function readInTurn(request: Request, batch: SampleBatch, signal: AbortSignal): Promise<Records> {
+    const read = () => runWork(recordsOf(request, batch), clock, signal);
+    if (request.measure === undefined) return read();
+    return ((await runWork(request.measure(), clock, signal)) > largeBytes ? large : small)(read, signal);
+  }
+
   async function take(request: Request): Promise<Refusal & { readonly stored: number; readonly histograms: number }> {
     if (waiting.samples >= waitingSamplesMax || waiting.bytes >= waitingBytesMax)
       throw unavailable(`${open.size} requests with ${waiting.samples} samples are waiting for the brokers`, 1_000);
@@ -117,8 +135,8 @@ export function createSampleIntake({ sink, hosts, intern, clock, random }: Sampl
     open.add(own);
     waiting.bytes += request.bytes;
     try {
-      const batch = new SampleBatch({ blocks, times: sink.acceptedTimes(), checkHost: request.checkHost });
-      const records = await runWork(recordsOf(request, batch), clock, own.signal);
+      const batch = new SampleBatch({ blocks, times: sink.acceptedTimes(), checkHost: request.checkHost, newBytesMax });
+      const records = await readInTurn(request, batch, own.signal);
       counted = batch.accepted;
       waiting.samples += counted;
       const { rejected, reason } = batch;
@@ -174,9 +192,14 @@ function checkedPatterns(hosts: readonly string[]): readonly string[] {
   );
 }
 
-function readerOf(format: vedette.v1.WriteFormat, body: Uint8Array): Pick<Request, 'bytes' | 'read'> {
-  if (format === OTLP_PROTOBUF || format === OTLP_JSON)
-    return { bytes: body.length, read: (batch) => readOtlp(body, format === OTLP_JSON, batch) };
+function readerOf(format: vedette.v1.WriteFormat, body: Uint8Array): Pick<Request, 'bytes' | 'measure' | 'read'> {
+  const isJson = format === OTLP_JSON;
+  if (format === OTLP_PROTOBUF || isJson)
+    return {
+      bytes: body.length,
+      measure: () => measureOtlp(body, isJson),
+      read: (batch) => readOtlp(body, isJson, batch),
+    };
   if (format !== REMOTE_WRITE_1 && format !== REMOTE_WRITE_2)
     throw invalidArgument('format', `the format ${String(format)} is unknown; use a value of WriteFormat`);
   const version = format === REMOTE_WRITE_1 ? 1 : 2;
@@ -219,18 +242,6 @@ function* readCompressed(body: Uint8Array, version: 1 | 2, batch: SampleBatch): 
 }
 
 function* readOtlp(body: Uint8Array, isJson: boolean, batch: SampleBatch): Work<void> {
-  const resourceMetrics: opentelemetry.proto.collector.metrics.v1.IResourceMetrics[] = [];
-  const keep = (part: InstanceType<typeof ExportMetricsServiceRequest>): void => {
-    for (const resource of part.resourceMetrics) resourceMetrics.push(resource);
-  };
-  try {
-    if (isJson) {
-      const text = new TextDecoder('utf-8', { fatal: true }).decode(body);
-      keep(ExportMetricsServiceRequest.fromObject(JSON.parse(text) as object));
-    } else yield* decodeInParts(ExportMetricsServiceRequest, body, keep);
-  } catch (error) {
-    throw invalidArgument('body', `the body is not an ExportMetricsServiceRequest: ${describeError(error)}`);
-  }
-  yield body.length;
-  yield* batch.addReport(yield* reportFromOtlp({ resourceMetrics }));
+  const resourceMetrics = yield* decodeOtlp(body, isJson);
+  yield* batch.addReport(yield* reportFromOtlp({ resourceMetrics }, batch));
 }

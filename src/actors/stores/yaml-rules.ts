@@ -1,6 +1,8 @@
 // The rules for all YAML files of users: text stays as it was typed, and errors do not quote the file, which may hold a password.
 // The callers pass `visit` from the yaml package, because an agent loads that package only if it must.
-import type { Document, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
+import type { Alias, Document, Node, Pair, Scalar, visit as visitNodes, YAMLError } from 'yaml';
+import { limits } from '../../core/limits.ts';
+import { sizeText } from '../../core/units.ts';
 
 type Visit = typeof visitNodes;
 
@@ -38,6 +40,9 @@ export const isTypedInRules: IsTyped = (names, value) =>
 
 const needsQuotes = (characters: string): string => `a text that begins with ${characters} must be in quotes`;
 
+const { depthMax, aliasBytesMax } = limits.requests;
+const TOO_DEEP = `lists and maps are nested more than ${depthMax} deep, which is the maximum`;
+
 /** The package's own messages for these errors quote the text. */
 const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   BAD_ALIAS: needsQuotes('* or &'),
@@ -45,6 +50,7 @@ const MESSAGES: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   BAD_DQ_ESCAPE: 'in double quotes, \\ begins an escape; write \\\\, or use single quotes',
   BAD_SCALAR_START: needsQuotes('@ ` % , | or >'),
   TAG_RESOLVE_FAILED: needsQuotes('!'),
+  RESOURCE_EXHAUSTION: TOO_DEEP,
   MULTIPLE_DOCS: 'a second document begins here; this file may have only one',
 };
 
@@ -65,7 +71,7 @@ export function mistakeOf({ code, message, pos: [offset] }: YAMLError, text: str
 }
 
 /** Finds a value such as `*.example.com`, `&secret` or `!secret`. YAML takes them for an alias, or for no value at all. */
-export function findUnquoted(document: Document, visit: Visit): YamlMistake | null {
+function findUnquoted(document: Document, visit: Visit): YamlMistake | null {
   const anchors = new Set<string>();
   const aliases = new Set<string>();
   const empty: (YamlMistake & { readonly anchor: string })[] = [];
@@ -87,3 +93,65 @@ export function findUnquoted(document: Document, visit: Visit): YamlMistake | nu
   });
   return found[0] ?? empty.find(({ anchor }) => !aliases.has(anchor)) ?? null;
 }
+
+/** The size of a node with its aliases written out. */
+interface Extent {
+  readonly bytes: number;
+  readonly depth: number;
+}
+
+const VALUE_BYTES = 32;
+
+/** Finds nesting that is too deep, and aliases that stand for too much. It also tells each alias its anchor. */
+function findExcess(documents: readonly Document[]): YamlMistake | null {
+  const anchors = new Map<string, Node>();
+  const extents = new Map<Node, Extent>();
+  const found: YamlMistake[] = [];
+  let aliasBytes = 0;
+  const refuse = ({ range }: Node, message: string): Extent => {
+    found.push({ offset: range?.[0] ?? 0, message });
+    return { bytes: 0, depth: 0 };
+  };
+
+  function ofAlias(alias: Alias, level: number): Extent {
+    const target = anchors.get(alias.source);
+    // `findUnquoted` explains an alias without an anchor.
+    if (target === undefined) return { bytes: 0, depth: 0 };
+    const extent = extents.get(target);
+    if (extent === undefined) return refuse(alias, 'this alias is inside its own anchor');
+    // The package would search all earlier aliases for each one.
+    alias.resolve = () => target as Scalar;
+    alias.toJSON = (_, context) => target.toJSON(null, context);
+    aliasBytes += extent.bytes;
+    if (aliasBytes > aliasBytesMax)
+      return refuse(alias, `the aliases up to here stand for more than ${sizeText(aliasBytesMax)}, the maximum`);
+    return level + extent.depth > depthMax ? refuse(alias, TOO_DEEP) : extent;
+  }
+
+  function measure(node: Node | null, level: number): Extent {
+    if (node === null || found.length > 0) return { bytes: VALUE_BYTES, depth: 0 };
+    if (!('items' in node || 'value' in node)) return ofAlias(node, level);
+    if (node.anchor !== undefined) anchors.set(node.anchor, node);
+    let [bytes, depth] = [VALUE_BYTES, 0];
+    if (!('items' in node)) bytes += node.source?.length ?? 0;
+    else if (level >= depthMax) return refuse(node, TOO_DEEP);
+    else
+      for (const item of node.items as (Node | Pair<Node | null, Node | null>)[])
+        for (const child of 'key' in item ? [item.key, item.value] : [item]) {
+          const inner = measure(child, level + 1);
+          [bytes, depth] = [bytes + inner.bytes, Math.max(depth, inner.depth + 1)];
+        }
+    if (node.anchor !== undefined) extents.set(node, { bytes, depth });
+    return { bytes, depth };
+  }
+
+  for (const { contents } of documents) {
+    anchors.clear();
+    measure(contents, 0);
+  }
+  return found[0] ?? null;
+}
+
+/** Checks the documents of a file that has no error of syntax. Call it before anything else walks through them. */
+export const findMistake = (documents: readonly Document[], visit: Visit): YamlMistake | null =>
+  findExcess(documents) ?? documents.flatMap((document) => findUnquoted(document, visit) ?? [])[0] ?? null;

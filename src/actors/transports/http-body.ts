@@ -1,14 +1,18 @@
 // Reads the body of an HTTP request, up to its limit.
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { checkCount, tooLargeBody } from '../../core/decoded-size.ts';
+import { invalidArgument, type VedetteError } from '../../core/errors.ts';
+import { checkJsonSize } from '../../core/json-size.ts';
 import { limits } from '../../core/limits.ts';
 import { sizeText } from '../../core/units.ts';
 import type { BodyKind } from '../api/http-route.ts';
+import { unzipInTurn } from './unzip-turns.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 /** A body is read up to this many times its limit. A sender that is cut off sees a broken connection instead of the status, and tries again. */
 const DISCARD_FACTOR = 16;
+const { formFieldsMax } = limits.requests;
 
 export async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
   if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
@@ -24,10 +28,15 @@ export async function readBody(request: IncomingMessage, kind: BodyKind): Promis
   if (bytes > bytesMax) throw tooLarge(bytesMax);
   if (bytes === 0) return undefined;
   const sent = Buffer.concat(chunks);
-  const content = request.headers['content-encoding']?.toLowerCase() === 'gzip' ? await unzip(sent, bytesMax) : sent;
+  const isZipped = request.headers['content-encoding']?.toLowerCase() === 'gzip';
+  const content = isZipped ? await unzipInTurn(() => unzip(sent, bytesMax)) : sent;
   if (kind === 'bytes') return content;
   const text = content.toString('utf8');
-  if (kind === 'form') return new URLSearchParams(text);
+  if (kind === 'form') {
+    checkCount(text.split('&', formFieldsMax + 1).length, formFieldsMax, 'fields');
+    return new URLSearchParams(text);
+  }
+  checkJsonSize(text, 'body');
   try {
     return JSON.parse(text);
   } catch {
@@ -36,7 +45,7 @@ export async function readBody(request: IncomingMessage, kind: BodyKind): Promis
 }
 
 const tooLarge = (bytesMax: number): VedetteError =>
-  new VedetteError('RESOURCE_EXHAUSTED', `the body must not be larger than ${sizeText(bytesMax)}`, { field: 'body' });
+  tooLargeBody(`the body must not be larger than ${sizeText(bytesMax)}`);
 
 function unzip(bytes: Buffer, maxOutputLength: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {

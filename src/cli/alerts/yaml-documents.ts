@@ -12,7 +12,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
-import { findUnquoted, isTypedInRules, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
+import { findMistake, isTypedInRules, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
 import { describeError } from '../../core/errors.ts';
 
 export type Path = readonly (string | number)[];
@@ -30,8 +30,6 @@ export interface YamlProblem {
 
 /** Each repair parses the file again. */
 const REPAIRS_MAX = 300;
-/** Aliases, weighted by the aliases inside them. A small file with more could fill the memory. */
-const ALIASES_MAX = 100_000;
 
 const QUOTED = /"(?:[^"\\]|\\[^])*"|'(?:[^']|'')*'/y;
 
@@ -99,15 +97,13 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
     const [failed] = documents.flatMap((document) =>
       document.errors.filter((error) => !isHarmless(error)).map((error) => ({ document, error })),
     );
-    const [unquoted] = failed === undefined ? documents.flatMap((document) => findUnquoted(document, visit) ?? []) : [];
-    if (unquoted !== undefined) return { line: lineAt(unquoted.offset), message: unquoted.message };
+    const mistake = failed === undefined ? findMistake(documents, visit) : null;
+    if (mistake !== null) return { line: lineAt(mistake.offset), message: mistake.message };
     if (failed === undefined)
       try {
         return documents.map((document) => {
           keepTexts(document, visit, isTypedInRules);
-          const content: unknown = document.toJS({ maxAliasCount: ALIASES_MAX });
-          // An alias inside its own anchor makes this throw.
-          JSON.stringify(content);
+          const content: unknown = document.toJS();
           return { content, lineOf: (path) => lineAt(offsetOf(document, path)) };
         });
       } catch (error) {
@@ -116,7 +112,9 @@ export function readDocuments(written: string): YamlDocument[] | YamlProblem {
     const problem = { line: lineAt(failed.error.pos[0]), message: mistakeOf(failed.error, text).message };
     // A quote that was forgotten takes the next one as its end. Then the error that the repair was for is the real one.
     const isFurther = first === null || problem.line > first.line;
-    const repaired = repairs < REPAIRS_MAX ? indented(text, failed.document, failed.error) : null;
+    // A document that overflowed the parser's stack would overflow it again.
+    const isTooDeep = failed.document.errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION');
+    const repaired = repairs < REPAIRS_MAX && !isTooDeep ? indented(text, failed.document, failed.error) : null;
     if (repaired === null)
       return first === null || (isFurther && failed.error.code === 'DUPLICATE_KEY') ? problem : first;
     first = problem;

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import { describeError, VedetteError } from '../../core/errors.ts';
+import { checkJsonSize } from '../../core/json-size.ts';
+import { limits } from '../../core/limits.ts';
 import { parseBrokerId } from '../../core/ids.ts';
 import { readTextFile } from '../common/read-file.ts';
 
@@ -66,7 +68,9 @@ function readManifest(directory: string): Manifest {
     );
   let found: unknown;
   try {
-    found = JSON.parse(readTextFile(path));
+    const text = readTextFile(path);
+    checkJsonSize(text, 'directory', limits.requests.fileBytesMax);
+    found = JSON.parse(text);
   } catch (error) {
     throw new VedetteError('FAILED_PRECONDITION', `${directory} is not a complete backup: ${describeError(error)}`);
   }

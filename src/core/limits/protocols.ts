@@ -16,12 +16,28 @@ export const protocols = {
   sweepEveryMs: 60_000,
   /** The memory for known series, enough for about a million. Further series are still stored, but their labels are read and logged each time. */
   cacheBytesMax: 512 * MIB,
+  /** With a small heap, the known series take at most this share of it. So do the hosts and the new series of one request, or it gets the status 413. */
+  heapShare: 0.25,
   /** The size of a decompressed request, and of the labels of all its series when each is written out. Larger ones get the status 413. */
   requestBytesMax: 16 * MIB,
   labelBytesPerRequestMax: 256 * MIB,
   /**
+   * The parts of an OTLP request, and the series, native histograms and symbols of a remote write. Collectors send 8,192 data points by default, and Prometheus
+   * 2,000 series. A request with more gets the status 413.
+   */
+  resourcesMax: 50_000,
+  metricsMax: 200_000,
+  pointsMax: 200_000,
+  seriesMax: 500_000,
+  histogramsMax: 50_000,
+  symbolsMax: 1_000_000,
+  /** The same for the attributes, buckets or quantiles of one data point, and the attributes of one resource. */
+  pointItemsMax: 20_000,
+  /** OTLP requests that take more memory than this when they are decoded are read one at a time. Smaller ones do not wait for them. */
+  largeBytes: 8 * MIB,
+  /**
    * A native histogram becomes about a hundred samples. This limit on them allows the 10,000 histograms of a large request by Prometheus. Above it, the
-   * request gets the status 413.
+   * request gets the status 413. It also applies to the explicit buckets and the quantiles of OTLP.
    */
   histogramSamplesPerRequestMax: 2_000_000,
   /** The size of one native histogram, and its bounds if it has its own. Clients keep 160 buckets by default. A larger one is rejected. */

@@ -8,6 +8,13 @@ export const scrape = {
   pageSizeMax: 128 * MIB,
   /** Characters of one line; a longer one is left out. 64 labels of 4,096 characters fit, even if all of them are escaped. */
   lineSizeMax: 1 * MIB,
+  /** The labels of one line; a line with more is left out. */
+  lineLabelsMax: 1_000,
+  /** The labels of all series of a service, and their different names and values. Beyond this, lines with new series are left out. */
+  labelsMax: 6_000_000,
+  wordsMax: 1_000_000,
+  /** The characters of the names in comments with a type. Beyond this, the earlier types are forgotten. */
+  typesSizeMax: 16 * MIB,
   /** All files of --textfile together. One that does not fit is left out. */
   textfileBytesMax: 16 * MIB,
   /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */

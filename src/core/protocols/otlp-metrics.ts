@@ -8,6 +8,7 @@ import type { SeriesDefinition, SeriesKind } from '../frame.ts';
 import { problemWithInstance, problemWithSeries } from '../frame-check.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { hostIdFrom } from '../instances.ts';
+import { limits } from '../limits.ts';
 import { labelOf } from '../names.ts';
 import { prometheusName } from '../prometheus/names.ts';
 import { opentelemetry } from '../proto.ts';
@@ -17,6 +18,7 @@ import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from '.
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
 import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
+import { checkLabelBytes, type SampleBatch } from './sample-batch.ts';
 
 const { AggregationTemporality } = opentelemetry.proto.collector.metrics.v1;
 type Otlp = typeof opentelemetry.proto.collector.metrics.v1;
@@ -47,9 +49,29 @@ const INFO_EVERY_MS = 60_000;
 
 const isStale = ({ flags }: DataPoint): boolean => ((flags ?? 0) & NO_RECORDED_VALUE) !== 0;
 
-/** `rejected` counts data points. */
-export function* reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetrics'>): Work<Report> {
-  const draft = new ReportDraft();
+/** Each series has a copy of its resource's labels, so those of a whole request must not pile up. */
+const SERIES_AT_ONCE = 1_000;
+/** A label costs as much as this many more characters. */
+const LABEL_BYTES = 8;
+
+/** The series of a request, on their way to a batch. */
+class OtlpDraft extends ReportDraft {
+  /** Includes the labels of rejected points. */
+  labelBytes = 0;
+  batch: SampleBatch | undefined;
+
+  *passOn(): Work<void> {
+    if (this.batch !== undefined && this.series.length >= SERIES_AT_ONCE) yield* this.batch.addReport(this.finish());
+  }
+}
+
+/** `rejected` counts data points. @param batch gets the series in parts. Only the last part is returned then. */
+export function* reportFromOtlp(
+  { resourceMetrics }: Pick<Metrics, 'resourceMetrics'>,
+  batch?: SampleBatch,
+): Work<Report> {
+  const draft = new OtlpDraft();
+  draft.batch = batch;
   const scopeLabels = yield* scopeLabelsOf(resourceMetrics);
   for (const resource of yield* resourcesOf(resourceMetrics)) {
     const reader = new ResourceReader(draft, resource, scopeLabels);
@@ -61,7 +83,7 @@ export function* reportFromOtlp({ resourceMetrics }: Pick<Metrics, 'resourceMetr
 }
 
 class ResourceReader {
-  readonly #draft: ReportDraft;
+  readonly #draft: OtlpDraft;
   readonly #resource: Resource;
   readonly #scopeLabels: ReadonlyMap<DataPoint, Labels>;
   readonly #host: HostId;
@@ -69,7 +91,7 @@ class ResourceReader {
   /** The time of the first point in each interval of `INFO_EVERY_MS`. */
   readonly #infoTimes = new Map<number, Millis>();
 
-  constructor(draft: ReportDraft, resource: Resource, scopeLabels: ReadonlyMap<DataPoint, Labels>) {
+  constructor(draft: OtlpDraft, resource: Resource, scopeLabels: ReadonlyMap<DataPoint, Labels>) {
     this.#draft = draft;
     this.#resource = resource;
     this.#scopeLabels = scopeLabels;
@@ -81,6 +103,10 @@ class ResourceReader {
     yield 500;
     const { name, gauge, sum, histogram, exponentialHistogram, summary } = metric;
     const summed = sum ?? histogram ?? exponentialHistogram;
+    if ((name?.length ?? 0) + (metric.unit?.length ?? 0) > 2 * limits.frames.labelValueMax) {
+      const points = (gauge ?? summed ?? summary)?.dataPoints?.length ?? 0;
+      return this.#draft.reject(points, `the name or the unit of the metric ${name?.slice(0, 200)} is too long`);
+    }
     if (summed?.aggregationTemporality === AggregationTemporality.AGGREGATION_TEMPORALITY_DELTA) {
       const advice =
         'set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative in the program that sends it, or add the processor deltatocumulative to the Collector';
@@ -94,12 +120,13 @@ class ResourceReader {
       else yield* this.#add(point, [[series, value]]);
     }
     for (const point of histogram?.dataPoints ?? []) {
-      const [bucket, bounds, counts] = [part(metric, '_bucket'), point.explicitBounds ?? [], point.bucketCounts ?? []];
+      const [bounds, counts] = [point.explicitBounds ?? [], point.bucketCounts ?? []];
       if (counts.length !== bounds.length + 1 && counts.length > 0) {
         const found = `${counts.length} bucketCounts and ${bounds.length} explicitBounds`;
         this.#draft.reject(1, `a data point of ${name} has ${found}; it needs one count more than bounds`);
         continue;
       }
+      const bucket = part(metric, '_bucket');
       let below = 0;
       const buckets = (counts.length > 0 || isStale(point) ? [...bounds, '+Inf'] : []).map(
         (bound, at): Sample => [bucket, (below += counts[at] ?? 0), { le: String(bound) }],
@@ -146,8 +173,13 @@ class ResourceReader {
     const common = overlaid(identity, overlaid(service, own));
     const time = Math.round((point.timeUnixNano ?? 0) / NANOS_PER_MS);
     const units = unitsOf(common);
+    const bytes = Object.entries(common).reduce(
+      (sum, [name, text]) => sum + LABEL_BYTES + name.length + text.length,
+      0,
+    );
     const all: ReportedSeries[] = [];
     for (const [series, value, more = {}] of samples) {
+      checkLabelBytes((this.#draft.labelBytes += bytes + series.metric.length + series.unit.length));
       yield units;
       const definition = { ...series, labels: labelsOf(common, more) };
       const problem = this.#problem || problemWithSeries(definition);
@@ -163,6 +195,7 @@ class ResourceReader {
       });
     }
     for (const series of all) this.#draft.series.push(series);
+    yield* this.#draft.passOn();
     if (isStale(point)) return;
     const interval = Math.floor(time / INFO_EVERY_MS);
     this.#infoTimes.set(interval, Math.min(time, this.#infoTimes.get(interval) ?? time));

@@ -141,9 +141,10 @@ export function attributesOf(attributes: Attributes): Record<string, string> {
   return Object.fromEntries(byName);
 }
 
-/** Attributes do not take the names that mean something else in a stored series. */
+/** Attributes do not take the names that mean something else in a stored series. A longer key is no valid name either way. */
 const labelName = (key: string): string =>
   key
+    .slice(0, labelValueMax)
     .replaceAll(/[^A-Za-z0-9_.:/-]/g, '_')
     .replace(/^(?=\d)/, 'key_')
     .replace(/^(?=[^A-Za-z_])/, '_')

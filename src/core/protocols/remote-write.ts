@@ -1,5 +1,6 @@
 // Reads Prometheus's remote write, versions 1.0 and 2.0 (proto/prometheus). The labels of a series are decoded only the first time; after
 // that, their bytes find it (series-blocks.ts). Fields may come in any order.
+import { checkCount } from '../decoded-size.ts';
 import { limits } from '../limits.ts';
 import { fromPromqlLabels, type PromqlType } from '../prometheus/series.ts';
 import { labelsText } from '../promql/samples.ts';
@@ -23,6 +24,7 @@ const ENDED = { count: 0, sum: null, buckets: [], isStale: true, isGauge: false 
 const TYPES: readonly PromqlType[] = ['unknown', 'counter', 'gauge', 'histogram', 'unknown', 'summary'];
 
 const { definitionBytesMax } = limits.series;
+const { seriesMax, histogramsMax, symbolsMax } = limits.protocols;
 const TOO_LARGE = `the labels of a series are larger than ${sizeText(definitionBytesMax)}, the maximum`;
 /** Bytes that differ must not become the same text. */
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -38,6 +40,7 @@ export function* readRemoteWrite(message: Uint8Array, version: 1 | 2, batch: Sam
     const tag = reader.varint(message.length);
     if (tag === seriesTag) {
       const end = reader.endOfField(message.length);
+      checkCount(++batch.seen.series, seriesMax, 'series');
       const series = labels.find(reader, end);
       units += labels.units;
       while (reader.at < end) {
@@ -71,6 +74,7 @@ function readSamples(
     } else if (tag === SAMPLE) readSample(reader, reader.endOfField(end), series, batch);
     else {
       const histogramEnd = reader.endOfField(end);
+      checkCount(++batch.seen.histograms, histogramsMax, 'native histograms');
       units += readHistogram(reader.bytes.subarray(reader.at, histogramEnd), series, batch);
       reader.at = histogramEnd;
     }
@@ -106,7 +110,7 @@ function* readSymbols(reader: WireReader): Work<number[]> {
     const tag = reader.varint(length);
     if (tag === FIELD_4) {
       const end = reader.endOfField(length);
-      bounds.push(reader.at, end);
+      checkCount(bounds.push(reader.at, end) / 2, symbolsMax, 'symbols');
       reader.at = end;
     } else reader.skip(tag, length);
     if (fields % SLICE === 0) yield 2 * SLICE;

@@ -47,7 +47,10 @@ export class ReportDraft {
     this.#reason ||= reason;
   }
 
+  /** Returns what it has collected, and begins anew. */
   finish(): Report {
-    return { series: this.series, rejected: this.#rejected, reason: this.#reason };
+    const report = { series: this.series.splice(0), rejected: this.#rejected, reason: this.#reason };
+    [this.#rejected, this.#reason] = [0, ''];
+    return report;
   }
 }

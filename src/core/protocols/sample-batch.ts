@@ -1,5 +1,5 @@
 // The samples of one request, on their way from a parser to records (`SampleRecord` in frame.ts). It counts those that cannot be stored.
-import { VedetteError } from '../errors.ts';
+import { tooLargeBody } from '../decoded-size.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../frame.ts';
 import { type AcceptedTimes, type InternSchema, problemWithSeries, problemWithTime } from '../frame-check.ts';
 import type { HostId, Millis } from '../ids.ts';
@@ -18,6 +18,8 @@ export interface SampleBatchPorts {
   readonly times: AcceptedTimes;
   /** @throws VedetteError PERMISSION_DENIED if the sender may not report for this host. That ends the request. */
   readonly checkHost: (host: HostId) => void;
+  /** The memory for its hosts, and for the series that are not known yet. */
+  readonly newBytesMax?: number;
 }
 
 /** The samples of one block, in the order of their arrival. */
@@ -33,8 +35,18 @@ interface Draft {
 
 const { recordSamples, labelBytesPerRequestMax, histogramSamplesPerRequestMax, histogramBoundsMax } = limits.protocols;
 
+/** The memory of a host in its shard, with its statechart. */
+const HOST_BYTES = 10_000;
+
 /** The units of work for a series that is not found by the bytes of its labels. */
 export const unitsToLearn = (labelBytes: number): number => 1_000 + 5 * labelBytes;
+
+/** @param bytes the labels of all series of a request, so far. @throws VedetteError RESOURCE_EXHAUSTED */
+export function checkLabelBytes(bytes: number): void {
+  if (bytes <= labelBytesPerRequestMax) return;
+  const message = `the labels of all series are larger than ${sizeText(labelBytesPerRequestMax)}; send fewer series in a request`;
+  throw tooLargeBody(message);
+}
 
 export class SampleBatch {
   accepted = 0;
@@ -43,6 +55,8 @@ export class SampleBatch {
   readonly histograms = { count: 0, samples: 0 };
   /** The reason why the first rejected sample cannot be stored. */
   reason = '';
+  /** The series and native histograms that a remote write has, including those that are empty or rejected. */
+  readonly seen = { series: 0, histograms: 0 };
   /** The last value of each series called `up`. */
   readonly ups = new Map<KnownSeries, number>();
   readonly #ports: SampleBatchPorts;
@@ -54,6 +68,7 @@ export class SampleBatch {
   /** Holds the new series of this request while the cache is full. */
   #overflow: SeriesBlocks | null = null;
   #labelBytes = 0;
+  #newBytes = 0;
 
   constructor(ports: SampleBatchPorts) {
     const { now, pastMaxMs, futureMaxMs } = ports.times;
@@ -85,13 +100,28 @@ export class SampleBatch {
     const problem = problemWithSeries(definition);
     if (problem !== '') return problem;
     const key = seriesKey(definition);
-    const series = blocks.find(host, key) ?? (blocks.isFull ? undefined : blocks.add(host, definition, key));
+    const series = blocks.find(host, key) ?? (blocks.isFull ? undefined : this.#addTo(blocks, host, definition, key));
     if (series === undefined) {
       this.#overflow ??= new SeriesBlocks(0);
-      return this.#overflow.find(host, key) ?? this.#overflow.add(host, definition, key);
+      return this.#overflow.find(host, key) ?? this.#addTo(this.#overflow, host, definition, key);
     }
     if (labels !== undefined) blocks.noteLabels(...labels, series);
     return series;
+  }
+
+  #addTo(blocks: SeriesBlocks, host: HostId, definition: SeriesDefinition, key: string): KnownSeries {
+    const before = blocks.bytes;
+    const series = blocks.add(host, definition, key);
+    this.#countMemory(blocks.bytes - before);
+    return series;
+  }
+
+  #countMemory(bytes: number): void {
+    const { newBytesMax = Number.POSITIVE_INFINITY } = this.#ports;
+    this.#newBytes += bytes;
+    if (this.#newBytes <= newBytesMax) return;
+    const what = 'the hosts and the new series of the request';
+    throw tooLargeBody(`${what} take more than ${sizeText(newBytesMax)} of memory; send fewer in a request`);
   }
 
   /**
@@ -99,10 +129,7 @@ export class SampleBatch {
    * @throws VedetteError RESOURCE_EXHAUSTED if the request has too many.
    */
   countLabels(bytes: number): void {
-    this.#labelBytes += bytes;
-    if (this.#labelBytes <= labelBytesPerRequestMax) return;
-    const message = `the labels of all series are larger than ${sizeText(labelBytesPerRequestMax)}; send fewer series in a request`;
-    throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
+    checkLabelBytes((this.#labelBytes += bytes));
   }
 
   add(series: KnownSeries, time: Millis, value: number): void {
@@ -220,7 +247,7 @@ export class SampleBatch {
     this.histograms.samples += samples;
     if (this.histograms.samples <= histogramSamplesPerRequestMax) return;
     const message = `the histograms become more than ${histogramSamplesPerRequestMax} samples; send fewer in a request`;
-    throw new VedetteError('RESOURCE_EXHAUSTED', message, { field: 'body' });
+    throw tooLargeBody(message);
   }
 
   #draftOf(block: Block): Draft {
@@ -239,6 +266,7 @@ export class SampleBatch {
     if (this.#allowed.has(host)) return;
     this.#ports.checkHost(host);
     this.#allowed.add(host);
+    this.#countMemory(HOST_BYTES);
   }
 }
 

@@ -1,10 +1,15 @@
 // The service definitions for grpc-js, with the generated encoders and decoders.
+import type { VedetteError } from '../../../core/errors.ts';
 import { grpc, opentelemetry, vedette } from '../../../core/proto.ts';
+import type { Decoder } from '../../../core/proto-size.ts';
+import { refusalOf } from './grpc-sizes.ts';
 import { encodePeerFrame } from './raft-frame-encoder.ts';
 
 interface Codec<Plain, Full extends Plain> {
   encode(message: Plain): { finish(shared?: boolean): Uint8Array };
   decode(bytes: Uint8Array): Full;
+  /** If `decode` leaves the message encoded: the type that it is measured as, or null if its reader measures it. */
+  readonly measuredAs?: Decoder | null;
 }
 
 /** Like the MethodDefinition of grpc-js, but with different types for encoding and decoding. */
@@ -13,7 +18,8 @@ export interface Method<Request, FullRequest extends Request, Response, FullResp
   readonly requestStream: boolean;
   readonly responseStream: boolean;
   readonly requestSerialize: (message: Request) => Buffer;
-  readonly requestDeserialize: (encoded: Buffer) => FullRequest;
+  /** grpc-js answers every exception with INTERNAL. So a refusal is returned, and grpc-sizes.ts sends it before any handler sees it. */
+  readonly requestDeserialize: (encoded: Buffer) => FullRequest | VedetteError;
   readonly responseSerialize: (message: Response) => Buffer;
   readonly responseDeserialize: (encoded: Buffer) => FullResponse;
 }
@@ -25,12 +31,13 @@ function method<Request, FullRequest extends Request, Response, FullResponse ext
   streams: { readonly request?: boolean; readonly response?: boolean } = {},
 ): Method<Request, FullRequest, Response, FullResponse> {
   const bytes = (encoded: Uint8Array) => Buffer.from(encoded.buffer, encoded.byteOffset, encoded.byteLength);
+  const { measuredAs = request } = request;
   return {
     path,
     requestStream: streams.request === true,
     responseStream: streams.response === true,
     requestSerialize: (message) => bytes(request.encode(message).finish(true)),
-    requestDeserialize: (encoded) => request.decode(encoded),
+    requestDeserialize: (encoded) => refusalOf(measuredAs, encoded) ?? request.decode(encoded),
     responseSerialize: (message) => bytes(response.encode(message).finish(true)),
     responseDeserialize: (encoded) => response.decode(encoded),
   };
@@ -66,14 +73,18 @@ export const checkDefinition = {
 const bytes: Codec<Uint8Array, Uint8Array> = {
   encode: (message) => ({ finish: () => message }),
   decode: (encoded) => encoded,
+  measuredAs: null,
 };
+const bytesOf = (measuredAs: Decoder): typeof bytes => ({ ...bytes, measuredAs });
 /** Aggregate with an answer that aggregate-codec.ts encodes. */
 export const aggregateAsBytes = method(monitor('Aggregate'), v1.AggregateRequest, bytes);
-export const historyDefinition = { ReadHistory: method('/vedette.v1.HistoryService/ReadHistory', bytes, bytes) };
+export const historyDefinition = {
+  ReadHistory: method('/vedette.v1.HistoryService/ReadHistory', bytesOf(v1.HistoryRequest), bytes),
+};
 export const computeDefinition = {
-  Reduce: method('/vedette.v1.ComputeService/Reduce', bytes, bytes),
-  Select: method('/vedette.v1.ComputeService/Select', bytes, bytes),
-  Compare: method('/vedette.v1.ComputeService/Compare', bytes, bytes),
+  Reduce: method('/vedette.v1.ComputeService/Reduce', bytesOf(v1.ReduceRequest), bytes),
+  Select: method('/vedette.v1.ComputeService/Select', bytesOf(v1.SelectRequest), bytes),
+  Compare: method('/vedette.v1.ComputeService/Compare', bytesOf(v1.CompareRequest), bytes),
 };
 
 const admin = (name: string) => `/vedette.v1.AdminService/${name}`;

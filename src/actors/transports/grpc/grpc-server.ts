@@ -47,6 +47,7 @@ import {
 import { createHealthService } from './grpc-health.ts';
 import type { GrpcPeers, PeerServerStream } from './grpc-peers.ts';
 import { addReflection } from './grpc-reflection.ts';
+import { sizeChecks } from './grpc-sizes.ts';
 import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
 import { toStatus } from './grpc-status.ts';
 import { widenWindows } from './grpc-windows.ts';
@@ -99,7 +100,7 @@ export async function startGrpcServer({
     // The server pings its clients, and closes the connections of those that do not answer.
     'grpc.keepalive_time_ms': 10_000,
     'grpc.keepalive_timeout_ms': 5_000,
-    interceptors: [accessChecks(gate)],
+    interceptors: [sizeChecks, accessChecks(gate)],
   });
   server.addService({ ...monitorDefinition, Aggregate: aggregateAsBytes }, monitorHandlers(service));
   server.addService(computeDefinition, {

@@ -7,7 +7,10 @@
 //
 // A page repeats its series at every scrape. So `readSample` only finds the end of the series, and `readSeries` reads it when it is new.
 import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
+
+const { lineLabelsMax } = limits.scrape;
 
 const QUOTED = String.raw`"[^"\\]*(?:\\[^][^"\\]*)*"`;
 const NAME = String.raw`[A-Za-z_:][\w:]*`;
@@ -71,6 +74,7 @@ export function readSeries(text: string): Map<string, string> | string {
     }
     const label = unquote(item[1] ?? '');
     if (label === '') return 'a label has no name';
+    if (labels.size === lineLabelsMax) return `it has more than ${lineLabelsMax} labels`;
     if (labels.has(label)) return 'it has a label twice';
     labels.set(label, unquote(item[2] ?? ''));
   }

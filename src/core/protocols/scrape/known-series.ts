@@ -1,5 +1,6 @@
 // The series of a service that an agent remembers from one scrape to the next. A known series costs one look-up of its text.
 import type { Millis } from '../../ids.ts';
+import { limits } from '../../limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
 import { readSeries } from './exposition.ts';
 
@@ -37,12 +38,15 @@ export interface Series {
 /** V8 keeps a whole string alive for a slice of it, so a text that outlives its page must be a copy. */
 const copyOf = (text: string): string => JSON.parse(JSON.stringify(text)) as string;
 
+const { labelsMax, wordsMax } = limits.scrape;
+
 export class KnownSeries {
   readonly #added: ReadonlyMap<string, string>;
   readonly #byText = new Map<string, Series>();
   readonly #byKey = new Map<string, Series>();
   readonly #words = new Map<string, Word>();
   #nextWord = 0;
+  #labels = 0;
 
   /** @param added labels that every series gets. */
   constructor(added: Readonly<Record<string, string>>) {
@@ -55,6 +59,14 @@ export class KnownSeries {
 
   known(text: string): Series | undefined {
     return this.#byText.get(text);
+  }
+
+  /** The reason why a page may add no more series; null if it may. */
+  get refusal(): string | null {
+    if (this.#labels > labelsMax) return `the series before it have more than ${labelsMax} labels`;
+    return this.#words.size > wordsMax
+      ? `the labels before it have more than ${wordsMax} different names and values`
+      : null;
   }
 
   /** Returns the series of a text that is not known, or the reason why the text is wrong. */
@@ -81,12 +93,14 @@ export class KnownSeries {
   }
 
   forget({ key, text, words }: Series): void {
+    this.#labels -= words.length / 2;
     this.#byKey.delete(key);
     this.#byText.delete(text);
     for (const word of words) if (--word.uses === 0) this.#words.delete(word.text);
   }
 
   #create(key: string, name: string, words: readonly Word[]): Series {
+    this.#labels += words.length / 2;
     let size = 0;
     for (const word of words) {
       word.uses++;

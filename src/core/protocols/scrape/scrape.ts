@@ -60,6 +60,7 @@ export class Scrape {
   #samples = 0;
   #surplus = 0;
   #size = 0;
+  #typesSize = 0;
   /** The beginning of a line that continues in the next piece. */
   #rest = '';
   #failure = '';
@@ -161,7 +162,7 @@ export class Scrape {
       this.#surplus++;
       return;
     }
-    const series = known.known(sample.series) ?? known.add(sample.series);
+    const series = known.known(sample.series) ?? known.refusal ?? known.add(sample.series);
     if (typeof series === 'string') return this.#wrong.add(line, series);
     this.#samples++;
     this.#add(series, this.#timeOf(series, sample.time, line), sample.value, line);
@@ -169,8 +170,14 @@ export class Scrape {
 
   #readComment(line: string): void {
     // The series of a family follow its type, so the earlier types can go if there are too many.
-    if (this.#types.size >= this.#options.limits.samplesMax) this.#types.clear();
-    for (const [name, type] of readTypes(line)) this.#types.set(name, type);
+    if (this.#types.size >= this.#options.limits.samplesMax || this.#typesSize > limits.scrape.typesSizeMax) {
+      this.#types.clear();
+      this.#typesSize = 0;
+    }
+    for (const [name, type] of readTypes(line)) {
+      this.#types.set(name, type);
+      this.#typesSize += name.length;
+    }
   }
 
   /** Returns null for a timestamp that the brokers would refuse. */

@@ -1,0 +1,45 @@
+// Keeps small gRPC requests from taking much memory.
+import type { ServerInterceptingCall, ServerInterceptor } from '@grpc/grpc-js';
+import { tooManyItems } from '../../../core/decoded-size.ts';
+import { describeError, invalidArgument, VedetteError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { type Decoder, protoSize } from '../../../core/proto-size.ts';
+import { finish } from '../../../core/work.ts';
+import { unzipInTurn } from '../unzip-turns.ts';
+import { toStatus } from './grpc-status.ts';
+
+/** A shorter message stays within the limits, whatever it holds. */
+const MEASURED_BYTES_MIN = 256 * 1024;
+const { decodedBytesMax } = limits.requests;
+
+/** The reason why a message must not be decoded; null if it may. */
+export function refusalOf(type: Decoder | null, encoded: Uint8Array): VedetteError | null {
+  if (type === null || encoded.length < MEASURED_BYTES_MIN) return null;
+  try {
+    return finish(protoSize(type, encoded, decodedBytesMax)) > decodedBytesMax ? tooManyItems(decodedBytesMax) : null;
+  } catch (error) {
+    if (error instanceof VedetteError) return error;
+    return invalidArgument('body', `the message cannot be read: ${describeError(error)}`);
+  }
+}
+
+/** grpc-js has no option for this method of its calls. */
+interface Decompressing {
+  decompressMessage(message: Buffer, encoding: string): Buffer | Promise<Buffer>;
+}
+
+/** Lets compressed messages take turns, and ends a call whose message was refused. It must be the first interceptor. */
+export const sizeChecks: ServerInterceptor = (_, call) => {
+  const inner = call as unknown as Decompressing;
+  const decompress = inner.decompressMessage.bind(inner);
+  inner.decompressMessage = (message, encoding) =>
+    encoding === 'identity' ? decompress(message, encoding) : unzipInTurn(async () => decompress(message, encoding));
+  const start = call.start.bind(call);
+  call.start = (listener) => {
+    const receive = listener.onReceiveMessage.bind(listener);
+    listener.onReceiveMessage = (message: unknown) =>
+      message instanceof VedetteError ? call.sendStatus(toStatus(message)) : receive(message);
+    start(listener);
+  };
+  return call as ServerInterceptingCall;
+};
