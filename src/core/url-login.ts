@@ -12,15 +12,15 @@ export const ESCAPE_LOGIN =
 
 /** Paths and fragments may have an @, too. Those count only if a login is the likelier meaning. */
 export function hasUnescapedLogin(url: string): boolean {
-  if (!URL.canParse(url)) return /^\s*[a-z]+:\/\/[^/\\?#]*:[^/\\?#]*[/\\?#].*@/is.test(url);
+  if (!URL.canParse(url)) return /^\s*[a-z]+:\/\/[^/\\?#:]*:[^/\\?#]*[/\\?#].*@/is.test(url);
   const parts = PARTS.exec(url.replace(PARAMETERS, '')) ?? PARTS.exec(/^[^/]*\/\/[^/?]*#/.test(url) ? url : '');
   if (parts === null) return false;
   const [, start = '', between = '', host = '', port] = parts;
   if (/^#(?![/!])/.test(between)) return true;
-  if (!/:(?![^[]*\])/.test(start)) return false;
+  if (!start.replace(/\[[\da-f:.]+\]$/i, '').includes(':')) return false;
   if (port !== undefined || /^(?:localhost|\d+(?:\.\d+){3}|\[.*)$/i.test(host)) return true;
   // Not `/@scope/name`, `/users/ann@example.com`, `/logo@2x.png`, or a path after a whole login and host.
-  return /^.[^/]+$/s.test(between) && /^[a-z]/i.test(host) && !/@.*\./.test(start);
+  return /^.[^/]+$/s.test(between) && /^[a-z]/i.test(host) && !/@[^@.]*\.[^@]*$/.test(start);
 }
 
 /** For new input only: what an earlier release has stored stays readable. @throws VedetteError INVALID_ARGUMENT without the URL. */

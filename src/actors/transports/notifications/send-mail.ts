@@ -77,25 +77,25 @@ async function withServer<T>(
   const [host, secure] = [hostOf(url), url.protocol === 'smtps:'];
   const port = Number(url.port) || (secure ? 465 : 587);
   const isLocal = proxy === '' && isThisHost(host);
-  const trust = trustOf({ ca });
+  // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
+  const trust = isLocal && ca === undefined ? null : trustOf({ ca });
   const signal = AbortSignal.timeout(sendMs);
   const connection = await openTcp({ host, port }, options, signal).catch((error: unknown) => {
     throw signal.aborted ? new Error(`no connection within ${durationText(sendMs)}`) : error;
   });
   const smtp = new Connection({
-    ...{ connection, host, port, secure, name, tls: trust.optionsFor(host) },
+    ...{ connection, host, port, secure, name, tls: trust?.optionsFor(host) ?? { rejectUnauthorized: false } },
     ...{ connectionTimeout: sendMs, greetingTimeout: sendMs, socketTimeout: sendMs },
     // Otherwise the password is sent in the clear if the server does not offer STARTTLS.
     requireTLS: (url.password !== '' && !isLocal) || ca !== undefined,
   });
   try {
     await step(smtp, (done) => smtp.connect(done));
-    const { _socket: socket } = smtp;
-    // A local Postfix has a certificate that it signed itself, and nobody can come between two programs of one host.
-    const isChecked = smtp.secure && (ca !== undefined || !isLocal);
-    if (isChecked && !(socket instanceof TLSSocket)) throw new Error('the mail server has closed the connection');
-    const problem = isChecked ? trust.problemOf(socket as TLSSocket, host) : null;
-    if (problem !== null) throw problem;
+    if (smtp.secure && trust !== null) {
+      const { _socket: socket } = smtp;
+      const problem = socket instanceof TLSSocket ? trust.problemOf(socket, host) : new Error('the connection closed');
+      if (problem !== null) throw problem;
+    }
     const [user, pass] = [decodeURIComponent(url.username), decodeURIComponent(url.password)];
     if (user !== '' && smtp.allowsAuth) await step(smtp, (done) => smtp.login({ user, pass }, done));
     return await use(smtp);

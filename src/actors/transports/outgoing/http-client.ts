@@ -109,7 +109,7 @@ async function follow(request: HttpRequest, options: HttpOptions, signal: AbortS
   let url = first;
   for (let redirects = 0; ; redirects++) {
     const isHome = url.origin === first.origin;
-    [url.username, url.password] = isHome ? [first.username, first.password] : ['', ''];
+    if (isHome) [url.username, url.password] = [first.username, first.password];
     const headers = Object.entries(options.headers ?? {}).filter(([name]) => /^accept(?:-encoding)?$/i.test(name));
     const allowed = isHome ? options : { ca, insecure, proxy, timeoutMs, headers: Object.fromEntries(headers) };
     const answered = await send({ ...request, url: url.href }, allowed, signal);
