@@ -38,7 +38,8 @@ class Request extends http.IncomingMessage {
 }
 
 export function createNodeServer(certificates: Certificates | null, listener: RequestListener): Server {
-  const options = { IncomingMessage: Request, maxHeaderSize: limits.http.requestHeadBytesMax };
+  const { requestHeadBytesMax, serverIdleMs } = limits.http;
+  const options = { IncomingMessage: Request, maxHeaderSize: requestHeadBytesMax, keepAliveTimeout: serverIdleMs };
   if (certificates === null) return http.createServer(options, listener).on('clientError', answerMalformed);
   // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
   const requestCert = certificates.role === 'broker';

@@ -16,16 +16,19 @@ const SLOW_LINKS_MS = 12_000;
 /** A test message to a receiver of alerts is a change, too. */
 const CHANGE_MS = Math.max(limits.control.deadlineMs + SLOW_LINKS_MS, limits.alerts.sendMs) + TIMEOUT_MS;
 
+/** Unused connections are closed before a broker closes them, so that no request is sent on a closing one. */
+export const POOL = { keepAlive: true, timeout: limits.http.idleMs };
+
 const problemOf = (error: Error, timeoutMs: Millis): string =>
   error.name === 'AbortError' ? `no answer within ${timeoutMs / 1000} s` : connectionProblem(error.message);
 
 /** @returns a function that throws UNAVAILABLE if the broker does not answer, or DEADLINE_EXCEEDED if it may have received a change. */
 export function createFetchJson({ token, certificates }: Credentials): FetchJson {
-  let agent = new http.Agent({ keepAlive: true });
+  let agent = new http.Agent(POOL);
   certificates?.follow(({ ca, own }) => {
     agent.destroy();
     const identity = own === null ? {} : { cert: own.cert, key: own.key };
-    agent = new HttpsAgent({ keepAlive: true, ca, ...identity, checkServerIdentity: checkBrokerIdentity });
+    agent = new HttpsAgent({ ...POOL, ca, ...identity, checkServerIdentity: checkBrokerIdentity });
   });
   const [scheme, request] = certificates === null ? ['http', http.request] : ['https', requestHttps];
 

@@ -4,6 +4,7 @@ import { json } from 'node:stream/consumers';
 import { http } from '../../actors/transports/node-http.ts';
 import type { StorageStatus } from '../../actors/api/admin-service.ts';
 import type { Json } from '../../actors/api/table/json.ts';
+import { POOL } from '../common/fetch-json.ts';
 
 export interface Figures {
   /** The leader of the control group. */
@@ -115,7 +116,7 @@ function storageText({ kind, state, reason }: StorageStatus): string {
   return reason === '' ? `${kind} ${state}` : `${kind} ${state}: ${reason}`;
 }
 
-const agent = new http.Agent({ keepAlive: true });
+const agent = new http.Agent(POOL);
 
 /** Null unless the answer is a success. It does not use `fetch`, which follows http_proxy if NODE_USE_ENV_PROXY is set. */
 export async function ask<T>(address: string, path: string, timeoutMs: number): Promise<T | null> {
