@@ -5,9 +5,12 @@ import { counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { createAgent } from '../actors/agent/agent.ts';
+import { isSystemError, isUnwritable, type Disk } from '../actors/stores/disk.ts';
 import { crc32c } from '../actors/stores/native-functions.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
-import { hasRecords, openQueue } from '../actors/stores/queue.ts';
+import { hasRecords } from '../actors/stores/queue-files.ts';
+import { openQueue } from '../actors/stores/queue.ts';
+import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
 import { isClockSynchronized, listFailedUnits } from '../actors/transports/systemd.ts';
 import { listContainers } from '../actors/transports/container-runtimes.ts';
 import { describeError, invalidArgument } from '../core/errors.ts';
@@ -22,6 +25,7 @@ import type { Command, Flag, Values } from './common/flags.ts';
 import { scrapeHttpFlags, scrapeOptions } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
+import { fail } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
 
 export const scrapeFlag: Flag = {
@@ -105,10 +109,15 @@ async function runAgent(values: Values): Promise<number> {
   const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
+    makeDataDirectory(disk, directory);
     const { clock, warn } = ports;
     repeat(clock, COLLECT_EVERY_MS, collectGarbage);
-    const queueIn = (path: string, warnOf = warn) =>
-      openQueue({ disk, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
+    const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
+    const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
+      openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });
+    // The lock of this queue also covers the schemas and the counters.
+    const ownDisk = waitingDisk();
+    const queue = queueIn(`${directory}/queue`, warn, ownDisk);
     return createAgent({
       ...ports,
       hostId,
@@ -121,7 +130,7 @@ async function runAgent(values: Values): Promise<number> {
         listFailedUnits,
         isClockSynchronized,
         hasPrograms,
-        counterFile: counterFileAt(`${directory}/counters`),
+        counterFile: counterFileAt(`${directory}/counters`, { mayWrite: () => !ownDisk.isWaiting(), warn }),
       }),
       ...(scraping && {
         startScraper: (broker) =>
@@ -143,10 +152,19 @@ async function runAgent(values: Values): Promise<number> {
             queue: queueIn(`${directory}/checks`, (message) => warn(`checks: ${message}`)),
           }),
       }),
-      queue: queueIn(`${directory}/queue`),
-      schemas: openSchemaTable(disk, directory, warn),
+      queue,
+      schemas: openSchemaTable(ownDisk, directory, warn),
     });
   });
+}
+
+/** A wrong --data ends the agent. A disk that is full or read-only does not. */
+function makeDataDirectory(disk: Disk, directory: string): void {
+  try {
+    disk.makeDirectory(directory);
+  } catch (error) {
+    if (!isUnwritable(error)) throw error;
+  }
 }
 
 function checkTextfiles(directory: string): void {

@@ -18,6 +18,8 @@ import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/ide
 import { openSnapshots } from '../actors/stores/snapshots.ts';
 import { createFreeMemory } from '../actors/stores/free-memory.ts';
 import { createNodeDisk } from '../actors/stores/node-disk.ts';
+import { isSystemError } from '../actors/stores/disk.ts';
+import { createWaitingDisk } from '../actors/stores/waiting-disk.ts';
 import { openClockFile } from '../actors/stores/clock-file.ts';
 import { engineProcesses } from '../actors/transports/engine-processes.ts';
 import { type Audit, createGate } from '../actors/transports/access.ts';
@@ -172,10 +174,11 @@ async function runBroker(values: Values): Promise<number> {
       })
     : null;
   const clock = faults?.clock ?? createRealClock();
-  const disk = faults?.disk ?? realDisk;
   const inspector = createInspector({ clock });
   const failureListeners: ((error: VedetteError) => void)[] = [];
   const failed = (error: VedetteError): void => failureListeners.forEach((listener) => listener(error));
+  const waiting = { disk: faults?.disk ?? realDisk, clock, warn, failed };
+  const disk = createWaitingDisk(waiting);
   const ports = { disk, directory, clock, random, crc32c, warn, failed };
   const start = await chooseMode();
   const checkIdentity = ({ memberList, cluster: currentCluster }: Identity): void => {
@@ -289,6 +292,7 @@ async function runBroker(values: Values): Promise<number> {
   ]);
   const http = await startHttpServer({ address: httpAddress, routes, publicHosts, certificates, gate, audit });
   const ownRowsDirectory = `${directory}/own-rows`;
+  const ownDisk = createWaitingDisk({ ...waiting, waitsFor: isSystemError });
   const ownRows = reportOwnRows({
     self: id,
     broker,
@@ -297,8 +301,8 @@ async function runBroker(values: Values): Promise<number> {
     random: random.fork('own rows'),
     version: programVersion(),
     metrics: () => brokerMetrics(broker, figures()),
-    queue: openQueue({ disk, directory: ownRowsDirectory, clock, crc32c, warn, limits: limits.agent }),
-    schemas: openSchemaTable(disk, ownRowsDirectory, warn),
+    queue: openQueue({ disk: ownDisk, directory: ownRowsDirectory, clock, crc32c, warn, limits: limits.agent }),
+    schemas: openSchemaTable(ownDisk, ownRowsDirectory, warn),
   });
   let announced = false;
   broker.ready.subscribe((ready) => {

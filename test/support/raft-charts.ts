@@ -271,6 +271,7 @@ export function createCharts(names: readonly string[], setup: ChartsOptions = {}
       if (effect.type === 'send') sends.push(effect.params);
       if (effect.type === 'apply') through = effect.params.through;
       if (effect.type === 'markIntact') write.intact = true;
+      if (effect.type === 'markUncertain') write.intact = false;
       if (effect.type === 'refuseProposal' || effect.type === 'refuseChange' || effect.type === 'endTransfer')
         self.refusals.push(effect.params.reason);
       if (effect.type === 'answerReads')

@@ -40,7 +40,7 @@ function readOne(log: LogStore, clock: VirtualClock, group: GroupId, index: numb
 test('an interrupted write is removed, whichever of its sectors are missing; preallocated zeros are ignored', () => {
   let whole = 0;
   let cut = 0;
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= 90; seed++) {
     const clock = createVirtualClock();
     const disk = createDisk(seed);
     const first = open(disk, clock);

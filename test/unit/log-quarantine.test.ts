@@ -120,7 +120,7 @@ function severalSegments(): Scene & { readonly count: number } {
   put(log, clock, { group: 'shard-0', entries: [entryOf(1, 'one')] });
   for (let at = 1; at <= 8; at++) put(log, clock, { group: 'control', entries: [entryOf(at, 'x'.repeat(150))] });
   put(log, clock, { group: 'shard-0', entries: [entryOf(2, 'two')] });
-  return { ...made, count: disk.list('/log').length };
+  return { ...made, count: disk.list('/log').filter((name) => name.endsWith('.log')).length };
 }
 
 test('after damage in an earlier segment, the next segment has the state of every group, also of quiet ones', () => {
@@ -183,6 +183,44 @@ test('if a segment is missing or too short, the groups with entries in it are un
     assert.match(found[0] ?? '', /^uncertain 1…[12]$/, `cut at ${length}`);
     assert.equal(found.slice(1), ['intact 1…2', 'intact 1…0']);
   }
+});
+
+test('wherever the log loses its end, all groups are uncertain, and keep what comes before', () => {
+  const original = scene();
+  threeBatches(original);
+  const size = original.end();
+  for (let kept = 0; kept < size; kept += kept < 50 ? 1 : 7) {
+    for (const zeros of [0, size - kept]) {
+      const disk = original.disk.copy();
+      const file = disk.open(segmentPath(1), 'readWrite');
+      file.truncateSync(kept);
+      file.writeSync(new Uint8Array(zeros), kept);
+      // Part of a header, followed by zeros, is taken for another program's file.
+      if (zeros > 0 && kept > 0 && kept < 8) continue;
+      const { found, warnings } = reopened({ disk, clock: original.clock }, ['control', 'shard-0', 'shard-9']);
+      // Zeros in the payloads of the last batch are damage that concerns only their groups.
+      if (zeros > 0 && zeros <= 'twothree'.length) assert.is(found[0], 'uncertain 1…2');
+      else assert.match(found.join(), /^uncertain 1…[0-3],uncertain 1…[0-2],uncertain 1…0$/, `${kept}, ${zeros} zeros`);
+      assert.match(warnings.join('\n'), /has lost its end|is damaged/);
+    }
+  }
+});
+
+test('if the last segment is gone, all groups are uncertain, also on a disk that is too full to record it', () => {
+  const { disk, clock, count } = severalSegments();
+  disk.remove(segmentPath(count));
+  const full = {
+    ...disk,
+    open(path: string, mode: Parameters<MemoryDisk['open']>[1]) {
+      if (mode === 'create') throw Object.assign(new Error('no inodes'), { code: 'ENOSPC' });
+      return disk.open(path, mode);
+    },
+  };
+  const { log } = openLogOn(full, clock);
+  assert.is(describe(log, 'shard-0'), 'uncertain 1…1');
+  put(log, clock, { group: 'control', intact: true });
+  const { found } = reopened({ disk, clock }, ['control', 'shard-0']);
+  assert.match(found.join(), /^intact 1…\d,uncertain 1…1$/);
 });
 
 test('after damage at the end of the log all groups are uncertain', () => {
@@ -250,6 +288,8 @@ test('after a crash before the result of recovery is durable, the next start com
   for (let kept = 0; kept < size; kept++) {
     const disk = after.copy();
     disk.open(segmentPath(2), 'readWrite').truncateSync(kept);
+    // The mark is written after the sync.
+    disk.remove('/log/end');
     const { found } = reopened({ disk, clock }, ['control', 'shard-0']);
     assert.equal(found, ['uncertain 1…1', 'intact 1…2'], `${kept} bytes of it`);
   }

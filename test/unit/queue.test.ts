@@ -3,6 +3,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
+import { createWaitingDisk } from '../../src/actors/stores/waiting-disk.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
@@ -75,11 +76,73 @@ test('zeros left by a loss of power are not taken for records', () => {
   queue.close();
   const file = disk.open('/q/0000000000000001.q', 'readWrite');
   file.writeSync(new Uint8Array(100), file.size());
-  disk.open('/q/acked', 'readWrite').writeSync(new Uint8Array(8).fill(0xff), 0);
+  disk.open('/q/acked', 'create').writeSync(new Uint8Array(8).fill(0xff), 0);
   const again = open(disk, clock);
   assert.equal(texts(again.queue.readFrom(1, 1_000)), ['1:kept']);
   assert.is(again.queue.nextSequence, 2);
-  assert.is(again.warnings.length, 1);
+  assert.match(again.warnings[0] ?? '', /removed 100 bytes/);
+  assert.equal(disk.list('/q'), ['0000000000000001.q', 'acked.damaged']);
+});
+
+test('a damaged file is set aside when its valid records are acknowledged; only the newest such files stay', () => {
+  const clock = createVirtualClock();
+  const disk = createMemoryDisk(clock);
+  for (let round = 0; round < 20; round++) {
+    const { queue } = open(disk, clock);
+    for (const text of ['valid', 'spoilt']) queue.append(record(text), 1, NOW);
+    assert.is(queue.readFrom(1, 1_000).length, round === 0 ? 2 : 3);
+    queue.ackThrough(queue.nextSequence - 3);
+    queue.close();
+    const path = `/q/${disk.list('/q').findLast((name) => name.endsWith('.q'))}`;
+    disk.damage(path, disk.size(path) - 1, (byte) => byte ^ 1);
+  }
+  const aside = disk.list('/q').filter((name) => name.endsWith('.damaged'));
+  assert.equal([aside.length, aside.at(-1)], [16, '0000000000000019.q.damaged']);
+});
+
+test('a file that is damaged while the queue is open costs only its own rows', () => {
+  const disk = createMemoryDisk(createVirtualClock());
+  const { queue } = open(disk);
+  queue.append(record('spoilt'), 1, NOW);
+  disk.open('/q/0000000000000001.q', 'readWrite').truncateSync(3);
+  assert.equal(queue.readFrom(1, 1_000), []);
+  queue.append(record('next'), 1, NOW);
+  assert.equal([texts(queue.readFrom(1, 1_000)), queue.droppedRows], [['2:next'], 1]);
+  assert.ok(disk.exists('/q/0000000000000001.q.damaged'));
+});
+
+/** A disk whose lock cannot be written until `state.lock` changes. */
+function withoutLock(disk: MemoryDisk, clock: ReturnType<typeof createVirtualClock>) {
+  const state = { lock: 'read-only', failures: [] as string[] };
+  const lock = () => {
+    if (state.lock === 'read-only') throw Object.assign(new Error('read-only'), { code: 'EROFS' });
+    if (state.lock === 'held') throw new Error('in use');
+    return { release() {} };
+  };
+  const failed = (error: Error) => state.failures.push(error.message);
+  const waiting = createWaitingDisk({ disk: { ...disk, lock }, clock, warn() {}, failed });
+  return { state, queue: open({ ...disk, ...waiting }, clock).queue };
+}
+
+test('without its lock, a queue has the earlier rows and keeps new ones in memory; it changes no file until it has the lock', () => {
+  for (const then of ['free', 'held', 'used meanwhile']) {
+    const clock = createVirtualClock();
+    const disk = createMemoryDisk(clock);
+    open(disk, clock).queue.append(record('old'), 1, NOW);
+    const { state, queue } = withoutLock(disk, clock);
+    queue.append(record('new'), 1, NOW);
+    assert.equal(texts(queue.readFrom(1, 1_000)), ['1:old', '2:new']);
+    queue.ackThrough(2);
+    clock.advance(5_000);
+    assert.equal(disk.list('/q'), ['0000000000000001.q']);
+
+    if (then === 'used meanwhile') open(disk, clock).queue.append(record('other'), 1, NOW);
+    state.lock = then;
+    clock.advance(5_000);
+    queue.append(record('later'), 1, NOW);
+    assert.equal(disk.list('/q'), [then === 'free' ? '0000000000000003.q' : '0000000000000001.q'], then);
+    assert.is(state.failures.length, then === 'free' ? 0 : 1);
+  }
 });
 
 test('a flipped bit anywhere in a record or its header makes it invalid', () => {

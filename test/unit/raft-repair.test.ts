@@ -30,6 +30,20 @@ test('replies of a wiped member do not count towards commits, reads or check-quo
   assert.notEqual(charts.role('a'), 'leader', 'it has not heard from a quorum');
 });
 
+test('a member that lacks an entry which it has acknowledged gives up its vote, and applies nothing', () => {
+  const heartbeat = { type: 'heartbeat', from: id('b'), to: id('a'), term: 2, commit: 2, round: 1 } as const;
+  for (const [log, commitTerm, role] of [
+    [[1], 2, 'storageUncertain'],
+    [[1], undefined, 'storageUncertain'],
+    [[1, 1, 1], 2, 'storageUncertain'],
+    [[1, 2], 2, 'follower'],
+  ] as const) {
+    const charts = createCharts(THREE, { logs: { a: [...log] } });
+    charts.step('a', { ...heartbeat, commitTerm });
+    assert.deepEqual([charts.role('a'), charts.context('a').commit], [role, role === 'follower' ? 2 : 0]);
+  }
+});
+
 test('a vouch for an earlier run of the process, or in an older term, is ignored', () => {
   const charts = elected();
   charts.restartUncertain('b');

@@ -124,14 +124,6 @@ test('a conflict with a committed entry ends the process', () => {
   assert.throws(() => charts.step('a', append(2, [1, 1], [2]).message), /entry 2 conflicts .* up to 2 are committed/);
 });
 
-test('a commit index beyond the end of the log ends the process: acknowledged entries are lost', () => {
-  const charts = createCharts(THREE, { logs: { a: [1] } });
-  assert.throws(
-    () => charts.step('a', { type: 'heartbeat', from: id('b'), to: id('a'), term: 1, commit: 2, round: 1 }),
-    /has lost acknowledged entries/,
-  );
-});
-
 // ---------------------------------------------------------------- finding the last common entry
 
 test('a message that overtook the previous one is rejected, and sent again at once', () => {

@@ -279,6 +279,7 @@ function elsewhere() {
   const sent: Uint8Array[] = [];
   const leader: { now: BrokerId | null } = { now: 'other' as BrokerId };
   const directory: Directory = {
+    whyFull: () => null,
     slackMs: () => 0,
     self: 'me' as BrokerId,
     clusterId: null,

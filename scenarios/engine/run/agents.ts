@@ -143,6 +143,7 @@ export function createHost(
         bySequence.set(queue.nextSequence, row);
         queue.append(record, count, newestMs, durable);
       },
+      markDamaged: queue.markDamaged,
       ackThrough(sequence) {
         for (; acked < sequence; acked++) {
           const row = bySequence.get(acked + 1);

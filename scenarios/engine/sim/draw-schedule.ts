@@ -73,6 +73,7 @@ const FOR_LOG: ReadonlySet<AnyKind> = new Set([
   'rottenDisk',
   'rottenGroup',
   'crashInStart',
+  'lostEnd',
 ]);
 const FOR_SNAPSHOTS: ReadonlySet<AnyKind> = new Set([
   'fullSnapshots',
@@ -83,7 +84,7 @@ const FOR_SNAPSHOTS: ReadonlySet<AnyKind> = new Set([
 
 const disk =
   (kind: DiskFault['kind'], files: DiskFiles = 'log') =>
-  (draw: Draw): Fault => ({
+  (draw: Draw): DiskFault => ({
     fault: 'disk',
     targets: draw.member(),
     kind,
@@ -236,6 +237,7 @@ const recipes: Readonly<Record<AnyKind, (draw: Draw) => Fault | Fault[]>> = {
   failedSnapshotSync: disk('fsync-error', 'snapshots'),
   tornSnapshot: disk('torn-write', 'snapshots'),
   rottenSnapshot: disk('corrupt', 'snapshots'),
+  lostEnd: (draw) => ({ ...disk('lost-end')(draw), targets: draw.random.next() < 0.5 ? draw.leader() : draw.member() }),
   rottenGroup: (draw) => ({
     fault: 'disk',
     targets: draw.member(),

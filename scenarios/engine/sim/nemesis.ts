@@ -235,6 +235,12 @@ export function createNemesis(
       );
       return { members, touched: () => hit.length, end: () => {} };
     }
+    if (kind === 'lost-end') {
+      const hit = members.filter(
+        (member) => cluster.mayLose(member) && cluster.process(member).loseEnd(() => cluster.crash(member)),
+      );
+      return { members, touched: () => hit.length, end: () => hit.forEach(cluster.start) };
+    }
     const trouble = troubleOf(kind, factor);
     for (const member of members) cluster.process(member).troubleDisk(trouble, files);
     return {

@@ -71,6 +71,7 @@ const laterFaults = [
   'tornSnapshot',
   'rottenSnapshot',
   'rottenGroup',
+  'lostEnd',
 ] as const;
 
 /** Long delays. They are drawn separately, too, and only in some runs, because little else happens while they last. */

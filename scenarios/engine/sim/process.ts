@@ -70,6 +70,8 @@ export interface SimProcess {
   mendDisk(trouble: DiskTrouble, files: DiskFiles): void;
   /** Flips a bit on its disk. @param group only in the log of this group. @returns false if there is nothing to damage. */
   corruptDisk(files: DiskFiles, group: number | null): boolean;
+  /** Calls `kill`, and takes the end off its log. @returns false if the process is down, or has no log on a disk. */
+  loseEnd(kill: () => void): boolean;
   /** Changes how fast its clocks run. */
   drift(ppm: number): void;
   /** Moves its wall clock forward or back. */
@@ -490,6 +492,13 @@ export function createProcess(ports: ProcessPorts): SimProcess {
         if (ofLog && (group === null || group === position)) checker.corrupted(number);
         if (ofSnapshots) checker.corruptedSnapshots(number);
       });
+      return true;
+    },
+    loseEnd(kill) {
+      if (opened === null || !store.loseEnd(kill)) return false;
+      trace.note('corrupted', number, -1);
+      mayFail = corrupted = true;
+      for (const checker of checkers) checker.corrupted(number);
       return true;
     },
     drift(ppm) {

@@ -127,7 +127,10 @@ const shapes: { readonly [K in Fault['fault']]: Codec<Omit<Of<K>, 'fault'>> } = 
   disk: record<Omit<Of<'disk'>, 'fault'>>({
     atMs: at,
     targets,
-    kind: field('kind', oneOf('kind', ['slow', 'hang', 'full', 'fsync-error', 'torn-write', 'corrupt'] as const)),
+    kind: field(
+      'kind',
+      oneOf('kind', ['slow', 'hang', 'full', 'fsync-error', 'torn-write', 'corrupt', 'lost-end'] as const),
+    ),
     files: field('files', oneOf('files', diskFiles), 'log'),
     group: field('group', orNull(groupText), null as number | null),
     factor: field('factor', number(1, 1e6), 10),

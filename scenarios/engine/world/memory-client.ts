@@ -3,7 +3,7 @@
 import { Observable, ReplaySubject, Subject } from 'rxjs';
 import type { CallContext, MonitorService } from '../../../src/actors/api/monitor-service.ts';
 import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { unavailable } from '../../../src/core/errors.ts';
+import { unavailable, type VedetteError } from '../../../src/core/errors.ts';
 import { vedette } from '../../../src/core/proto.ts';
 import type { Clock } from '../../../src/streams/clock.ts';
 import type { ClockView } from '../../../src/streams/clock-view.ts';
@@ -114,7 +114,7 @@ export function createMemoryClient(
         },
         drained: new Subject<void>(),
         closed,
-        close: () => pair.b.outbox.complete(),
+        close: (error?: VedetteError) => (error === undefined ? pair.b.outbox.complete() : pair.breakLink(error)),
       };
       process.broker.service.reportMetrics({ requests, responses, pause() {}, resume() {} }, context());
       return pair.a;

@@ -1,10 +1,10 @@
 // Builds the batches of one session from the queued rows. Consecutive rows with the same schema (list of series) share a frame: one message
 // with their times and values. A schema is announced in the first batch that uses it. All but the last one are retired with their batch, so
 // a session can see any number of them.
-import { vedette } from '../../core/proto.ts';
+import type { vedette } from '../../core/proto.ts';
 import { seriesBytes, seriesToProto } from '../../core/series-codec.ts';
 import type { SampleQueue } from '../stores/queue.ts';
-import type { SchemaTable } from './schema-table.ts';
+import { decodeRow, type SchemaTable } from './schema-table.ts';
 
 export interface OutgoingBatch {
   readonly batch: vedette.v1.IBatch;
@@ -48,7 +48,11 @@ export function createBatcher(
     next() {
       nextRow = Math.max(nextRow, queue.firstSequence);
       const records = queue.readFrom(nextRow, batchBytesMax).slice(0, batchRowsMax);
-      if (records.length === 0) return null;
+      if (records.length === 0) {
+        // The newest records may have been dropped with a damaged file.
+        nextRow = queue.nextSequence;
+        return null;
+      }
       const announcements: vedette.v1.ISchema[] = [];
       const frames: vedette.v1.IHostFrame[] = [];
       let rows: Row[] = [];
@@ -62,7 +66,7 @@ export function createBatcher(
         if (schemaBytes >= batchBytesMax) break;
         taken++;
         nextRow = sequence + 1;
-        const queued = vedette.v1.QueuedRow.decode(record);
+        const queued = decodeRow(record);
         const previous = rows.at(-1);
         // Times must increase within a frame, but the clock may have been set back between two samples.
         if (queued.schemaId !== schema || (previous !== undefined && queued.timestampMs <= previous.timestamp)) flush();

@@ -106,8 +106,7 @@ export function decodeFile(bytes: Uint8Array, path: string): SchemaFile {
   } catch {
     // The schemas before the damage are right.
   }
-  if (version === 0)
-    throw new VedetteError('DATA_LOSS', `${path} is damaged. Delete it together with the agent's queue`);
+  if (version === 0) throw new VedetteError('DATA_LOSS', `${path} is damaged`);
   if (version !== FORMAT)
     throw new VedetteError('FAILED_PRECONDITION', `${path} has format ${version}; this version supports ${FORMAT}`);
   nextId = schemas.reduce((next, { id }) => Math.max(next, id + 1), Math.max(1, nextId));

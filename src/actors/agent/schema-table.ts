@@ -9,12 +9,14 @@
 //   2. A row is written to disk only after its schema. An append is synced in the background, because a busy disk must not delay a sample.
 //      So a loss of power may cost the newest rows, as it may in the queue.
 //   3. An id that a row in the queue has is never given to another schema.
+//   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { describeError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { finish, joinBytes } from '../../core/work.ts';
-import type { Disk } from '../stores/disk.ts';
+import type { Disk, DiskFile } from '../stores/disk.ts';
+import { setAside } from '../stores/queue-files.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
 import { isSameSchema, type KnownSchema, type StoredSchema } from './schema-changes.ts';
@@ -39,7 +41,33 @@ interface Entry {
   before: Entry | null;
 }
 
-/** @throws VedetteError DATA_LOSS if the file is damaged; FAILED_PRECONDITION if it has another format. */
+/** Returns the schemas that can be read. */
+function readSchemas(disk: Disk, path: string, warn: (message: string) => void) {
+  const nothing = { schemas: [], nextId: 1, isDamaged: false };
+  if (!disk.exists(path)) return nothing;
+  let file: DiskFile | null = null;
+  try {
+    file = disk.open(path, 'read');
+    const { schemas, nextId, damagedBytes } = decodeFile(file.readSync(0, file.size()), path);
+    if (damagedBytes > 0) warn(`${path}: ignored ${damagedBytes} bytes at the end that are not valid`);
+    return { schemas, nextId, isDamaged: damagedBytes > 0 };
+  } catch (error) {
+    warn(`${path} cannot be used (${describeError(error)}). The rows in the queue are not sent`);
+    return { ...nothing, isDamaged: true };
+  } finally {
+    file?.close();
+  }
+}
+
+/** A record that is no row becomes a row with the id 0, which no schema has. */
+export function decodeRow(record: Uint8Array): vedette.v1.QueuedRow {
+  try {
+    return vedette.v1.QueuedRow.decode(record);
+  } catch {
+    return vedette.v1.QueuedRow.create();
+  }
+}
+
 export function openSchemaTable(disk: Disk, directory: string, warn: (message: string) => void): SchemaTable {
   const path = `${directory}/schemas`;
   /** In the order of the file. The first one is whole. */
@@ -56,6 +84,8 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   /** Schemas with lower ids are on disk. */
   let savedBelow = 1;
   let saveFailed = false;
+  /** The file is set aside when a new one replaces it. */
+  let isDamaged = false;
 
   function add(stored: StoredSchema): void {
     const entry: Entry = { stored, lastSequence: 0, before: newest, next: null };
@@ -66,16 +96,10 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   }
 
   function load(): void {
-    if (!disk.exists(path)) return;
-    const file = disk.open(path, 'read');
-    try {
-      const found = decodeFile(file.readSync(0, file.size()), path);
-      if (found.damagedBytes > 0) warn(`${path}: ignored ${found.damagedBytes} bytes at the end that are not valid`);
-      for (const schema of found.schemas) if (!entries.has(schema.id)) add(schema);
-      nextId = savedBelow = found.nextId;
-    } finally {
-      file.close();
-    }
+    const found = readSchemas(disk, path, warn);
+    for (const schema of found.schemas) if (!entries.has(schema.id)) add(schema);
+    nextId = savedBelow = found.nextId;
+    isDamaged = found.isDamaged;
   }
 
   function get(id: number): readonly SeriesDefinition[] | undefined {
@@ -121,6 +145,8 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       file.close();
     }
     fileBytes = null;
+    if (isDamaged) setAside({ disk, directory, warn }, path);
+    isDamaged = false;
     disk.rename(newPath, path);
     disk.syncDirectory(directory);
     fileBytes = bytes.length;
@@ -179,7 +205,8 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       for (let from = rows.firstSequence; from < rows.nextSequence; ) {
         const records = rows.readFrom(from, limits.agent.batchBytesMax);
         for (const { record, sequence } of records) {
-          const { schemaId } = vedette.v1.QueuedRow.decode(record);
+          const { schemaId } = decodeRow(record);
+          if (!entries.has(schemaId)) rows.markDamaged(sequence);
           noteRow(schemaId, sequence);
           nextId = Math.max(nextId, schemaId + 1);
         }
@@ -197,7 +224,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       }
       noteRow(written.id, queue?.nextSequence ?? 0);
       // Saving comes first, because forgetting may turn the new schema from a small change into a whole one.
-      if (savedBelow <= written.id) trySave();
+      if (savedBelow <= written.id || isDamaged) trySave();
       forgetUnused();
       return written.id;
     },

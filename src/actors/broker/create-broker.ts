@@ -200,6 +200,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     announced: control.state.brokers,
     shards: serving,
     ask: (...request) => rpc.ask(...request),
+    isDiskFull: raft.isDiskFull,
     roundTripMs: raft.roundTripMs,
   });
   stops.add(directory);
@@ -300,6 +301,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     leaderOf,
     shardOf: (host) => directory.shardOf(host),
     view,
+    isDiskFull: raft.isDiskFull,
     ask: rpc.ask,
     clock,
     roundTripMs: raft.roundTripMs,

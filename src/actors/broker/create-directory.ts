@@ -2,6 +2,7 @@
 import { type Observable, Subject } from 'rxjs';
 import type { BrokerId, ClusterId, Millis, ShardId } from '../../core/ids.ts';
 import type { BrokerFacts } from '../../core/control/agreed-members.ts';
+import { whyFull } from '../../core/full-disks.ts';
 import { shardOf } from '../../core/placement.ts';
 import { consume } from '../../streams/channel.ts';
 import type { BrokerInfo, Directory } from '../shard/directory.ts';
@@ -29,6 +30,7 @@ export interface ClusterDirectoryPorts {
   readonly peers: Pick<Peers, 'views' | 'changes'>;
   readonly clients: (address: string) => MonitorClient;
   readonly ask: Rpc['ask'];
+  readonly isDiskFull: (broker: BrokerId) => boolean;
   readonly roundTripMs: () => Millis;
 }
 
@@ -94,6 +96,7 @@ export function createClusterDirectory(ports: ClusterDirectoryPorts): ClusterDir
     replicasOf,
     shards,
     leaderOf,
+    whyFull: (shard) => whyFull(layouts.current.replicas[shard] ?? [], ports.isDiskFull),
     isCurrent: (shard) => leads.isCurrent(shard),
     slackMs: () => REQUEST_ROUND_TRIPS * ports.roundTripMs(),
     changes,

@@ -15,6 +15,7 @@ import {
   shardGroup,
   type ShardId,
 } from '../../core/ids.ts';
+import { whyFull } from '../../core/full-disks.ts';
 import { limits } from '../../core/limits.ts';
 import { parseAddress } from '../../core/units.ts';
 import { consume } from '../../streams/channel.ts';
@@ -36,6 +37,7 @@ export interface AdminServicePorts {
   /** The leader of a group, if this broker knows it. */
   readonly leaderOf: (group: GroupId) => BrokerId | null;
   readonly shardOf: (host: HostId) => ShardId;
+  readonly isDiskFull: (broker: BrokerId) => boolean;
   readonly ask: Rpc['ask'];
   /** The longest round trip to another broker. */
   readonly roundTripMs: () => Millis;
@@ -56,7 +58,8 @@ export interface ControlChanges {
 export function createAdminService(ports: AdminServicePorts): AdminService & ControlChanges & { stop(): void } {
   const { control, view, leaderOf, shardOf, clock, random, ask } = ports;
   const leader = () => control.raft.status.leader;
-  const calls = createLeaderCalls({ clock, random, ask });
+  const voters = () => control.raft.status.configuration.configuration.voters;
+  const calls = createLeaderCalls({ clock, random, ask, whyFull: () => whyFull(voters(), ports.isDiskFull) });
   const slackMs = () => REQUEST_ROUND_TRIPS * ports.roundTripMs();
   /** A change may need two requests: one opens the session. */
   const deadlineMs = () => limits.control.deadlineMs + 2 * slackMs();

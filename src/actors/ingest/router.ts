@@ -1,7 +1,7 @@
 // Sends rows to the leader of their shard, and retries until they are stored or the deadline has passed. Retries are harmless, because the
 // leader drops rows that it already has. So if the leader changes, the router retries without waiting for the old leader's response.
 import { type Subscription, take } from 'rxjs';
-import { VedetteError } from '../../core/errors.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { Schema } from '../../core/frame.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -20,7 +20,8 @@ import {
 
 export interface Router {
   /**
-   * Calls `done(null)` when a majority of replicas has stored the rows, or `done(error)` when an attempt fails after the deadline.
+   * Calls `done(null)` when a majority of replicas has stored the rows, or `done(error)` when an attempt fails after the deadline. Full
+   * disks end it sooner.
    * Without an error, `refused` tells of samples that went over a limit on series. Sending these again does not help.
    * @returns a function that cancels this, without calling `done`.
    */
@@ -31,7 +32,7 @@ export interface Router {
   ): () => void;
 }
 
-const { batchDeadlineMs, retryBaseMs, retryMaxMs, forwardTimeoutMs } = limits.ingest;
+const { batchDeadlineMs, retryBaseMs, retryMaxMs, forwardTimeoutMs, fullDiskMs } = limits.ingest;
 
 /** After this many attempts in which the replica on this broker knew no leader, other brokers are asked. They may know one. */
 const ELECTION_ATTEMPTS = 4;
@@ -55,6 +56,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
       let attempt = 0;
       let timer: Timer | null = null;
       let leaderChange: Subscription | null = null;
+      let fullTimer: Timer | null = null;
       let ended = false;
       let lastKnownLeader = directory.leaderOf(shard);
       let forRetries: Uint8Array | null = null;
@@ -72,6 +74,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         timer?.cancel();
         leaderChange?.unsubscribe();
         if (ended) return;
+        if (directory.whyFull(shard) !== null) fullTimer ??= clock.after(fullDiskMs + directory.slackMs(), endIfFull);
         const leader = directory.leaderOf(shard) ?? lastKnownLeader;
         const local = directory.shards.get(shard);
         if (local !== undefined && (leader === directory.self || (leader === null && attempt < ELECTION_ATTEMPTS))) {
@@ -93,6 +96,12 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
             message: `${next} is the leader now, and ${target ?? 'no broker'} has not responded`,
           });
         });
+      }
+
+      function endIfFull(): void {
+        fullTimer = null;
+        const reason = directory.whyFull(shard);
+        if (reason !== null) end(unavailable(`shard ${shard}: ${reason}`, fullDiskMs));
       }
 
       function settle(result: ProposalOutcome): void {
@@ -119,6 +128,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
 
       function cancel(): void {
         ended = true;
+        fullTimer?.cancel();
         timer?.cancel();
         leaderChange?.unsubscribe();
       }

@@ -35,6 +35,8 @@ export interface LeaderCallsPorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly ask: Rpc['ask'];
+  /** Names the full disks that may keep the control group from taking changes. */
+  readonly whyFull?: () => string | null;
 }
 
 const { retryBaseMs, retryMaxMs } = limits.control;
@@ -53,7 +55,7 @@ const LEADERLESS = notDone(
   'no leader can be reached at the moment; "vedette cluster status" shows which brokers are missing',
 );
 
-export function createLeaderCalls({ clock, random, ask }: LeaderCallsPorts): LeaderCalls {
+export function createLeaderCalls({ clock, random, ask, whyFull }: LeaderCallsPorts): LeaderCalls {
   /** Functions that end the running calls. */
   const running = new Set<() => void>();
 
@@ -77,9 +79,13 @@ export function createLeaderCalls({ clock, random, ask }: LeaderCallsPorts): Lea
       timer?.cancel();
       done(outcome, unknownMessage !== null);
     };
+    const beganAt = clock.monotonic();
+    const fullDisks = () => (request.what === 'propose' ? (whyFull?.() ?? null) : null);
     const giveUp = () => {
       if (isWaiting) unknownMessage = 'the request timed out before the leader responded';
-      end(unknownMessage === null ? reason : { outcome: 'unknown', message: unknownMessage });
+      const full = PERMANENT_ERRORS.has(reason.code) ? null : fullDisks();
+      if (unknownMessage !== null) end({ outcome: 'unknown', message: full ?? unknownMessage });
+      else end(full === null ? reason : notDone('UNAVAILABLE', full));
     };
     running.add(giveUp);
 
@@ -107,6 +113,7 @@ export function createLeaderCalls({ clock, random, ask }: LeaderCallsPorts): Lea
     }
 
     function retryLater(): void {
+      if (clock.monotonic() - beganAt >= limits.ingest.fullDiskMs && fullDisks() !== null) return giveUp();
       const delay = Math.max(1, backoffDelay(++attempts, BACKOFF, random));
       timer = clock.after(Math.min(delay, Math.max(0, deadline - clock.monotonic())), attempt);
     }

@@ -57,6 +57,7 @@ export interface CarryOutPorts {
   /** Called for each write, with the times at which it was requested and became durable. */
   readonly wrote: (beganAt: Millis, at: Millis) => void;
   readonly isStopped: () => boolean;
+  readonly warn: ((message: string) => void) | undefined;
 }
 
 type AppendParams = Extract<RaftEffect, { type: 'append' }>['params'];
@@ -87,6 +88,12 @@ export function createCarryOut(ports: CarryOutPorts): CarryOut {
         return ports.snapshots()?.send(effect.params.to, effect.params.term);
       case 'markIntact':
         writeOfStep().intact = true;
+        return;
+      case 'markUncertain':
+        writeOfStep().intact = false;
+        ports.warn?.(
+          `the log of ${group} lacks entries that this broker has acknowledged: it does not vote there until the leader has repaired it`,
+        );
         return;
       case 'append':
         writeOfStep().entries = entriesFor(effect.params, event);

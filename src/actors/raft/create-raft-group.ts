@@ -131,6 +131,7 @@ export function createRaftGroup(ports: RaftGroupPorts): RaftGroup {
     synced: (end) => send({ type: 'log.synced', ...end, at: clock.monotonic() }),
     wrote: measured.wrote,
     isStopped: () => stopped,
+    warn: ports.warn,
   });
   /** False only during the chart's first step, which has no effects. */
   let started = false;

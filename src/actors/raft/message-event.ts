@@ -34,12 +34,13 @@ const appendReplyEvent = (message: AppendReply, at: Millis): RaftEvent => {
   return { type: 'appendReply', from, to, term, rejected, index, hintIndex, hintTerm, at };
 };
 
-const heartbeatEvent = ({ from, to, term, commit, round }: Heartbeat, at: Millis): RaftEvent => ({
+const heartbeatEvent = ({ from, to, term, commit, commitTerm, round }: Heartbeat, at: Millis): RaftEvent => ({
   type: 'heartbeat',
   from,
   to,
   term,
   commit,
+  commitTerm,
   round,
   at,
 });

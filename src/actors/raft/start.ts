@@ -13,8 +13,8 @@
 //      left: the founders may be long gone.
 import { describeError, NewerFormatError, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, GroupId, LogIndex } from '../../core/ids.ts';
-import { type LogView, termAt } from '../../machines/raft/log-view.ts';
-import { inForce, type PlacedConfiguration, votersOf } from '../../machines/raft/membership.ts';
+import { compactThrough, type LogView, termAt } from '../../machines/raft/log-view.ts';
+import { inForce, membersOf, type PlacedConfiguration, votersOf } from '../../machines/raft/membership.ts';
 import type { SavedState } from './raft-group.ts';
 import type { LogStore, RecoveredGroup } from '../stores/log-store.ts';
 import type { SnapshotStore, StoredSnapshot } from '../stores/snapshots.ts';
@@ -46,7 +46,7 @@ export interface StartPorts {
  */
 export function startFrom(ports: StartPorts): { readonly recovered: RecoveredGroup; readonly start: StartPosition } {
   const { self, group, members, log, store, warn } = ports;
-  const recovered = log.recovered(group);
+  const recovered = afterOwnSnapshot(ports, log.recovered(group));
   // Readable even if the snapshot is damaged, because the header has a checksum of its own. Read it before `restoreNewest` sets the
   // snapshot aside.
   const snapshotConfiguration = store?.kept(group)[0]?.meta.configuration ?? null;
@@ -70,6 +70,20 @@ export function startFrom(ports: StartPorts): { readonly recovered: RecoveredGro
   log.write({ group, forget: true }, () => {});
   const emptied = log.recovered(group);
   return { recovered: emptied, start: restoreNewest(ports, emptied) ?? EMPTY };
+}
+
+/**
+ * The only member continues with a log that has lost its end (stores/log/recovery.ts). If its snapshot reaches further, the log must
+ * continue after that. Otherwise new entries would get indexes that the state covers already, and would never be applied.
+ */
+function afterOwnSnapshot({ self, group, log, store }: StartPorts, recovered: RecoveredGroup): RecoveredGroup {
+  const meta = store?.kept(group)[0]?.meta;
+  if (meta === undefined || meta.index <= recovered.lastIndex || !recovered.intact) return recovered;
+  if (membersOf(meta.configuration.configuration).some((member) => member !== self)) return recovered;
+  const { index, term } = meta;
+  const hard = recovered.hard.term < term ? { term, votedFor: self } : recovered.hard;
+  log.write({ group, hard, compactTo: { index, term } }, () => {});
+  return { ...recovered, ...compactThrough(recovered, index, term), hard, configurations: [] };
 }
 
 const EMPTY: StartPosition = { stateIndex: 0, position: 0, configuration: null };

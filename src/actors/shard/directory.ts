@@ -32,6 +32,8 @@ export interface Directory {
   readonly shards: ReadonlyMap<ShardId, Shard>;
   /** The leader, as far as this broker knows; null if unknown. */
   leaderOf(shard: ShardId): BrokerId | null;
+  /** Names the full disks that may keep the shard from taking writes; null if a majority of its replicas has space. */
+  whyFull(shard: ShardId): string | null;
   /** True if the replica on this broker is at most about a second behind its leader. */
   isCurrent(shard: ShardId): boolean;
   /** The time to add to the timeout of a call that needs other brokers, because the links are slow. About 0 on a quick network. */

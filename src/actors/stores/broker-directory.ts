@@ -32,8 +32,8 @@ export function openBrokerDirectory(
     check(opened.identity);
     return opened;
   };
-  readIdentity();
-  const log = openLog({ ...ports, directory: `${directory}/log` });
+  const isAlone = Object.keys(readIdentity().identity.memberList.members).length === 1;
+  const log = openLog({ ...ports, directory: `${directory}/log`, isAlone });
   try {
     return { identity: readIdentity(), log };
   } catch (error) {

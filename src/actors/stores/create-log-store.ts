@@ -22,7 +22,7 @@ import { type Crc32c, ALL_OTHER_GROUPS } from '../../core/log/log-format.ts';
 import type { EntryHeader, LogRecord } from '../../core/log/log-records.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
-import type { Disk } from './disk.ts';
+import type { Disk, DiskLock } from './disk.ts';
 import type { BrokerLog, LogEntry, LogStore, LogWrite } from './log-store.ts';
 import { type UnindexedWrite, createPendingWrites } from './log/pending-writes.ts';
 import { createBatchWriter, WRITE_BYTES } from './log/batch-writer.ts';
@@ -46,6 +46,8 @@ export interface LogStorePorts {
   readonly warn: (message: string) => void;
   /** A write or a sync failed. Nothing is acknowledged any more, and the process must end. */
   readonly failed: (error: VedetteError) => void;
+  /** True if the cluster has no other broker (log/recovery.ts). */
+  readonly isAlone?: boolean;
   readonly options?: Partial<LogLimits>;
 }
 
@@ -57,7 +59,6 @@ type ReadDone = Parameters<LogStore['read']>[4];
  */
 export function openLog(ports: LogStorePorts): BrokerLog {
   const { disk, directory } = ports;
-  disk.makeDirectory(directory);
   const lock = disk.lock(`${directory}/lock`);
   try {
     return openLocked(ports, lock);
@@ -67,13 +68,14 @@ export function openLog(ports: LogStorePorts): BrokerLog {
   }
 }
 
-function openLocked(ports: LogStorePorts, lock: { release(): void }): BrokerLog {
-  const { disk, directory, clock, random, crc32c, warn } = ports;
+function openLocked(ports: LogStorePorts, lock: DiskLock): BrokerLog {
+  const { disk, directory, clock, random, crc32c, warn, isAlone = false } = ports;
   const options = { ...limits.log, ...ports.options };
   const cache = createTailCache(options.cacheBytes);
   const groups = createGroupIndexes();
   const newId = () => Uint8Array.from({ length: 16 }, () => random.integer(0, 255));
-  const { segments, storeId, start } = openFiles(disk, directory, newId, { groups, cache, crc32c, warn });
+  const recovery = { groups, cache, crc32c, warn, isAlone };
+  const { segments, storeId, start, endMark } = openFiles(disk, directory, newId, recovery);
   const recoveredGroups = new Map([...groups].map(([number, index]) => [number, recoveredOf(index)]));
   const existingGroups = [...groups]
     .filter(([, { view }]) => view.lastIndex > 0)
@@ -100,6 +102,7 @@ function openLocked(ports: LogStorePorts, lock: { release(): void }): BrokerLog 
           done(error, segment);
         });
       },
+      durable: endMark.write,
       began(segment) {
         segment.canBeginLog = segment.number > 1;
         cleaner.check();
@@ -116,6 +119,7 @@ function openLocked(ports: LogStorePorts, lock: { release(): void }): BrokerLog 
     clock,
     directory,
     free: () => disk.free(directory),
+    obstacle: () => lock.obstacle?.() ?? null,
     bytes: () => writer.bytes(),
     warn,
     limits: options,
@@ -246,6 +250,7 @@ function openLocked(ports: LogStorePorts, lock: { release(): void }): BrokerLog 
         if (parts > 0) return;
         reader.whenIdle('any', () => {
           for (const { file } of segments.values()) file.close();
+          endMark.close();
           lock.release();
           done();
         });

@@ -39,6 +39,12 @@ export function writeThenSync(
   });
 }
 
+export interface DiskLock {
+  release(): void;
+  /** The reason why the lock is not held yet (waiting-disk.ts); null once it is. */
+  obstacle?(): string | null;
+}
+
 export interface Disk {
   /** Creates missing parents, too. Durable when it returns. */
   makeDirectory(path: string): void;
@@ -57,8 +63,8 @@ export interface Disk {
   discard(path: string, done: (error: Error | null) => void): void;
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
-  /** An exclusive lock, released when the process ends. @throws VedetteError FAILED_PRECONDITION that names the holder. */
-  lock(path: string): { release(): void };
+  /** An exclusive lock, released when the process ends. Creates its directory. @throws VedetteError FAILED_PRECONDITION that names the holder. */
+  lock(path: string): DiskLock;
   /** Bytes that this process may still write to the file system of `path`. */
   free(path: string): number;
 }
@@ -71,3 +77,13 @@ export function isNoSpace(error: unknown): boolean {
   if ('errno' in error && error.errno === -constants.errno.EDQUOT) return true;
   return isNoSpace(error.cause);
 }
+
+/** True if the disk is full or read-only. */
+export function isUnwritable(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return isNoSpace(error) || ('code' in error && error.code === 'EROFS') || isUnwritable(error.cause);
+}
+
+/** True if the system has reported this error. A lock that another process holds is no such error. */
+export const isSystemError = (error: unknown): boolean =>
+  error instanceof Error && ('errno' in error || isSystemError(error.cause));

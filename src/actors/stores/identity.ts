@@ -143,8 +143,8 @@ export function openIdentity(
   start: StartMode,
   mintIncarnation: () => string,
 ): RecoverableIdentity {
-  disk.makeDirectory(directory);
   const path = pathIn(directory);
+  if (!disk.exists(path)) disk.makeDirectory(directory);
   let identity = disk.exists(path) ? load() : create();
 
   function create(): Identity {

@@ -1,5 +1,6 @@
 // The real disk: implements Disk with node:fs.
 import * as fs from 'node:fs';
+import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 import { describeFileError, VedetteError } from '../../core/errors.ts';
@@ -36,7 +37,10 @@ export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDu
     },
     remove: (path) => withAdvice(path, () => fs.unlinkSync(path)),
     syncDirectory: (path) => withAdvice(path, () => syncDirectory(path)),
-    lock: takeLock,
+    lock(path) {
+      withAdvice(dirname(path), () => makeWithParents(dirname(path)));
+      return takeLock(path);
+    },
     free(path) {
       const { bavail, bsize } = withAdvice(path, () => fs.statfsSync(path));
       return bavail * bsize;
@@ -48,7 +52,8 @@ export function createNodeDisk(native: NativeWriteDurably | null = nativeWriteDu
 function makeWithParents(path: string): void {
   const found = fs.statSync(path, { throwIfNoEntry: false });
   if (found?.isDirectory() === true) return;
-  if (found !== undefined) throw new Error('it is a file, not a directory');
+  if (found !== undefined)
+    throw Object.assign(new Error('it is a file, not a directory'), { errno: -constants.errno.ENOTDIR });
   const parent = dirname(path);
   if (parent !== path) makeWithParents(parent);
   try {

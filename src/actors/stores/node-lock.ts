@@ -5,13 +5,17 @@
 //        └─ exists ─▶ its holder is alive ──▶ refused; the error names the holder
 //                     its holder is dead  ──▶ take the lock LOCK.takeover-HOLDER; remove LOCK if it still names that holder; start again
 //
+// If the file cannot be written, the lock is a symbolic link with the same content, which needs no space on the disk. Releases up to 0.2.0
+// cannot read such a lock, and refuse the directory while it exists.
+//
 // Invariants
 //   1. A lock file is removed only by its holder, or by the process that has the takeover lock for that holder. So nobody removes a lock
 //      that another process has taken meanwhile.
 //   2. A holder is identified by process id, boot id and start time, so a later process with the same id is not taken for it.
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError, describeFileError, VedetteError } from '../../core/errors.ts';
+import { isUnwritable } from './disk.ts';
 
 interface Holder {
   readonly pid: number;
@@ -35,7 +39,7 @@ export function takeLock(path: string): { release(): void } {
           if (released) return;
           released = true;
           heldLocks.delete(path);
-          fs.rmSync(path, { force: true });
+          removeIfPossible(path);
         },
       };
     }
@@ -56,35 +60,56 @@ function removeStale(dead: Holder, path: string): void {
   const takeover = takeLock(`${path}.takeover-${dead.pid}-${dead.started.replaceAll(/[^\w]/g, '')}`);
   try {
     const current = readHolder(path);
-    if (current !== null && Object.is(current.pid, dead.pid) && current.started === dead.started)
-      fs.rmSync(path, { force: true });
+    if (current !== null && Object.is(current.pid, dead.pid) && current.started === dead.started) fs.unlinkSync(path);
   } finally {
     takeover.release();
   }
 }
 
-/** Creates the lock file with its content. Returns false if it exists. */
+/** Creates the lock with its content. Returns false if it exists. */
 function tryLink(path: string, { pid, started }: Holder): boolean {
   const ownFile = `${path}.of-${pid}`;
+  let problem: unknown;
   try {
     fs.writeFileSync(ownFile, `${pid} ${started}\n`);
     fs.linkSync(ownFile, path);
     return true;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EEXIST') return false;
-    throw refused(`${path}: ${describeError(error)}`, error);
+    if (hasCode(error, 'EEXIST')) return false;
+    problem = error;
   } finally {
-    fs.rmSync(ownFile, { force: true });
+    removeIfPossible(ownFile);
+  }
+  try {
+    fs.symlinkSync(`${pid} ${started}`, path);
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'EEXIST')) return false;
+    throw refused(describeFileError(path, isUnwritable(error) ? error : problem), problem);
   }
 }
 
-/** Null if the lock file is gone. */
+const hasCode = (error: unknown, code: string): boolean =>
+  error instanceof Error && 'code' in error && error.code === code;
+
+/** A lock that stays behind, as on a disk that has become read-only, is taken over later. */
+function removeIfPossible(path: string): void {
+  try {
+    fs.unlinkSync(path);
+  } catch {
+    // It is missing, or it stays.
+  }
+}
+
+/** Null if the lock is gone. */
 function readHolder(path: string): Holder | null {
   try {
-    const [pid = '', started = ''] = fs.readFileSync(path, 'utf8').trim().split(' ');
+    const text = fs.lstatSync(path).isSymbolicLink() ? fs.readlinkSync(path) : fs.readFileSync(path, 'utf8');
+    const [pid = '', started = ''] = text.trim().split(' ');
     return { pid: Number.parseInt(pid, 10), started };
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    // EINVAL: a file has just replaced the symbolic link.
+    if (hasCode(error, 'ENOENT') || hasCode(error, 'EINVAL')) return null;
     throw refused(`${path}: ${describeError(error)}`, error);
   }
 }

@@ -1,7 +1,5 @@
 // The agent's queue on disk. It has the records (encoded rows) that no broker has acknowledged yet, oldest first. Its age and size are limited.
-//
-//   queue/0000000000000001.q   | crc u32 | length u32 | rows u32 | newest f64 | record |, repeated; the name is the first sequence
-//   queue/acked                | sequence f64 |
+// queue-files.ts has the formats.
 //
 // Invariants
 //   1. A record on disk survives a crash of the process at once (it is in the page cache), and a loss of power after at most SYNC_EVERY.
@@ -14,13 +12,14 @@
 //   5. The acknowledged position is saved without a sync. After a loss of power some records are sent again, and the brokers ignore them.
 //   6. A jump in the times of the records does not make earlier ones too old (core/trusted-time.ts).
 import { assert } from '../../core/assert.ts';
-import { describeError, VedetteError } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import type { Millis } from '../../core/ids.ts';
 import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { createMemoryFile } from './memory-file.ts';
+import { HEADER_BYTES, loadSegments, openAckedFile, type Position, setAside } from './queue-files.ts';
 
 export interface QueuedRecord {
   readonly sequence: number;
@@ -38,6 +37,8 @@ export interface SampleQueue {
   /** Returns records from `sequence` on, oldest first: about `maxBytes`, but at least one if there is any. */
   readFrom(sequence: number, maxBytes: number): readonly QueuedRecord[];
   ackThrough(sequence: number): void;
+  /** This record cannot be used. Its file is set aside when it leaves the queue. */
+  markDamaged(sequence: number): void;
   /** The sequence of the oldest record; equal to `nextSequence` if the queue is empty. */
   readonly firstSequence: number;
   readonly nextSequence: number;
@@ -61,19 +62,12 @@ export interface QueuePorts {
   };
 }
 
-const HEADER_BYTES = 20;
 const SEGMENT_BYTES = 4 * 1024 * 1024;
 const MEMORY_SEGMENT_BYTES = 1024 * 1024;
 const SYNC_EVERY: Millis = 5_000;
 /** The time to wait after a failed write before the disk is tried again. */
 const DISK_RETRY: Millis = 1_000;
 
-interface Position {
-  readonly offset: number;
-  readonly length: number;
-  readonly rows: number;
-  readonly newestMs: Millis;
-}
 interface Segment {
   readonly first: number;
   /** Null if the segment is in memory. */
@@ -85,6 +79,8 @@ interface Segment {
   syncs: number;
   /** The file is closed, or will be when its syncs have ended. */
   closed: boolean;
+  /** Nothing is added to the file any more, and it is set aside instead of removed. */
+  isDamaged: boolean;
 }
 
 /** Counts the time that the records show, without their jumps. Null if there are no records. */
@@ -99,22 +95,21 @@ function countedFrom(segments: readonly Segment[]): TrustedTime | null {
   return time;
 }
 
-const isSegmentName = (name: string): boolean => /^\d{16}\.q$/.test(name);
-
-/** False if there is no queue in the directory, or an empty one. A queue that has become empty may need one more `openQueue` for that. */
-export const hasRecords = (disk: Disk, directory: string): boolean =>
-  disk.exists(directory) && disk.list(directory).some(isSegmentName);
-
-/** @throws VedetteError if the directory is in use by another process, or cannot be read or written. */
+/**
+ * Give it a waiting disk (waiting-disk.ts), so that it also opens if its lock cannot be written.
+ * @throws VedetteError if the directory is in use by another process.
+ */
 export function openQueue(ports: QueuePorts): SampleQueue {
   const { disk, directory, clock, crc32c, warn } = ports;
-  disk.makeDirectory(directory);
   const lock = disk.lock(`${directory}/lock`);
-  const segments: Segment[] = [];
-  for (const name of disk.list(directory).filter(isSegmentName)) segments.push(load(name));
-  const ackedPath = `${directory}/acked`;
-  const ackedFile = disk.open(ackedPath, disk.exists(ackedPath) ? 'readWrite' : 'create');
-  let acked = readAcked();
+  const segments = loadSegments(ports).map(
+    ({ first, path, file, ...found }): Segment => ({
+      ...segmentOf(first, { path, file }),
+      ...found,
+    }),
+  );
+  const ackedFile = openAckedFile(ports);
+  let acked = ackedFile.found;
   let next = Math.max(acked + 1, ...segments.map((segment) => segment.first + segment.places.length));
   let droppedRows = 0;
   let syncTimer: Timer | null = null;
@@ -122,59 +117,13 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   const unsynced = new Set<Segment>();
   /** The time at which the disk last refused a write; null if the last write succeeded. */
   let refusedAt: Millis | null = null;
-  let ackedRefused = false;
   let time = countedFrom(segments);
   let countedAt = clock.monotonic();
   dropAcked();
 
-  function readAcked(): number {
-    const bytes = ackedFile.readSync(0, 8);
-    const sequence = bytes.length < 8 ? 0 : new DataView(bytes.buffer, bytes.byteOffset).getFloat64(0, true);
-    return Number.isSafeInteger(sequence) && sequence > 0 ? sequence : 0;
-  }
-
-  /** Saves the position. A full disk may refuse even these eight bytes; then some rows are sent again after a restart. */
-  function saveAcked(): void {
-    const bytes = new Uint8Array(8);
-    new DataView(bytes.buffer).setFloat64(0, acked, true);
-    try {
-      ackedFile.writeSync(bytes, 0);
-      ackedRefused = false;
-    } catch (error) {
-      if (!ackedRefused) warn(`${ackedPath}: ${describeError(error)}`);
-      ackedRefused = true;
-    }
-  }
-
-  function load(name: string): Segment {
-    const path = `${directory}/${name}`;
-    const file = disk.open(path, 'readWrite');
-    const bytes = file.readSync(0, file.size());
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const places: Position[] = [];
-    let at = 0;
-    while (at + HEADER_BYTES <= bytes.length) {
-      const length = view.getUint32(at + 4, true);
-      const end = at + HEADER_BYTES + length;
-      if (length === 0 || end > bytes.length) break;
-      if (crc32c(bytes.subarray(at + 4, end)) !== view.getUint32(at, true)) break;
-      places.push({
-        offset: at + HEADER_BYTES,
-        length,
-        rows: view.getUint32(at + 8, true),
-        newestMs: view.getFloat64(at + 12, true),
-      });
-      at += HEADER_BYTES + length;
-    }
-    if (at < bytes.length) {
-      warn(`${path}: removed ${bytes.length - at} bytes at the end that are not a valid record`);
-      file.truncateSync(at);
-    }
-    return segmentOf(Number.parseInt(name, 10), { path, file }, places, at);
-  }
-
-  function segmentOf(first: number, stored: Segment['stored'], places: Position[] = [], end = 0): Segment {
-    return { first, stored, bytes: stored?.file ?? createMemoryFile(), places, end, syncs: 0, closed: false };
+  function segmentOf(first: number, stored: Segment['stored']): Segment {
+    const bytes = stored?.file ?? createMemoryFile();
+    return { first, stored, bytes, places: [], end: 0, syncs: 0, closed: false, isDamaged: false };
   }
 
   /** Closes the file of a segment when its syncs have ended. */
@@ -186,7 +135,13 @@ export function openQueue(ports: QueuePorts): SampleQueue {
 
   function remove(segment: Segment): void {
     close(segment);
-    if (segment.stored !== null) disk.remove(segment.stored.path);
+    if (segment.stored === null) return;
+    if (segment.isDamaged) return setAside(ports, segment.stored.path);
+    try {
+      disk.remove(segment.stored.path);
+    } catch (error) {
+      warn(describeError(error));
+    }
   }
 
   function dropAcked(): void {
@@ -203,7 +158,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   const firstSequence = () => Math.min(next, Math.max(acked + 1, segments[0]?.first ?? next));
   const totalBytes = () => segments.reduce((total, { end }) => total + end, 0);
 
-  /** Drops a segment because of a limit. */
+  /** Drops a segment because of a limit, or because it cannot be read. */
   function drop(at: number, reason: string): void {
     const [segment] = segments.splice(at, 1);
     if (segment === undefined) return;
@@ -232,8 +187,14 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     }
   }
 
-  function segmentOnDisk(): Segment {
+  /** The last segment, if the next record may be added to it. */
+  function openSegment(): Segment | undefined {
     const last = segments.at(-1);
+    return last !== undefined && !last.isDamaged && last.first + last.places.length === next ? last : undefined;
+  }
+
+  function segmentOnDisk(): Segment {
+    const last = openSegment();
     if (last !== undefined && last.stored !== null && last.end < SEGMENT_BYTES) return last;
     const path = `${directory}/${String(next).padStart(16, '0')}.q`;
     // A failed attempt may have left this file behind.
@@ -244,7 +205,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   }
 
   function segmentInMemory(): Segment {
-    const last = segments.at(-1);
+    const last = openSegment();
     if (last !== undefined && last.stored === null && last.end < MEMORY_SEGMENT_BYTES) return last;
     return segmentOf(next, null);
   }
@@ -257,7 +218,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
       segment = segmentOnDisk();
       write(segment, bytes, place);
     } catch (error) {
-      if (segment !== null && segment !== segments.at(-1)) segment.stored?.file.close();
+      if (segment !== null && segment !== segments.at(-1)) remove(segment);
       if (refusedAt === null)
         warn(`cannot write to the queue on disk, so rows are kept in memory: ${describeError(error)}`);
       refusedAt = clock.monotonic();
@@ -275,6 +236,20 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     segment.places.push({ ...place, offset: segment.end + HEADER_BYTES });
     segment.end += bytes.length;
     next++;
+  }
+
+  /** Returns null, and drops the segment, if its file has been damaged since it was written. */
+  function read(segment: Segment, { offset, length }: Position): Uint8Array | null {
+    try {
+      const bytes = segment.bytes.readSync(offset - HEADER_BYTES, HEADER_BYTES + length);
+      const crc = bytes.length < 4 ? null : new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
+      if (crc32c(bytes.subarray(4)) !== crc) throw new Error('another process has changed it, or the disk has');
+      return bytes.subarray(HEADER_BYTES);
+    } catch (error) {
+      segment.isDamaged = true;
+      drop(segments.indexOf(segment), `${segment.stored?.path} cannot be read: ${describeError(error)}`);
+      return null;
+    }
   }
 
   function syncSoon(segment: Segment): void {
@@ -313,15 +288,14 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     readFrom(sequence, maxBytes) {
       const records: QueuedRecord[] = [];
       let bytes = 0;
-      for (const segment of segments) {
+      for (const segment of segments.slice()) {
         if (segment.first + segment.places.length <= sequence) continue;
         for (let at = Math.max(0, sequence - segment.first); at < segment.places.length; at++) {
           const place = segment.places[at];
           if (place === undefined || segment.first + at <= acked) continue;
           if (records.length > 0 && bytes + place.length > maxBytes) return records;
-          const record = segment.bytes.readSync(place.offset, place.length);
-          if (record.length !== place.length)
-            throw new VedetteError('DATA_LOSS', `${segment.stored?.path} has been truncated by another process`);
+          const record = read(segment, place);
+          if (record === null) break;
           records.push({ sequence: segment.first + at, record, rows: place.rows });
           bytes += place.length;
         }
@@ -331,7 +305,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     ackThrough(sequence) {
       if (sequence <= acked) return;
       acked = Math.min(sequence, next - 1);
-      saveAcked();
+      ackedFile.save(acked);
       // The last file stays, so that an idle queue does not create a new one every second.
       for (
         let oldest = segments[0];
@@ -341,6 +315,10 @@ export function openQueue(ports: QueuePorts): SampleQueue {
         segments.shift();
         remove(oldest);
       }
+    },
+    markDamaged(sequence) {
+      const segment = segments.findLast(({ first }) => first <= sequence);
+      if (segment !== undefined) segment.isDamaged = true;
     },
     get firstSequence() {
       return firstSequence();

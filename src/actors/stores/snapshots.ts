@@ -99,7 +99,7 @@ export function openSnapshots(ports: SnapshotStorePorts): SnapshotStore {
   let writerCount = 0;
   let closed = false;
 
-  disk.makeDirectory(directory);
+  if (!disk.exists(directory)) disk.makeDirectory(directory);
   for (const name of disk.list(directory)) {
     if (name.endsWith('.new')) removeUnneeded(`${directory}/${name}`);
     else if (NAME.test(name)) loadFile(`${directory}/${name}`);

@@ -5,6 +5,7 @@ import { answerFaults } from '../../actors/dashboard/faults.ts';
 import { answerOverChannel, isMachineQuestion } from '../../actors/inspector/machine-channel.ts';
 import type { Disk } from '../../actors/stores/disk.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
+import { createWaitingDisk } from '../../actors/stores/waiting-disk.ts';
 import { type ChildSpec, createSupervisor, type Supervisor } from '../../actors/processes/supervisor.ts';
 import { parseBasePath } from '../../actors/transports/base-path.ts';
 import { createChildProcesses } from '../../actors/transports/child-processes.ts';
@@ -31,7 +32,7 @@ import {
 import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
 import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
-import { announce, hint, randomName, stopSignal } from '../common/process.ts';
+import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
@@ -238,7 +239,8 @@ async function runUp(values: Values): Promise<number> {
   if (isNew) await checkPorts(plan);
   protectData(data);
   disk.makeDirectory(data);
-  const lock = await afterEarlierRun(() => disk.lock(join(data, 'lock')));
+  const waiting = createWaitingDisk({ disk, clock: createRealClock(), warn: hint, failed: fail });
+  const lock = await afterEarlierRun(() => waiting.lock(join(data, 'lock')));
   try {
     await (isNew ? checkPorts(plan) : afterEarlierRun(() => checkPorts(plan)));
     return await supervise(plan, (id) => departedFounders(disk, data, [id]).has(id));

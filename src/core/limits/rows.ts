@@ -115,6 +115,8 @@ export const ingest = {
   agentIdMax: 256,
   /** If a batch has not reached the leaders of its shards by then, the session ends with the last error, and the agent tries another broker. */
   batchDeadlineMs: 15_000,
+  /** If most replicas have a full disk, a write or a change is refused after this time, and the sender is told to try again. */
+  fullDiskMs: 2_000,
   /** Backoff between attempts to send rows to a shard's leader. */
   retryBaseMs: 10,
   retryMaxMs: 250,
@@ -135,6 +137,8 @@ export const agent = {
   queueBytesMax: 512 * MIB,
   /** Rows kept in memory while the disk cannot be written. At the limit the oldest are dropped and counted. */
   queueMemoryBytesMax: 16 * MIB,
+  /** Damaged files of a queue that are kept for inspection. At the limit the oldest is deleted. */
+  damagedQueueFilesMax: 16,
   /** CPU cores, temperature sensors and containers that are reported one by one. Beyond this, only the first ones are. */
   coresMax: 256,
   temperaturesMax: 64,

@@ -111,7 +111,7 @@ export interface Transfer {
 /** The state that only a leader has. It lasts for one term. */
 export interface Leadership {
   readonly progress: Readonly<Record<string, Progress>>;
-  /** The index of the empty entry that began the term. */
+  /** The index of the empty entry that began the term; or of the one before it, for `leadsWithoutDisk` (election.ts). */
   readonly termStart: LogIndex;
   /** The last heartbeat round that was started (`Heartbeat` in messages.ts). */
   readonly round: number;

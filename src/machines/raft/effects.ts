@@ -42,6 +42,8 @@ export type RaftEffect =
   | { readonly type: 'sendSnapshot'; readonly params: { readonly to: BrokerId; readonly term: Term } }
   /** Record on disk that this member's storage can be trusted again (repair.ts), in the same write as `persist`. */
   | { readonly type: 'markIntact'; readonly params: Readonly<Record<string, never>> }
+  /** Record on disk that this member has lost entries that it acknowledged (repair.ts). */
+  | { readonly type: 'markUncertain'; readonly params: Readonly<Record<string, never>> }
   /** Append entries `first` to `last`. The event of this step carries them, except for a no-op (empty) and a `configuration`. */
   | {
       readonly type: 'append';

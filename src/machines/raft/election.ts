@@ -190,8 +190,18 @@ export function tallyWith(context: RaftContext, event: RaftEvent): Tally {
 }
 
 /** True if the votes so far are enough. */
-export const isElected = ({ configurations, campaign }: RaftContext): boolean =>
-  tallyOf(inForce(configurations).configuration, campaign.votes) === 'won';
+export const isElected = (context: RaftContext): boolean =>
+  tallyOf(inForce(context.configurations).configuration, context.campaign.votes) === 'won' || leadsWithoutDisk(context);
+
+/**
+ * True if this candidate is the only member, and its disk is full. It then leads before its vote is on disk, and commits the entries that
+ * it has there, so that it can answer reads. It commits nothing new until the disk works. A crash may undo the term, which no member
+ * has heard of. No later leader can lack these entries: the group never had another member, or none has led after the last entry's term.
+ */
+export function leadsWithoutDisk({ conditions, peers, configurations, log, durable, term }: RaftContext): boolean {
+  if (!conditions.isFull || peers.length > 0 || durable === 0 || durable < log.lastIndex) return false;
+  return inForce(configurations).index === 0 || lastTerm(log) >= term - 1;
+}
 
 /**
  * True if this member can become a candidate. That includes a member that the newest configuration removes, until that

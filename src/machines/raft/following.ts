@@ -106,7 +106,7 @@ const followsInMemory = ({ conditions, options, log, durable }: RaftContext): bo
 /** The leader has capped the commit index at the last entry that this log is known to hold. */
 export const takeHeartbeat: Decision = (context, event) => {
   if (event.type !== 'heartbeat') return {};
-  const { self, term, log, commit } = context;
+  const { self, term, commit } = context;
   const heard = leaderHeard(context, event, event.at);
   const { round } = event;
   const reply = { type: 'heartbeatReply', from: self, to: event.from, term, round } as const;
@@ -114,11 +114,6 @@ export const takeHeartbeat: Decision = (context, event) => {
   if (!context.intact)
     return { changes: heard, effects: round > 0 ? [send({ ...reply, uncertain: context.options.runId })] : [] };
   const effects = round > 0 ? [send(followsInMemory(context) ? { ...reply, commit } : reply)] : [];
-  assert(
-    event.commit <= log.lastIndex,
-    () =>
-      `the leader committed entry ${event.commit}, but the log ends at ${log.lastIndex}: it has lost acknowledged entries`,
-  );
   if (event.commit <= commit) return { changes: heard, effects };
   const { leader, heardAt } = heard;
   return { changes: { leader, heardAt, commit: event.commit }, effects: [apply(event.commit), ...effects] };

@@ -9,6 +9,7 @@
 import { assert, present } from '../../core/assert.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { replySlackMs } from './conditions.ts';
+import { leadsWithoutDisk } from './election.ts';
 import { drawTimeout } from './election-timer.ts';
 import type { Decision, Leadership, Outcome, RaftContext } from './context.ts';
 import { copyOf, leadershipCopy, withCommit, withLog, withPeer, withProgress } from './copies.ts';
@@ -104,7 +105,13 @@ export const beginTerm: Decision = (context, { at }) => {
     uncommitted: [],
     uncommittedBytes: 0,
   };
-  return { changes: { leader: self, log, peers, leadership }, effects };
+  if (!leadsWithoutDisk(context)) return { changes: { leader: self, log, peers, leadership }, effects };
+  const { durable, applied } = context;
+  return {
+    changes: { leader: self, log, peers, commit: durable, leadership: { ...leadership, termStart: durable } },
+    effects: durable > commit ? [...effects, apply(durable)] : effects,
+    raise: { type: 'applied', index: applied, at },
+  };
 };
 
 /** Leadership is over: pending reads can no longer be confirmed here. */

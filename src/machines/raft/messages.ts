@@ -68,6 +68,8 @@ export interface AppendReply extends Addressed {
 export interface Heartbeat extends Addressed {
   readonly type: 'heartbeat';
   readonly commit: LogIndex;
+  /** The term of the entry at `commit`. Releases up to 0.2.0 do not send it. */
+  readonly commitTerm?: Term | undefined;
   /**
    * Counts up from 1 in each term. A quorum's replies to round r prove that the sender still led when it sent r. Round 0 needs no reply: it
    * only sends the commit index.

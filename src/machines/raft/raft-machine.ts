@@ -47,10 +47,19 @@ const append = [
   { guard: 'continuesLog', actions: 'takeEntries' },
   { guard: 'ofThisTerm', actions: 'refuseEntries' },
 ] as const;
+const takeHeartbeat = { guard: 'ofThisTerm', actions: 'takeHeartbeat' } as const;
 /** The messages that every member but the leader accepts from the leader. A new configuration can change this member's role. */
 const takesEntries = {
   append: [{ guard: 'bringsMembership', target: 'opening', actions: 'takeEntries' }, ...append],
-  heartbeat: { guard: 'ofThisTerm', actions: 'takeHeartbeat' },
+  heartbeat: [
+    {
+      description: 'entries lost',
+      guard: 'revealsLoss',
+      target: 'opening',
+      actions: ['becomeUncertain', 'handleAgain'],
+    },
+    takeHeartbeat,
+  ],
   installSnapshot: { guard: 'ofThisTerm', target: 'opening', actions: 'installSnapshot' },
 } as const;
 /** Learners and removed members vote, too: their configuration may be out of date, and the candidate counts by a newer one. */
@@ -114,6 +123,7 @@ export const raftMachine = raft.createMachine({
         ...takesEntries,
         // Unlike the other roles, it does not choose its role again when the configuration changes.
         append,
+        heartbeat: takeHeartbeat,
         preVote: {},
         vote: {},
         vouch: [{ guard: 'isVouchedFor', target: 'opening', actions: 'becomeIntact' }],

@@ -32,8 +32,8 @@ export interface Reconfigured {
 }
 
 /** True if the leader may append a configuration now (membership.ts, invariant 2). */
-function mayAppendConfiguration({ configurations, commit }: RaftContext, { termStart }: Leadership): boolean {
-  return commit >= termStart && commit >= inForce(configurations).index;
+function mayAppendConfiguration({ configurations, commit, log, term }: RaftContext): boolean {
+  return termAt(log, commit) === term && commit >= inForce(configurations).index;
 }
 
 export function appendConfiguration(
@@ -60,7 +60,7 @@ export function appendConfiguration(
 export function dueConfiguration(context: RaftContext, leadership: Leadership): Configuration | null {
   const { configuration } = inForce(context.configurations);
   if (!isJoint(configuration) && configuration.joining.length === 0) return null;
-  if (!mayAppendConfiguration(context, leadership)) return null;
+  if (!mayAppendConfiguration(context)) return null;
   if (isJoint(configuration)) return afterJoint(configuration);
   const ready = configuration.joining.find((id) => hasCaughtUp(leadership, id, context.commit));
   return ready === undefined ? null : promoted(configuration, ready);
@@ -138,7 +138,7 @@ export function obstacleToChange(
       reason: 'moved',
       detail: `the members have changed: the current configuration is entry ${index}, not ${event.seen}`,
     };
-  if (!mayAppendConfiguration(context, leadership) || isJoint(configuration))
+  if (!mayAppendConfiguration(context) || isJoint(configuration))
     return { reason: 'busy', detail: 'another membership change is in progress' };
   if (leadership.transfer !== null) return { reason: 'busy', detail: 'leadership is being handed over' };
   const changed = changeTo(configuration, event.target);

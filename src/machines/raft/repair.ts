@@ -12,6 +12,9 @@
 //     ◀── vouchReply: run ───────────────────────┤ follower
 //   its replies count again
 //
+// A member usually learns of its loss from its own disk, when it starts. If the disk shows none, a leader's heartbeat may (`revealsLoss`).
+// That comes too late for votes that the member has given since it started: the proof below does not cover those.
+//
 // `run` is the `runId` of the member's process, which changes at each restart.
 //
 // The proof that this is safe. E was appended after the member restarted, and was committed by a quorum Q without the member.
@@ -32,7 +35,7 @@ import type { BrokerId, LogIndex, Millis } from '../../core/ids.ts';
 import type { Decision, RaftContext } from './context.ts';
 import { type RaftEffect, send } from './effects.ts';
 import { termAt } from './log-view.ts';
-import type { AppendReply, RunId, HeartbeatReply, Vouch } from './messages.ts';
+import type { AppendReply, RunId, Heartbeat, HeartbeatReply, Vouch } from './messages.ts';
 import { newProgress, type Progress } from './progress.ts';
 
 /** True if this reply asks for a repair that the leader has not begun yet. */
@@ -67,6 +70,19 @@ export function vouchFor(
 }
 
 // ---------------------------------------------------------------- the member
+
+/** True if the heartbeat names an entry that this member has acknowledged to the leader, and no longer holds. */
+export function revealsLoss({ term, commit, log }: RaftContext, heartbeat: Heartbeat): boolean {
+  if (heartbeat.term !== term || heartbeat.commit <= commit) return false;
+  const held = termAt(log, heartbeat.commit);
+  // The log has another entry there if it has lost the write that replaced it.
+  return held === undefined || held !== (heartbeat.commitTerm ?? held);
+}
+
+export const becomeUncertain: Decision = () => ({
+  changes: { intact: false },
+  effects: [{ type: 'markUncertain', params: {} }],
+});
 
 /**
  * True if a leader of this term vouches for this run of the process, and the entry is durable here. A committed entry may be in a

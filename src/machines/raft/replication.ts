@@ -38,12 +38,23 @@ function appendMessage(context: RaftContext, to: BrokerId, prevIndex: LogIndex):
 }
 
 export function heartbeat(
-  { self, term, commit }: RaftContext,
+  { self, term, commit, log }: RaftContext,
   to: BrokerId,
   progress: Progress,
   round: number,
 ): RaftEffect {
-  return send({ type: 'heartbeat', from: self, to, term, commit: Math.min(commit, progress.match), round });
+  const held = Math.min(commit, progress.match);
+  const commitTerm = termAt(log, held);
+  // The follower could not check an entry that has left this log. It gets a snapshot anyway.
+  return send({
+    type: 'heartbeat',
+    from: self,
+    to,
+    term,
+    commit: commitTerm === undefined ? 0 : held,
+    commitTerm,
+    round,
+  });
 }
 
 /** Sends the entries that this follower lacks, within its limits. */

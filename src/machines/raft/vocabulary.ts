@@ -32,6 +32,7 @@ const base = setup({
     restore: (_, _params: Params<'restore'>) => {},
     sendSnapshot: (_, _params: Params<'sendSnapshot'>) => {},
     markIntact: (_, _params: Params<'markIntact'>) => {},
+    markUncertain: (_, _params: Params<'markUncertain'>) => {},
     append: (_, _params: Params<'append'>) => {},
     send: (_, _params: Params<'send'>) => {},
     apply: (_, _params: Params<'apply'>) => {},
@@ -53,6 +54,7 @@ const base = setup({
       following.holdsPrevious(context, event),
     // This member may have lost entries or votes that it acknowledged (repair.ts).
     isUncertain: ({ context }: Scope) => !context.intact,
+    revealsLoss: ({ context, event }: Scope) => event.type === 'heartbeat' && repair.revealsLoss(context, event),
     mayLeadNow: ({ context, event }: Scope) => termOf(event) === context.term && !context.conditions.isFull,
     mayCampaign: ({ context }: Scope) => election.mayCampaign(context),
     mayNotCampaign: ({ context }: Scope) => !election.mayCampaign(context),
@@ -133,6 +135,7 @@ const byAction = {
   takeReadAnswer: reads.takeReadAnswer,
   refuseChangeNotLeader: refuseChangeNotLeader,
   becomeIntact: repair.becomeIntact,
+  becomeUncertain: repair.becomeUncertain,
   trustStorage: repair.trustStorage,
   confirmIntact: repair.confirmIntact,
   beginTransfer: transferring.beginTransfer,

@@ -2,7 +2,7 @@
 // they must be durable on a quorum, and must stay on one when members truncate their logs.
 import type { LogWrite } from '../../../../src/actors/stores/log-store.ts';
 import type { BrokerId, LogIndex, Term } from '../../../../src/core/ids.ts';
-import { type Configuration, foundedBy, inForce } from '../../../../src/machines/raft/membership.ts';
+import { type Configuration, foundedBy, inForce, membersOf } from '../../../../src/machines/raft/membership.ts';
 import type { CheckedGroup } from './checked-member.ts';
 import type { History } from './history.ts';
 import { foldEntry, type ShadowEntry } from './log-shadow.ts';
@@ -71,9 +71,11 @@ export function createCommitted({ group, number, founders, history, trace }: Com
   function extend(member: number, commit: LogIndex, term: Term): void {
     const { entries } = at(member).shadow.written;
     verify(member, history.length, 'leader completeness');
+    // See `leadsWithoutDisk` in src/machines/raft/election.ts.
+    const isAlone = membersOf(committedMembers).every((id) => id === names[member]);
     rule(
       'only entries of the current term are committed directly',
-      entries[commit - 1]?.term === term,
+      entries[commit - 1]?.term === term || isAlone,
       () => `${who(member)} commits ${commit}, an entry of term ${entries[commit - 1]?.term}, in term ${term}`,
     );
     const configuration = tailOf(entries).at(-1) ?? committedMembers;

@@ -4,6 +4,7 @@ import { openLog } from '../../../../src/actors/stores/create-log-store.ts';
 import type { Random } from '../../../../src/streams/random.ts';
 import { payloadsOfGroup } from './group-payloads.ts';
 import { createLatency } from './latency.ts';
+import { loseEnd } from './lost-end.ts';
 import type { DiskOptions } from '../options.ts';
 import { createSimDisk } from './sim-disk.ts';
 import { createDiskTroubles, type SimStore } from './store.ts';
@@ -16,6 +17,7 @@ export function createLogOverDisk(random: Random, options: DiskOptions): SimStor
   const disk = createSimDisk(random.fork('crashes'), latency);
   const troubles = createDiskTroubles(disk, latency);
   const { segmentBytes, cacheBytes } = options;
+  let losses = 0;
   return {
     open: (clock, failed, warn) =>
       openLog({
@@ -39,7 +41,14 @@ export function createLogOverDisk(random: Random, options: DiskOptions): SimStor
     inject: troubles.inject,
     lift: troubles.lift,
     corrupt: (group) =>
-      disk.corrupt('/log/', ...(group === null ? [] : [(segment: Uint8Array) => payloadsOfGroup(segment, group)])),
+      disk.corrupt('/log/0', ...(group === null ? [] : [(segment: Uint8Array) => payloadsOfGroup(segment, group)])),
+    loseEnd(kill) {
+      // The host keeps running, so the page cache reaches the disk.
+      disk.flush();
+      kill();
+      loseEnd(disk, '/log', random.fork(`lost end ${++losses}`));
+      return true;
+    },
     tear(die) {
       disk.faults.tearing = die;
     },

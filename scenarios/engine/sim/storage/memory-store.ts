@@ -196,6 +196,7 @@ export function createMemoryStore(random: Random, options: DiskOptions): SimStor
       if ('factor' in trouble) latency.lift(trouble);
     },
     corrupt: () => false,
+    loseEnd: () => false,
     tear() {},
     stabilize: latency.stabilize,
   };

@@ -19,6 +19,12 @@ export interface SimDisk {
   endProcess(): void;
   /** Faults that can be changed at any time. */
   readonly faults: SimDiskFaults;
+  /** Makes everything durable that was written. */
+  flush(): void;
+  /** Replaces the contents of a file, or removes it if `change` returns null. The process must have ended. */
+  rewrite(path: string, change: (bytes: Uint8Array) => Uint8Array | null): void;
+  /** The paths of all files, sorted. */
+  paths(): string[];
   /** Removes everything. The process must have ended. */
   wipe(): void;
   /**
@@ -114,8 +120,17 @@ interface SimFile {
 
 const newFile = (): SimFile => ({ seen: new Bytes(), durable: new Bytes(), changes: [], changed: 0 });
 
+const overwrites = (change: Change, before: Change | undefined): boolean =>
+  change.type === 'write' &&
+  before?.type === 'write' &&
+  change.position === 0 &&
+  before.position === 0 &&
+  change.bytes.length === before.bytes.length;
+
 function put(file: SimFile, change: Change): void {
   file.seen.change(change);
+  // The end mark of a log is overwritten for each batch, and never synced. Only its last version is kept, so that the list stays short.
+  if (file.changes.length === 1 && overwrites(change, file.changes[0])) file.changes.pop();
   file.changes.push(change);
   file.changed++;
 }
@@ -411,6 +426,20 @@ export function createSimDisk(random: Random, latency: Latency): SimDisk {
       names = new Map(durableNames);
       durableNames = new Map(names);
     },
+    flush() {
+      for (const file of names.values()) persist(file, file.changed);
+      durableNames = new Map(names);
+    },
+    rewrite(path, change) {
+      const { seen } = present(names.get(path), `${path} must exist`);
+      const bytes = change(seen.read(0, seen.length));
+      for (const map of [names, durableNames]) map.delete(path);
+      if (bytes === null) return;
+      const file = add(path);
+      for (const contents of [file.seen, file.durable]) contents.write(bytes, 0);
+      durableNames.set(path, file);
+    },
+    paths: () => [...names.keys()].sort(),
     wipe() {
       endProcess();
       names = new Map();

@@ -24,6 +24,8 @@ export interface SimStore {
   lift(trouble: DiskTrouble): void;
   /** Flips a bit in the log, or only in the entries of one group. @returns false if there is nothing to damage. */
   corrupt(group: GroupId | null): boolean;
+  /** Calls `kill`, which must crash the process, and then takes the end off the log. @returns false if this store has no files. */
+  loseEnd(kill: () => void): boolean;
   /** Calls `die` during the next write, of which a crash then keeps only a part. */
   tear(die: () => void): void;
   /** Removes all faults, and limits the duration of later syncs. */

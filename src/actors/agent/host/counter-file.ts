@@ -1,6 +1,6 @@
 // Keeps the state of the steady counters (core/linux/steady-counters.ts), so that they do not fall when the agent restarts. The first line has
-// the id of the boot. The file is not synced: after a crash of the host, it is out of date anyway.
-import { renameSync, writeFileSync } from 'node:fs';
+// the id of the boot. The file is not synced: after a crash of the host, it is out of date anyway, and may be empty.
+import { existsSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { readText } from './files.ts';
 
 export interface CounterFile {
@@ -9,17 +9,40 @@ export interface CounterFile {
   save(boot: string, text: string): void;
 }
 
-export const counterFileAt = (path: string): CounterFile => ({
-  load(boot) {
-    const [savedBoot, text = ''] = readText(path).split('\n');
-    return boot !== '' && savedBoot === boot ? text : '';
-  },
-  save(boot, text) {
-    try {
-      writeFileSync(`${path}.new`, `${boot}\n${text}\n`);
-      renameSync(`${path}.new`, path);
-    } catch {
-      // The queue is on the same disk, and reports its problems.
-    }
-  },
-});
+export interface CounterFilePorts {
+  /** False while another process may own the directory. */
+  readonly mayWrite?: () => boolean;
+  readonly warn?: (message: string) => void;
+}
+
+export function counterFileAt(path: string, { mayWrite, warn }: CounterFilePorts = {}): CounterFile {
+  let isDamaged = false;
+  return {
+    load(boot) {
+      const [savedBoot, text = ''] = readText(path).split('\n');
+      isDamaged = !isJson(text) && existsSync(path) && statSync(path).size > 0;
+      if (isDamaged) warn?.(`${path} is damaged, and is set aside. Counters start at the values of the kernel`);
+      return boot !== '' && savedBoot === boot ? text : '';
+    },
+    save(boot, text) {
+      if (mayWrite?.() === false) return;
+      try {
+        if (isDamaged && existsSync(path)) renameSync(path, `${path}.damaged`);
+        isDamaged = false;
+        writeFileSync(`${path}.new`, `${boot}\n${text}\n`);
+        renameSync(`${path}.new`, path);
+      } catch {
+        // The queue is on the same disk, and reports its problems.
+      }
+    },
+  };
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -70,6 +70,8 @@ export interface BatchWriterPorts {
   readonly chainOf: (group: number) => number;
   readonly moveChain: (group: number, chain: number) => void;
   readonly createSegment: (number: number, done: (error: Error | null, segment: SegmentFile | null) => void) => void;
+  /** Called with the number of each batch when it is durable, before its writers are told. */
+  readonly durable: (batch: number) => void;
   /** Called when the first batch of a segment is durable. */
   readonly began: (segment: SegmentFile) => void;
   /** Called after each batch, and when the disk is full. */
@@ -105,12 +107,14 @@ export interface BatchWriterStart {
   /** The number and checksum of the last batch. */
   readonly last: NonNullable<LastBatch>;
   readonly states: GroupStates;
+  /** True if the next batch must begin a new segment. */
+  readonly needsSegment: boolean;
 }
 
 export function createBatchWriter(ports: BatchWriterPorts, start: BatchWriterStart): BatchWriter {
   const { clock, limits } = ports;
   const { states } = start;
-  let { segment, end, bytes, last } = start;
+  let { segment, end, bytes, last, needsSegment } = start;
   let busySince: Millis | null = null;
   /** The length of the file. After `end` there are zeros. */
   let allocated = segment.file.size();
@@ -176,14 +180,13 @@ export function createBatchWriter(ports: BatchWriterPorts, start: BatchWriterSta
 
   function flush(): void {
     begin();
-    if (end < limits.segmentBytes) return writeBatch(takeBatch());
+    if (end < limits.segmentBytes && !needsSegment) return writeBatch(takeBatch());
     // The disk may be full for a long time, and the bookkeeping may free some space.
     catchUp();
     ports.createSegment(segment.number + 1, (error, next) => {
       if (error !== null || next === null)
         return retryOrFail(error ?? new Error('no segment'), 'creating a segment after', flush);
-      segment = next;
-      end = SEGMENT_HEADER_BYTES;
+      [segment, end, needsSegment] = [next, SEGMENT_HEADER_BYTES, false];
       allocated = end;
       bytes += end;
       ports.room(true);
@@ -243,6 +246,7 @@ export function createBatchWriter(ports: BatchWriterPorts, start: BatchWriterSta
     pendingBytes -= batch.payloadBytes + batch.writes.length * WRITE_BYTES;
     busySince = null;
     ports.room(true);
+    ports.durable(last.number);
     if (isFirst) ports.began(segment);
     for (const { synced } of batch.writes) synced();
     unplaced = () => {

@@ -15,19 +15,23 @@ export interface DiskSpacePorts {
   readonly directory: string;
   /** The number of bytes that this process may still write. */
   readonly free: () => number;
+  /** The reason why nothing at all can be written; null if there is none. */
+  readonly obstacle: () => string | null;
   /** The size of the log. */
   readonly bytes: () => number;
   readonly warn: (message: string) => void;
   readonly limits: { readonly bytesMax: number; readonly reserveBytes: number; readonly freeCheckMs: Millis };
 }
 
-export function createDiskSpace({ clock, directory, free, bytes, warn, limits }: DiskSpacePorts): DiskSpace {
+export function createDiskSpace(ports: DiskSpacePorts): DiskSpace {
+  const { clock, directory, free, obstacle, bytes, warn, limits } = ports;
   let checkedAt = Number.NEGATIVE_INFINITY;
   let diskFull = false;
   /** The reason why there is no space; null if there is. */
   let reason: string | null = null;
 
   function findReason(): string | null {
+    if (obstacle() !== null) return obstacle();
     if (diskFull) return `the disk of ${directory} is full`;
     if (bytes() >= limits.bytesMax)
       return `the log in ${directory} has reached its limit of ${sizeText(limits.bytesMax)}`;

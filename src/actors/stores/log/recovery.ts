@@ -4,15 +4,15 @@
 //                  └─ damage: warn, skip it, and mark every group uncertain that may have records in it
 //
 // Invariants
-//   1. Only an interrupted write at the very end is truncated, with a warning. It can only be the last batch, and nothing in it was
-//      acknowledged, because the next batch is written after its sync.
+//   1. Only an interrupted write at the very end is truncated, with a warning. It can only be the last batch, because the next batch
+//      is written after its sync. If the end mark (end-mark.ts) has a later batch than the log, durable batches are lost: that is damage.
 //   2. After any other damage the files stay exactly as they are.
 //   3. A group is intact only if the log proves it: after all damage, the running checksum of its records (its chain) continues or its full
 //      state is recorded, and every entry in its log was found. Otherwise it is uncertain, and keeps the entries before the first missing
 //      one.
 //   4. The result is recorded before anything else is written. Until then, every opening comes to the same result.
 import { groupFromNumber } from '../../../core/ids.ts';
-import { type Crc32c, ALL_OTHER_GROUPS, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
+import { batchesAhead, type Crc32c, ALL_OTHER_GROUPS, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
 import { decideBody, decideLink, type LastBatch, linkOf } from '../../../core/log/log-opening.ts';
 import { findBatch, type FoundBatch, type ReadAt, type ReadBatch, readBatch } from '../../../core/log/log-tail.ts';
 import { type GroupIndexes, hasAllStates, replay } from './replay.ts';
@@ -32,6 +32,8 @@ export interface RecoveryPorts {
   readonly cache: TailCache;
   readonly crc32c: Crc32c;
   readonly warn: (message: string) => void;
+  /** True if the cluster has no other broker. Nobody could repair a lost end then, so the groups continue without it. */
+  readonly isAlone: boolean;
 }
 
 /** Bytes read at once; more if a batch is larger. */
@@ -46,8 +48,11 @@ interface Position {
   readonly unreadable: boolean;
 }
 
-/** @throws VedetteError DATA_LOSS if a batch does not follow the one before: files of several logs are mixed. */
-export function recover(segments: readonly SegmentFile[], ports: RecoveryPorts): RecoveredLog {
+/**
+ * @param mark the last batch that is known to have been durable.
+ * @throws VedetteError DATA_LOSS if a batch does not follow the one before: files of several logs are mixed.
+ */
+export function recover(segments: readonly SegmentFile[], mark: number | null, ports: RecoveryPorts): RecoveredLog {
   const beginning = { number: 0, crc: 0 };
   const hasFirstSegment = segments[0] === undefined || segments[0].number === 1;
   let position: Position = { last: hasFirstSegment ? beginning : null, end: SEGMENT_HEADER_BYTES, unreadable: false };
@@ -55,13 +60,22 @@ export function recover(segments: readonly SegmentFile[], ports: RecoveryPorts):
     const before = segments[at - 1];
     if (before !== undefined && segment.number !== before.number + 1)
       ports.warn(`log segments between ${before.path} and ${segment.path} are missing`);
-    position = readSegment(segment, at === segments.length - 1, position, ports);
+    position = readSegment(segment, at === segments.length - 1, position, mark, ports);
   });
   const { last, end, unreadable } = position;
-  if (unreadable) markUncertain(ports.groups);
+  const hasLostEnd = endsBefore(last, mark);
+  if (hasLostEnd) {
+    const outlook = ports.isAlone ? '. No other broker has them, so this one continues without them' : '';
+    const where = segments.at(-1)?.path ?? 'its first segment';
+    ports.warn(`the log has lost its end, in or after ${where}: acknowledged writes are missing${outlook}`);
+  }
+  if (unreadable || (hasLostEnd && !ports.isAlone)) markUncertain(ports.groups);
   const foundUncertain = recordUncertain(ports);
-  return { last: last ?? beginning, end, foundUncertain: foundUncertain || unreadable };
+  return { last: last ?? beginning, end, foundUncertain: foundUncertain || unreadable || hasLostEnd };
 }
+
+const endsBefore = (last: LastBatch, mark: number | null): boolean =>
+  mark !== null && (last === null || batchesAhead(mark, last.number) > 0);
 
 function markUncertain(groups: GroupIndexes): void {
   for (const index of groups.values()) if (index.knowledge === 'known') index.knowledge = 'uncertain';
@@ -91,7 +105,13 @@ function recordUncertain({ groups, warn }: RecoveryPorts): boolean {
 const namesOf = (groups: readonly number[]): string =>
   groups.map((group) => (group === ALL_OTHER_GROUPS ? 'all other groups' : groupFromNumber(group))).join(', ');
 
-function readSegment(segment: SegmentFile, isLast: boolean, before: Position, ports: RecoveryPorts): Position {
+function readSegment(
+  segment: SegmentFile,
+  isLast: boolean,
+  before: Position,
+  mark: number | null,
+  ports: RecoveryPorts,
+): Position {
   const { path, file } = segment;
   const { groups, cache, crc32c, warn } = ports;
   const size = file.size();
@@ -118,7 +138,8 @@ function readSegment(segment: SegmentFile, isLast: boolean, before: Position, po
   }
 
   function cut(): void {
-    warn(`${path}: removed an interrupted write of ${size - at} bytes at byte ${at}; nothing in it was acknowledged`);
+    const what = endsBefore(last, mark) ? 'an incomplete batch' : 'an interrupted write';
+    warn(`${path}: removed ${what} of ${size - at} bytes at byte ${at}`);
     file.truncateSync(at);
     file.syncSync();
   }

@@ -29,7 +29,13 @@ export function holdsLog(disk: Disk, directory: string): boolean {
 export function createSegment(disk: Disk, directory: string, number: number, storeId: Uint8Array): SegmentFile {
   const path = segmentPath(directory, number);
   const file = disk.open(path, 'create');
-  file.writeSync(encodeSegmentHeader({ storeId, number }), 0);
+  try {
+    file.writeSync(encodeSegmentHeader({ storeId, number }), 0);
+  } catch (error) {
+    file.close();
+    disk.remove(path);
+    throw error;
+  }
   file.syncSync();
   disk.syncDirectory(directory);
   return segmentFile(number, path, file);

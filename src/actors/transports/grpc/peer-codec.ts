@@ -201,7 +201,10 @@ function encodeRaft({ group, message, entries }: RaftEnvelope): Message {
       return { ...head, appendEntriesReply: { rejected, index, hintIndex, hintTerm, uncertain } };
     }
     case 'heartbeat':
-      return { ...head, heartbeat: { commit: message.commit, round: message.round } };
+      return {
+        ...head,
+        heartbeat: { commit: message.commit, round: message.round, ...commitTermIf(message.commitTerm) },
+      };
     case 'heartbeatReply':
       return {
         ...head,
@@ -238,7 +241,13 @@ function decodeRaft(message: Message, from: BrokerId, to: BrokerId): RaftEnvelop
   const { requestVote, requestVoteReply, appendEntries, appendEntriesReply, heartbeat, heartbeatReply } = message;
   const { installSnapshot } = message;
   if (heartbeat)
-    return withoutEntries({ type: 'heartbeat', ...head, commit: heartbeat.commit ?? 0, round: heartbeat.round ?? 0 });
+    return withoutEntries({
+      type: 'heartbeat',
+      ...head,
+      commit: heartbeat.commit ?? 0,
+      round: heartbeat.round ?? 0,
+      ...commitTermIf(heartbeat.commitTerm),
+    });
   if (heartbeatReply)
     return withoutEntries({
       type: 'heartbeatReply',
@@ -284,6 +293,7 @@ function decodeRaft(message: Message, from: BrokerId, to: BrokerId): RaftEnvelop
 
 /** `uncertain` is set if the sender may have lost entries (machines/raft/repair.ts). On the wire, 0 means that it is not set. */
 const uncertainIf = (runId: number | null | undefined) => (runId ? { uncertain: runId } : {});
+const commitTermIf = (commitTerm: number | null | undefined) => (commitTerm ? { commitTerm } : {});
 const commitIf = (commit: number | null | undefined) => (commit ? { commit } : {});
 
 function decodeRare(
