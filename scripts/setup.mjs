@@ -11,6 +11,7 @@ import fs from 'fs';
 import { dirname, join } from 'path';
 import { fileURLToPath } from 'url';
 import { compileAddon, findCompiler } from './native.mjs';
+import { SHARED_WITH_PAGES } from './shared-with-pages.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const stamps = join(root, 'node_modules', '.cache', 'vedette');
@@ -274,6 +275,6 @@ withLock(() => {
   step('types', "writing the client's types", client, ['dist/src/client/node.d.ts'], () =>
     compile('tsconfig.client.json'),
   );
-  const web = ['web', 'src/client', 'src/core/protocols/wire-reader.ts'];
+  const web = ['web', 'src/client', 'src/core/protocols/wire-reader.ts'].concat(SHARED_WITH_PAGES);
   step('pages', 'building the pages', web.concat(tools), ['dist/web/index.html'], pages);
 });

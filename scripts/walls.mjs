@@ -2,8 +2,8 @@
 //
 //   1  src/machines and src/core do no I/O; machines do not invoke, spawn or send to actors
 //   4  only src/cli and scenarios/engine/live create transports, and only transports import packages for networks and servers
-//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the client and the types of
-//      the HTTP API; the client imports no code of the server; the folders of src/actors have an order, too
+//   6  imports go one way: core ← machines ← streams ← actors ← scenarios, cli; web imports only the client, the types of
+//      the HTTP API and the files in shared-with-pages.mjs; the client imports no code of the server; the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
 // It also checks that pages make their links and requests in the one way that works under a base path.
@@ -13,6 +13,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { SHARED_WITH_PAGES } from './shared-with-pages.mjs';
 
 const root = resolve(process.argv[2] ?? dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -135,8 +136,18 @@ function checkPackage(file, line, target) {
 
 function checkFile(file, line, target, isTypes) {
   const isShared = (isTypes && target === API_TYPES) || (target.startsWith(CLIENT) && target !== CLIENT_FOR_NODE);
-  if (file.startsWith('web/') && !target.startsWith('web/') && !isShared)
-    complain(file, line, `law 6: web must not import ${target}; only the client, and "import type" from ${API_TYPES}`);
+  if (file.startsWith('web/') && !target.startsWith('web/') && !isShared && !SHARED_WITH_PAGES.includes(target))
+    complain(
+      file,
+      line,
+      `law 6: web must not import ${target}; only the client, the files in scripts/shared-with-pages.mjs, and "import type" from ${API_TYPES}`,
+    );
+  if (SHARED_WITH_PAGES.includes(file) && !isTypes && !SHARED_WITH_PAGES.includes(target))
+    complain(
+      file,
+      line,
+      `law 6: the pages import this file, so ${target} must be in scripts/shared-with-pages.mjs, too`,
+    );
   if (file.startsWith(CLIENT) && !isShared && !CLIENT_IMPORTS.includes(target))
     complain(file, line, `law 6: the client must not import ${target}`);
   const folder = folderOf(file);

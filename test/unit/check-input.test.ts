@@ -5,9 +5,8 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import { checkFormat } from '../../src/cli/checks/check-files.ts';
 import { readEntries } from '../../src/cli/common/named-entries.ts';
-import * as command from '../../src/cli/checks/guess.ts';
 import { checkName } from '../../src/core/alerts/rule.ts';
-import * as page from '../../web/src/pages/checks/guess.ts';
+import { completeUrl, nameFor } from '../../src/core/checks/guess.ts';
 import { fc } from '../support/fast-check.ts';
 import { tempDirectory } from '../support/temp.ts';
 
@@ -25,18 +24,13 @@ test('an address gets a scheme and a name', () => {
     ['tls://taken.example', 'tls://taken.example', 'taken.example-2'],
     ['dns://10.0.0.53/example.com?type=MX', 'dns://10.0.0.53/example.com?type=MX', 'dns-example.com'],
   ] as const)
-    for (const { completeUrl, nameFor } of [command, page])
-      assert.deepEqual([completeUrl(typed), nameFor(url, ['taken.example'])], [url, name]);
+    assert.deepEqual([completeUrl(typed), nameFor(url, ['taken.example'])], [url, name]);
 });
 
-test('the page and the command make the same of any text, and the name is valid', () => {
+test('any text gets a valid name', () => {
   const parts = fc.constantFrom(...'a www . : / @ ? [ ] _ ü 1 80 443 3000 dns:// .local'.split(' '), 'x'.repeat(70));
   fc.assert(
-    fc.property(fc.array(parts), (some) => {
-      const url = command.completeUrl(some.join(''));
-      assert.equal(page.completeUrl(some.join('')), url);
-      assert.equal(checkName(page.nameFor(url, ['check'])), command.nameFor(url, ['check']));
-    }),
+    fc.property(fc.array(parts), (some) => void checkName(nameFor(completeUrl(some.join('')), ['check']))),
     { numRuns: 1_000 },
   );
 });

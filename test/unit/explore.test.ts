@@ -25,13 +25,6 @@ function result(promql: string, series: readonly (readonly [Labels, string])[], 
 test('the pages give metrics the same names in PromQL as the brokers', () => {
   for (const [metric, { unit, kind }] of Object.entries(hostMetrics))
     assert.is(promqlName(metric), brokers.promqlName({ metric, unit, kind }));
-  for (const metric of ['a.b', '9.total.bytes', 'a-b/c.ratio', 'node_load1'])
-    for (const unit of ['', '1', 'By', 'ms', '%', 'By/s', '{job}/min', '1/s', 'jobs', 'kW h', 'Cel'])
-      for (const kind of ['gauge', 'counter'] as const)
-        assert.is(
-          promqlName(metric, { unit, isCounter: kind === 'counter' }),
-          brokers.promqlName({ metric, unit, kind }),
-        );
 });
 
 test('each choice in the builder makes a valid query, from which a reload finds the choice again', () => {

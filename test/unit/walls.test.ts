@@ -29,6 +29,12 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['a machine imports streams', 'src/machines/m.ts', "import { c } from '../streams/clock.ts';", /law 6/],
   ['an actor imports the command line', 'src/actors/agent/a.ts', "import { c } from '../../cli/main.ts';", /law 6/],
   ['the pages import the program', 'web/src/p.ts', "import { c } from '../../src/core/ids.ts';", /law 6/],
+  [
+    'a file of the pages imports more',
+    'src/core/checks/guess.ts',
+    "import { c } from '../limits.ts';",
+    /shared-with-pages/,
+  ],
   ['the pages import other types', 'web/src/p.ts', "import type { C } from '../../src/core/ids.ts';", /law 6/],
   [
     'the pages load the table',
@@ -101,6 +107,7 @@ test('adapters, comments, and dates from a given time are allowed', () => {
     'src/actors/transports/x.ts': 'const now = Date.now();',
     'src/actors/agent/a.ts': '// setTimeout(is only a word) here\nconst when = new Date(5);',
     'src/machines/m.ts': "import { setup } from 'xstate';\nimport { a } from '../core/ids.ts';",
+    'web/src/q.ts': "import { nameFor } from '../../src/core/checks/guess.ts';",
     'web/src/p.ts': "import type { Json } from '../../src/actors/api/table/json.ts';",
     'src/cli/c.ts': 'setInterval(() => {}, 1);',
     'src/core/proto.ts': "export { vedette } from '../../gen/proto.js';",

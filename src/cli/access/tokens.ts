@@ -80,7 +80,9 @@ function boundLabels(text: string): Record<string, string> {
 }
 
 async function list(ask: AskBrokers): Promise<Listed> {
-  return ask('GET /api/v1/tokens');
+  const answer = await ask('GET /api/v1/tokens');
+  if (answer.complete === false) hint(`warning: ${answer.incompleteReason}`);
+  return answer;
 }
 
 /** @param given the id, or the whole token. */

@@ -8,13 +8,14 @@ import { hint } from '../common/process.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
 import { acknowledge, list } from './active.ts';
 import { print } from './output.ts';
-import { apply, check, deleteRule, printRules, test } from './rules.ts';
+import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
 
 const ACTIONS = {
   list,
   acknowledge,
   rules: printRules,
+  export: exportAll,
   check,
   apply,
   test,
@@ -29,7 +30,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
   words:
-    'list | acknowledge ID | rules | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
+    'list | acknowledge ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,
@@ -48,7 +49,8 @@ export const alertsCommand: Command = {
 /** Sends a test message to the named receiver, or to all. */
 async function notifyTest(values: Values, [name]: readonly string[]): Promise<number> {
   const ask = await findBrokers(values);
-  const { receivers } = await ask('GET /api/v1/alerts/receivers');
+  const { receivers, incompleteReason } = await ask('GET /api/v1/alerts/receivers');
+  if (incompleteReason !== undefined) hint(`warning: ${incompleteReason}`);
   const names = name === undefined ? receivers.map((receiver) => receiver.name) : [name];
   if (names.length === 0) hint('there are no receivers: add one on the page Alerts, or with vedette alerts apply FILE');
   let failed = 0;

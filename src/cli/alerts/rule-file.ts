@@ -7,19 +7,24 @@
 //
 // A document of the file may also be a rule file of Prometheus (prometheus-rules.ts), or a PrometheusRule or List of Kubernetes.
 import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
-import { parseReceiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
-import { checkName, parseRule, type RuleJson } from '../../core/alerts/rule.ts';
+import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
+import { warningsAboutReceiver } from '../../core/alerts/receiver.ts';
+import type { RuleJson } from '../../core/alerts/rule.ts';
 import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
+import { contentOf } from '../../core/control/document-kind.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
 import { isObject } from '../../core/is-object.ts';
-import { parseRecordingRule } from '../../core/promql/recording-rule.ts';
+import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
+import { checkWritten } from '../common/named-entries.ts';
 import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
 import { type Path, readDocuments, type YamlDocument } from './yaml-documents.ts';
 
-const SECTIONS = ['receivers', 'rules', 'recording'] as const;
-export type Section = (typeof SECTIONS)[number];
+/** The kind of each section of a file. */
+export const KINDS = { receivers: receiverKind, rules: ruleKind, recording: recordingRuleKind };
+export type Section = keyof typeof KINDS;
+const SECTIONS = Object.keys(KINDS) as readonly Section[];
 
 /** The contents of one or more files. */
 export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
@@ -63,15 +68,12 @@ function reporterFor(file: RuleFile, shownPath: string, { lineOf }: YamlDocument
 function checkEntry(file: RuleFile, section: Section, name: string, body: unknown): readonly string[] {
   if (file[section].has(name))
     throw invalidArgument('name', 'an earlier file or document has this name, too; rename one of them');
-  if (section === 'receivers') {
-    checkName(name);
-    return warningsAboutReceiver(parseReceiver(body));
-  }
+  if (section === 'receivers') return warningsAboutReceiver(checkWritten(receiverKind, name, body).value);
   if (section === 'recording') {
-    parseRecordingRule(name, body);
+    checkWritten(recordingRuleKind, name, body);
     return [];
   }
-  const rule = parseRule(name, body);
+  const rule = checkWritten(ruleKind, name, body).value;
   const receivers = [...file.receivers.keys()];
   const unknown = receivers.length === 0 ? [] : receiverWarnings(rule, receivers, 'this file has no receiver');
   return [...ruleWarnings(rule, MEASURED), ...unknown];
@@ -91,7 +93,7 @@ function addSections(file: RuleFile, content: RuleJson, { attempt, warn }: Repor
       attempt([section, name], name, () => {
         const body = section === 'rules' ? withBuiltIn(name, written) : written;
         for (const warning of checkEntry(file, section, name, body)) warn([section, name], name, warning);
-        file[section].set(name, body as RuleJson);
+        file[section].set(name, contentOf(KINDS[section], body as RuleJson));
       });
   }
 }

@@ -1,49 +1,68 @@
 // The actions of `vedette alerts` that check, store, print, test and delete rules.
 import { existsSync, statSync } from 'node:fs';
-import { isDeepStrictEqual } from 'node:util';
-import { stringify } from 'yaml';
 import { hideSecrets } from '../../core/secrets.ts';
-import type { Body, Json } from '../../actors/api/table/json.ts';
+import type { Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { countText } from '../../core/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import { printList } from '../common/document-actions.ts';
 import type { Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
+import {
+  askAbout,
+  checkCurrent,
+  contentsOf,
+  NOT_EXPORTED,
+  printExport,
+  readList,
+  storeDocument,
+  warnAbout,
+} from '../common/stored-documents.ts';
 import { periodOf } from '../common/time-range.ts';
 import { print, timeText } from './output.ts';
-import type { RuleFile, Section } from './rule-file.ts';
+import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
 import { type Naming, nameRules } from './rule-names.ts';
 
 type Kind = Exclude<Section, 'receivers'>;
 type Stored = ReadonlyMap<string, RuleJson>;
 
-const PATHS = {
-  receivers: '/api/v1/alerts/receivers/{name}',
-  rules: '/api/v1/alerts/rules/{name}',
-  recording: '/api/v1/recording-rules/{name}',
-} as const;
 /** A broker runs the query of each rule that it stores. More at a time would only delay its own rules. */
 const STORED_AT_ONCE = 3;
 
-const byName = (rules: readonly (RuleJson & { readonly name: string })[]): Stored =>
-  new Map(rules.map(({ name, ...body }) => [name, body]));
+/** Returns the list of a section, and its documents as a file has them. */
+async function readSection(ask: AskBrokers, section: Section) {
+  const list = await readList(ask, KINDS[section]);
+  const contents = contentsOf(KINDS[section], list, (item) =>
+    section === 'rules' ? (item['rule'] as RuleJson) : item,
+  );
+  return { ...list, section, contents };
+}
 
-/** Prints the rules that people have stored, as a file for `apply`. */
-export async function printRules(values: Values): Promise<number> {
+/** Prints what people have stored, as a file for `apply`. */
+async function printSections(values: Values, sections: readonly Section[]): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/alerts/rules');
-  if (values.switch('json')) {
-    print(jsonLine(answer));
-    return 0;
+  const file: Record<string, Stored> = {};
+  for (const section of sections) {
+    const { answer, items, contents } = await readSection(ask, section);
+    checkCurrent(answer, NOT_EXPORTED);
+    const own = new Map([...contents].filter(([name]) => items.get(name)?.['builtIn'] !== true));
+    if (own.size > 0 || section === 'rules') file[section] = own;
   }
-  const rules = byName(answer.rules.flatMap(({ builtIn, rule }) => (builtIn ? [] : [rule])));
-  const recording = byName((await ask('GET /api/v1/recording-rules')).rules);
-  print(stringify({ rules, ...(recording.size > 0 && { recording }) }));
+  printExport(values, file);
   return 0;
+}
+
+/** Leaves out the receivers, so that the file can be applied to any cluster. */
+export const printRules = (values: Values): Promise<number> =>
+  values.switch('json') ? printList(values, KINDS.rules, () => {}) : printSections(values, ['rules', 'recording']);
+
+export async function exportAll(values: Values, words: readonly string[]): Promise<number> {
+  if (words.length > 0) throw invalidArgument('words', 'vedette alerts export takes no name');
+  return printSections(values, ['rules', 'recording', 'receivers']);
 }
 
 function filesOf(words: readonly string[], action: string): RuleFile {
@@ -81,25 +100,17 @@ export async function check(_: Values, words: readonly string[]): Promise<number
   return 0;
 }
 
-async function store(
-  ask: AskBrokers,
-  section: Section,
-  name: string,
-  body: RuleJson,
-  before?: RuleJson,
-): Promise<void> {
-  if (isDeepStrictEqual(body, before)) return void print(`${name} is stored already\n`);
-  const key = `PUT ${PATHS[section]}` as const;
-  const answer = await ask(key, { params: { name }, body: body as Body<typeof key> }).catch((error: unknown) => {
-    if (!(error instanceof VedetteError)) throw error;
-    throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
-  });
-  print(`${name} is stored\n`);
+type StoredSection = Awaited<ReturnType<typeof readSection>>;
+
+async function store(ask: AskBrokers, stored: StoredSection, name: string, body: RuleJson): Promise<void> {
+  const before = stored.contents.get(name);
+  const { outcome, warnings } = await storeDocument(ask, KINDS[stored.section], stored, { name, body, before });
+  print(`${name} is ${outcome}\n`);
   const watched = (rule: RuleJson) => rule['promql'] ?? rule['metric'];
   // The name alone decides what a rule in vedette's own form replaces.
   if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))
     hint(`warning: ${name}: it replaces a rule with this name that watched ${String(watched(before))}`);
-  for (const warning of 'warnings' in answer ? answer.warnings : []) hint(`warning: ${name}: ${warning}`);
+  warnAbout(name, warnings);
 }
 
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
@@ -107,19 +118,20 @@ export async function apply(values: Values, words: readonly string[]): Promise<n
   if (file.problems.length > 0) return 1;
   const ask = await findBrokers(values);
   const stored = {
-    recording: byName((await ask('GET /api/v1/recording-rules')).rules),
-    rules: byName((await ask('GET /api/v1/alerts/rules')).rules.map(({ rule }) => rule)),
+    receivers: await readSection(ask, 'receivers'),
+    recording: await readSection(ask, 'recording'),
+    rules: await readSection(ask, 'rules'),
   };
-  for (const [name, body] of file.receivers) await store(ask, 'receivers', name, body);
+  // The rules of Prometheus get their names from these lists. With an old one, they could replace other rules.
+  if (file.sources.size > 0) for (const { answer } of Object.values(stored)) checkCurrent(answer, 'nothing is stored');
+  for (const [name, body] of file.receivers) await store(ask, stored.receivers, name, body);
   for (const kind of ['recording', 'rules'] as const) {
-    const { named, leftOver, warnings } = planFor(file, kind, stored[kind]);
-    await forEachConcurrently([...named], STORED_AT_ONCE, ([name, body]) =>
-      store(ask, kind, name, body, stored[kind].get(name)),
-    );
+    const { named, leftOver, warnings } = planFor(file, kind, stored[kind].contents);
+    await forEachConcurrently([...named], STORED_AT_ONCE, ([name, body]) => store(ask, stored[kind], name, body));
     for (const warning of warnings) hint(`warning: ${warning}`);
     for (const name of leftOver)
       if (values.switch('prune'))
-        await ask(`DELETE ${PATHS[kind]}`, { params: { name } }).then(() => print(`${name} is deleted\n`));
+        await askAbout(ask, KINDS[kind], 'DELETE', name).then(() => print(`${name} is deleted\n`));
       else hint(`warning: ${name} is no longer in its file, but is still evaluated; --prune deletes it`);
   }
   if (file.imported.length > 1) hint(`Applied: ${countsText(file)}.`);
@@ -143,7 +155,7 @@ export async function test(values: Values, words: readonly string[]): Promise<nu
     const body = { ...(written as object), since };
     const result = await ask('POST /api/v1/alerts/test', { body });
     results[rule] = result;
-    for (const warning of result.warnings) hint(`warning: ${rule}: ${warning}`);
+    warnAbout(rule, result.warnings);
     if (values.switch('json')) continue;
     const { fired, hosts } = result;
     const tested = countText(hosts, 'host');
@@ -167,7 +179,7 @@ export async function deleteRule(values: Values, [name, extra]: readonly string[
     throw invalidArgument('words', 'vedette alerts delete takes the name of a rule');
   const ask = await findBrokers(values);
   const isMissing = (error: unknown) => error instanceof VedetteError && error.code === 'NOT_FOUND';
-  const remove = (kind: Kind) => ask(`DELETE ${PATHS[kind]}`, { params: { name } });
+  const remove = (kind: Kind) => askAbout(ask, KINDS[kind], 'DELETE', name);
   const answer = await remove('rules').catch((error: unknown) =>
     isMissing(error)
       ? remove('recording').catch((other: unknown) => Promise.reject(isMissing(other) ? error : other))

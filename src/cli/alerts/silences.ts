@@ -124,6 +124,7 @@ export async function silence(values: Values, words: readonly string[]): Promise
 export async function silences(values: Values): Promise<number> {
   const ask = await findBrokers(values);
   const answer = await ask('GET /api/v1/silences');
+  if (answer.complete === false) hint(`warning: ${answer.incompleteReason}`);
   if (values.switch('json')) print(jsonLine(answer));
   else if (answer.silences.length === 0) print('Nothing is silenced.\n');
   else

@@ -2,6 +2,7 @@
 import type { Body } from '../../actors/api/table/json.ts';
 import { checkName } from '../../core/alerts/rule.ts';
 import { parseCheck } from '../../core/checks/check.ts';
+import { completeUrl, nameFor } from '../../core/checks/guess.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { labelsFrom } from '../../core/names.ts';
 import { print } from '../alerts/output.ts';
@@ -10,7 +11,6 @@ import type { Flags, Values } from '../common/flags.ts';
 import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { readTextFile } from '../common/read-file.ts';
-import { completeUrl, nameFor } from './guess.ts';
 
 const FLAGS: Flags = {
   name: { value: 'NAME', help: 'add: the name of the check; by default, the host of its URL' },
@@ -74,7 +74,8 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   parseCheck(written);
 
   const ask = await findBrokers(values);
-  const { checks } = await ask('GET /api/v1/checks');
+  const { checks, complete, incompleteReason } = await ask('GET /api/v1/checks');
+  if (!complete) hint(`warning: ${incompleteReason}`);
   const same = checks.find((check) => (given === undefined ? check.url === url : check.name === given));
   if (same !== undefined)
     throw new VedetteError(

@@ -4,12 +4,9 @@
 //     home: https://example.com
 //     shop: { url: https://shop.example.com/health, every: 10s, expect: { text: ok } }
 //     backup: { heartbeat: 25h }
-import { checkFields } from '../../core/alerts/fields.ts';
-import { checkName } from '../../core/alerts/rule.ts';
-import { parseCheck } from '../../core/checks/check.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { checkKind } from '../../core/checks/stored-check.ts';
 import { isObject } from '../../core/is-object.ts';
-import type { EntryFormat } from '../common/named-entries.ts';
+import { type EntryFormat, formatOf } from '../common/named-entries.ts';
 
 /** The reader of YAML returns every value as it is written, so `true` is a text. */
 function bodyOf(written: unknown): unknown {
@@ -19,19 +16,5 @@ function bodyOf(written: unknown): unknown {
   return { ...(written as object), insecure: insecure.toLowerCase() === 'true' };
 }
 
-/** An entry is the body for the HTTP API. */
-export const checkFormat: EntryFormat<unknown> = {
-  noun: 'check',
-  entriesIn(content) {
-    const entries = checkFields(content ?? {}, ['checks'], 'file of checks')['checks'] ?? {};
-    if (isObject(entries)) return Object.entries(entries).map(([name, written]) => [['checks', name], name, written]);
-    throw invalidArgument('checks', 'checks must have an entry for each name, such as "shop: https://example.com"');
-  },
-  parse(name, written) {
-    checkName(name);
-    const body = bodyOf(written);
-    parseCheck(body);
-    return body;
-  },
-  placeOf: ({ field = '' }) => field.split('.'),
-};
+const plain = formatOf(checkKind);
+export const checkFormat: EntryFormat = { ...plain, parse: (name, written) => plain.parse(name, bodyOf(written)) };

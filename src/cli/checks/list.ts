@@ -1,13 +1,11 @@
 // `vedette checks list`.
 import type { Json } from '../../actors/api/table/json.ts';
-import { describeError, invalidArgument } from '../../core/errors.ts';
+import { describeError } from '../../core/errors.ts';
 import { ageText, DAY_MS } from '../../core/units.ts';
 import { print } from '../alerts/output.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
+import type { AskBrokers } from '../common/ask-brokers.ts';
 import { shorten } from '../common/figures-text.ts';
-import type { Values } from '../common/flags.ts';
 import type { Style } from '../common/paint.ts';
-import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 
@@ -36,11 +34,8 @@ function availabilityText(answer: Json<'Availability'> | null, name: string): st
   return `${Math.floor(up * 10_000 + 1e-6) / 100} %${part}`;
 }
 
-export async function list(values: Values, words: readonly string[]): Promise<number> {
-  if (words.length > 0) throw invalidArgument('words', 'vedette checks list takes no name');
-  const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/checks');
-  const warnings = new Set([answer.incompleteReason]);
+export async function showChecks(checks: readonly Json<'Check'>[], ask: AskBrokers): Promise<void> {
+  const warnings = new Set<string>();
 
   /** The states are worth printing even if the history cannot be read. */
   async function availability(over: 'day' | 'month'): Promise<Json<'Availability'> | null> {
@@ -54,11 +49,10 @@ export async function list(values: Values, words: readonly string[]): Promise<nu
     }
   }
 
-  if (values.switch('json')) print(jsonLine(answer));
-  else if (answer.checks.length === 0) print('There are no checks. Add one with: vedette checks add example.com\n');
+  if (checks.length === 0) print('There are no checks. Add one with: vedette checks add example.com\n');
   else {
     const ranges = await Promise.all([availability('day'), availability('month')]);
-    const rows = answer.checks
+    const rows = checks
       .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || (a.name < b.name ? -1 : 1))
       .map((check) => [
         ...[cell(check.state, styleOf(check)), cell(check.name), cell(targetText(check), 'dim')],
@@ -69,6 +63,5 @@ export async function list(values: Values, words: readonly string[]): Promise<nu
       ]);
     print(table(['state', 'name', 'url', 'response', 'certificate', '24 hours', '30 days', 'reason'], rows));
   }
-  for (const warning of warnings) if (warning) hint(`warning: ${warning}`);
-  return 0;
+  for (const warning of warnings) hint(`warning: ${warning}`);
 }

@@ -1,35 +1,66 @@
-// Reads and applies YAML or JSON files that have an entry for each name, such as those of dashboards and checks.
+// Reads YAML or JSON files that have an entry for each name, such as those of dashboards and checks.
+import { checkFields } from '../../core/alerts/fields.ts';
+import { contentOf, type DocumentKind, parseDocument } from '../../core/control/document-kind.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
-import { print } from '../alerts/output.ts';
+import { isObject } from '../../core/is-object.ts';
+import { finish } from '../../core/work.ts';
 import { type Path, readDocuments, type YamlDocument } from '../alerts/yaml-documents.ts';
 import { findFiles } from './find-files.ts';
-import type { Values } from './flags.ts';
-import { jsonLine, printable } from './printable.ts';
 import { hint } from './process.ts';
 import { readTextFile } from './read-file.ts';
 
 export type WrittenEntry = readonly [path: Path, name: string, written: unknown];
 
 /** The functions throw a VedetteError for a mistake. */
-export interface EntryFormat<Entry> {
-  /** Such as `check`. With an `s`, it is the name of the command. */
-  readonly noun: string;
+export interface EntryFormat {
+  readonly kind: DocumentKind<unknown>;
   entriesIn(content: unknown): readonly WrittenEntry[];
-  parse(name: string, written: unknown): Entry;
+  /** Returns the body for the HTTP API. */
+  parse(name: string, written: unknown): unknown;
   /** Returns the place of a mistake within its entry. */
   placeOf(error: VedetteError): Path;
+}
+
+/** Checks a document as far as that is possible without a cluster. Only the brokers know whether a hidden secret is stored. */
+export function checkWritten<Value>(kind: DocumentKind<Value>, name: string, written: unknown) {
+  // A version means nothing in another cluster.
+  const body = isObject(written) ? contentOf(kind, written) : written;
+  const whole = kind.secrets !== undefined && isObject(body) ? kind.secrets.standIn(body) : body;
+  return { body, value: finish(parseDocument(kind, name, whole, { now: Date.now() })) };
+}
+
+/** The format of a file with one section, which has an entry for each name. */
+export function formatOf(kind: DocumentKind<unknown>): EntryFormat {
+  const { plural } = kind;
+  return {
+    kind,
+    entriesIn(content) {
+      const entries = checkFields(content ?? {}, [plural], `file of ${plural}`)[plural] ?? {};
+      if (isObject(entries)) return Object.entries(entries).map(([name, written]) => [[plural, name], name, written]);
+      throw invalidArgument(
+        plural,
+        `${plural} must have an entry for each name, as "vedette ${plural} export" prints them`,
+      );
+    },
+    parse(name, written) {
+      const { body, value } = checkWritten(kind, name, written);
+      // With its defaults filled in, it can be compared with the stored one.
+      return kind.secrets === undefined ? kind.shown(value) : body;
+    },
+    placeOf: ({ field = '' }) => field.split('.'),
+  };
 }
 
 /**
  * Each problem has the form `FILE:LINE: what is wrong`.
  * @throws VedetteError INVALID_ARGUMENT if a path does not exist, or a folder has no such file.
  */
-export function readEntries<Entry>(
-  format: EntryFormat<Entry>,
+export function readEntries(
+  format: EntryFormat,
   paths: readonly string[],
   warn: (message: string) => void,
-): { readonly entries: ReadonlyMap<string, Entry>; readonly problems: readonly string[] } {
-  const entries = new Map<string, Entry>();
+): { readonly entries: ReadonlyMap<string, unknown>; readonly problems: readonly string[] } {
+  const entries = new Map<string, unknown>();
   const problems: string[] = [];
 
   function addDocument(file: string, { content, lineOf }: YamlDocument): void {
@@ -67,39 +98,17 @@ export function readEntries<Entry>(
 }
 
 /** Prints the problems of the files. Returns null if there are any, so that nothing is stored. */
-export function validEntries<Entry>(
-  format: EntryFormat<Entry>,
+export function validEntries(
+  format: EntryFormat,
   action: string,
   paths: readonly string[],
-): ReadonlyMap<string, Entry> | null {
-  const { noun } = format;
+): ReadonlyMap<string, unknown> | null {
+  const { name, plural } = format.kind;
   if (paths.length === 0)
-    throw invalidArgument('words', `vedette ${noun}s ${action} takes files or folders with ${noun}s`);
+    throw invalidArgument('words', `vedette ${plural} ${action} takes files or folders with ${plural}`);
   const { entries, problems } = readEntries(format, paths, (message) => hint(`${message} (warning)`));
   for (const problem of problems) hint(problem);
   if (problems.length > 0) return null;
-  if (entries.size === 0) hint(`${paths.join(', ')}: there is no ${noun} (warning)`);
+  if (entries.size === 0) hint(`${paths.join(', ')}: there is no ${name} (warning)`);
   return entries;
-}
-
-type Outcome = 'valid' | 'stored' | 'stored already';
-
-/** Prints each outcome as soon as it is known, or all of them as JSON at the end. Stops at the first error. */
-export async function applyEntries<Entry>(
-  { noun }: EntryFormat<Entry>,
-  values: Values,
-  entries: ReadonlyMap<string, Entry>,
-  apply: (name: string, entry: Entry) => Promise<Outcome>,
-): Promise<number> {
-  const outcomes: { name: string; outcome: Outcome }[] = [];
-  for (const [name, entry] of entries) {
-    const outcome = await apply(name, entry).catch((error: unknown) => {
-      if (!(error instanceof VedetteError)) throw error;
-      throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
-    });
-    outcomes.push({ name, outcome });
-    if (!values.switch('json')) print(`${printable(name)} is ${outcome}\n`);
-  }
-  if (values.switch('json')) print(jsonLine({ [`${noun}s`]: outcomes }));
-  return 0;
 }

@@ -63,7 +63,7 @@ const VARIABLE = /(?<!\\)\$(?:\{(\w+)[^{}$]{0,20}\}|([A-Za-z_]\w*))/g;
 const RIGHT_USE = 'write instance=~"$hosts"';
 
 /** A name is a part of a URL's path, where proxies change slashes and dots. @throws VedetteError INVALID_ARGUMENT naming `name`. */
-export function checkDashboardName(name: string): string {
+function checkDashboardName(name: string): string {
   const { nameLengthMax } = limits.dashboards;
   const isPlain = name === name.trim() && !/^\.{0,2}$|[/\\\p{Cc}]/u.test(name) && isUnicode(name);
   if (isPlain && !isLongerThan(name, nameLengthMax)) return name;

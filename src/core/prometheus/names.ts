@@ -13,7 +13,7 @@ import type { SeriesDefinition } from '../frame.ts';
 
 type Metric = Pick<SeriesDefinition, 'metric' | 'unit' | 'kind'>;
 
-const UNITS: Readonly<Record<string, string>> = {
+export const UNITS: Readonly<Record<string, string>> = {
   d: 'days',
   h: 'hours',
   min: 'minutes',
@@ -51,7 +51,7 @@ const PER: Readonly<Record<string, string>> = {
   y: 'year',
 };
 
-const words = (text: string): string[] => text.split(/[^A-Za-z0-9:]+/).filter((word) => word !== '');
+export const words = (text: string): string[] => text.split(/[^A-Za-z0-9:]+/).filter((word) => word !== '');
 
 /** The words that a unit adds to a name: `By/s` gives `bytes` and `per_second`. Units in braces, such as `{packet}`, add nothing. */
 function unitWords(unit: string): string[] {

@@ -1,6 +1,7 @@
 // The annotations in the range of a view. All its charts share one request, which is repeated every few seconds.
 import { type Accessor, createEffect, createMemo, createRoot, createSignal, onCleanup, untrack } from 'solid-js';
 import type { TimeView } from '../charts/time-view.ts';
+import { createLoader } from '../parts/loader.ts';
 import { poll } from '../parts/poll.ts';
 import { type Json, request } from '../parts/api.ts';
 
@@ -23,20 +24,14 @@ const AHEAD_SECONDS = 120;
 function createSource(view: TimeView): AnnotationSource {
   const idsOf = (list: readonly Annotation[]) => list.map(({ id }) => id).join();
   const [all, setAll] = createSignal<readonly Annotation[]>([], { equals: (a, b) => idsOf(a) === idsOf(b) });
-  let requests = 0;
 
-  async function reload(): Promise<void> {
+  function ask() {
     const [from, to] = untrack(view.range);
     const [start, end] = [Math.max(0, Math.floor(from * 1000)), Math.ceil((to + AHEAD_SECONDS) * 1000)];
-    const own = ++requests;
-    try {
-      const query = { start: `${start}`, end: `${end}`, limit: LIMIT };
-      const { annotations } = await request('GET /api/v1/annotations', { query });
-      if (own === requests) setAll(annotations.toReversed());
-    } catch {
-      // The marks stay, and the next request may succeed.
-    }
+    return request('GET /api/v1/annotations', { query: { start: `${start}`, end: `${end}`, limit: LIMIT } });
   }
+  // After a failure, the marks stay.
+  const { load: reload } = createLoader(ask, ({ annotations }) => setAll(annotations.toReversed()));
 
   const chosen = createMemo(() => String(view.isLive() ? view.window() : view.range()));
   createEffect(() => {

@@ -1,7 +1,7 @@
 // The alerts of the cluster, which are requested every few seconds. docs/alerts.md describes the responses.
-import { createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { type Json, request } from '../parts/api.ts';
+import { createLoader } from '../parts/loader.ts';
 
 export type Rule = Json<'Rule'>;
 export type Alert = Json<'Alert'>;
@@ -9,8 +9,12 @@ export type Alert = Json<'Alert'>;
 const EVERY_MS = 5_000;
 
 const [store, setStore] = createStore<Json<'AlertList'>>({ alerts: [], past: [], complete: false });
-const [isLoaded, setLoaded] = createSignal(false);
-export { isLoaded };
+const loader = createLoader(
+  () => request('GET /api/v1/alerts'),
+  // Keeps the objects of alerts that have not changed, so that their cards and charts stay.
+  (answer) => setStore(reconcile(answer, { key: 'id' })),
+);
+export const isLoaded = (): boolean => loader.loadedMs() !== null;
 
 export const activeAlerts = () => store.alerts;
 export const pastAlerts = () => store.past;
@@ -19,15 +23,7 @@ export const firing = () => activeAlerts().filter(({ state }) => state === 'firi
 export const alertsOf = (hostId: string) => firing().filter((alert) => alert.hostId === hostId);
 
 /** If a request fails, the old data stays. */
-export async function reloadAlerts(): Promise<void> {
-  try {
-    // Keeps the objects of alerts that have not changed, so that their cards and charts stay.
-    setStore(reconcile(await request('GET /api/v1/alerts'), { key: 'id' }));
-    setLoaded(true);
-  } catch {
-    // The next request may succeed.
-  }
-}
+export const reloadAlerts = loader.load;
 
 async function watch(): Promise<void> {
   for (;;) {

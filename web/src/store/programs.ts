@@ -1,7 +1,10 @@
-// The series of programs. src/core/programs/program.ts has the same names for agents and brokers.
+// The series of programs.
+import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, UNIT_NAME } from '../../../src/core/programs/program.ts';
 import { bytes } from '../parts/format.ts';
 
-export const PROGRAM_METRICS = { cpu: 'process.cpu.usage', memory: 'process.memory.usage' } as const;
+export { OTHER, PROGRAM_NAME } from '../../../src/core/programs/program.ts';
+
+export const PROGRAM_METRICS = { cpu: PROGRAM_CPU, memory: PROGRAM_MEMORY } as const;
 export type Resource = keyof typeof PROGRAM_METRICS;
 
 export const RESOURCES = [
@@ -9,10 +12,7 @@ export const RESOURCES = [
   ['memory', 'Memory'],
 ] as const;
 
-export const PROGRAM_NAME = 'process.executable.name';
-export const PLACE_LABELS = ['container.name', 'systemd.unit'] as const;
-/** The rest of a host. It has no place. */
-export const OTHER = 'other';
+export const PLACE_LABELS = [CONTAINER_NAME, UNIT_NAME] as const;
 
 type Value = number | null | undefined;
 

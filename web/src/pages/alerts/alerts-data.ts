@@ -1,5 +1,5 @@
 // Rules, silences and receivers, in the form of `GET /api/v1/alerts/rules`, `alerts/receivers` and `silences`.
-import { batch, createSignal } from 'solid-js';
+import { createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import {
   type Json,
@@ -12,6 +12,7 @@ import {
   type RouteKey,
 } from '../../parts/api.ts';
 import { reloadAlerts } from '../../store/alerts.ts';
+import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 
 export type RuleAnswer = Json<'RuleAnswer'>;
@@ -31,26 +32,29 @@ const PER_RULE_MS = 20;
 export function createAlertsData() {
   // Keeps the objects that have not changed, so that their buttons keep the focus.
   const [store, setStore] = createStore<AlertSettings>({ rules: [], silences: [], receivers: null });
+  const [incomplete, setIncomplete] = createSignal<string>();
   // Separate, because a load follows every change, and must not clear the error of that change.
-  const [loadProblem, setLoadProblem] = createSignal<string | null>(null);
   const [changeProblem, setChangeProblem] = createSignal<string | null>(null);
 
-  async function load(): Promise<void> {
-    try {
-      const [rulesAnswer, silencesAnswer, receiversAnswer] = await Promise.all([
+  const { load, error } = createLoader(
+    () =>
+      Promise.all([
         request('GET /api/v1/alerts/rules'),
         request('GET /api/v1/silences'),
         request('GET /api/v1/alerts/receivers'),
-      ]);
-      batch(() => {
-        setLoadProblem(null);
-        setStore('rules', reconcile(rulesAnswer.rules, { key: 'name' }));
-        setStore('silences', reconcile(silencesAnswer.silences, { key: 'id' }));
-        setStore('receivers', reconcile(receiversAnswer.receivers, { key: 'name' }));
-      });
-    } catch (error) {
-      if (!isTransient(error)) setLoadProblem(messageOf(error));
-    }
+      ]),
+    (lists) => {
+      const [{ rules }, { silences }, { receivers }] = lists;
+      setStore('rules', reconcile(rules, { key: 'name' }));
+      setStore('silences', reconcile(silences, { key: 'id' }));
+      setStore('receivers', reconcile(receivers, { key: 'name' }));
+      setIncomplete(lists.find(({ complete }) => complete === false)?.incompleteReason);
+    },
+  );
+
+  function loadProblem(): string | null {
+    if (error() !== null && !isTransient(error())) return messageOf(error());
+    return incomplete() === undefined ? null : `The rules, silences and receivers may be old: ${incomplete()}.`;
   }
 
   /**
@@ -66,8 +70,8 @@ export function createAlertsData() {
       const answer = await request(key, ...([call] as CallArguments<Key>));
       showProblem(null);
       return answer;
-    } catch (error) {
-      showProblem(messageOf(error));
+    } catch (failure) {
+      showProblem(messageOf(failure));
       return null;
     } finally {
       await Promise.all([load(), reloadAlerts()]);

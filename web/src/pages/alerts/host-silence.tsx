@@ -1,5 +1,6 @@
 // For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
 import { createSignal, For, Show } from 'solid-js';
+import { compileGlob } from '../../../../src/core/names.ts';
 import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { whenText } from '../../parts/format.ts';
@@ -7,6 +8,7 @@ import { SilenceDialog } from '../../parts/silence-dialog.tsx';
 import { reloadAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { onlyAdmin } from '../../store/session.ts';
+import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 import type { Silence } from './alerts-data.ts';
 import { selectionText, untilText } from './silence-text.ts';
@@ -15,26 +17,15 @@ const EVERY_MS = 5_000;
 /** A silence that begins within this time is announced. */
 const SOON_MS = 24 * 3_600_000;
 
-/** Goes back only to the last `*`, so that no glob takes long. */
-function matches(glob: string, text: string): boolean {
-  let [g, t, star, starText] = [0, 0, -1, 0];
-  while (t < text.length) {
-    if (glob[g] === '*') [star, starText] = [g++, t];
-    else if (glob[g] === '?' || glob[g] === text[t]) [g, t] = [g + 1, t + 1];
-    else if (star < 0) return false;
-    else [g, t] = [star + 1, ++starText];
-  }
-  return /^\**$/.test(glob.slice(g));
-}
+const matches = (glob: string, text: string): boolean => compileGlob(glob)(text);
 
 export function HostSilence(props: { hostId: string; labels: Readonly<Record<string, string>> }) {
   const [silences, setSilences] = createSignal<readonly Silence[]>([]);
   const [isOpen, setOpen] = createSignal(false);
-  const load = () =>
-    request('GET /api/v1/silences').then(
-      (answer) => void setSilences(answer.silences),
-      () => {},
-    );
+  const { load } = createLoader(
+    () => request('GET /api/v1/silences'),
+    (answer) => setSilences(answer.silences),
+  );
   poll(() => EVERY_MS, load);
 
   const ofHost = ([name, glob]: [string, string]) =>

@@ -4,7 +4,7 @@ import { createStore } from 'solid-js/store';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
 import type { Check } from './checks-data.ts';
-import { completeUrl, nameFor } from './guess.ts';
+import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
 
 /** It has a version if the check exists. */
 export type Draft = Partial<Check> & { readonly name: string };

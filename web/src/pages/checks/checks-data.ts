@@ -1,8 +1,9 @@
 // The checks with their states, and their availability over a day and a month.
-import { batch, createSignal } from 'solid-js';
+import { createSignal } from 'solid-js';
 import { createStore, reconcile } from 'solid-js/store';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { timeOfDay } from '../../parts/format.ts';
+import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 
 export type Check = Json<'Check'>;
@@ -14,46 +15,33 @@ const PACES = { list: [2_000, 20], day: [10_000, 100], month: [10_000, 1_000] } 
 export function createChecksData() {
   // Keeps the objects that have not changed, so that their buttons keep the focus.
   const [store, setStore] = createStore<{ checks: readonly Check[] }>({ checks: [] });
-  const [loadedMs, setLoadedMs] = createSignal<number | null>(null);
-  const [failure, setFailure] = createSignal('');
   const [incomplete, setIncomplete] = createSignal('');
-  let newest = 0;
+  const { load, error, loadedMs } = createLoader(
+    () => request('GET /api/v1/checks'),
+    ({ checks, incompleteReason = '' }) => {
+      setStore('checks', reconcile(checks, { key: 'name' }));
+      setIncomplete(incompleteReason && `The checks and their states may be old: ${incompleteReason}.`);
+    },
+  );
 
-  async function load(): Promise<void> {
-    const turn = ++newest;
-    try {
-      const { checks, incompleteReason = '' } = await request('GET /api/v1/checks');
-      // An older answer would bring back a check that was just deleted.
-      if (turn !== newest) return;
-      batch(() => {
-        setStore('checks', reconcile(checks, { key: 'name' }));
-        setLoadedMs(Date.now());
-        setFailure('');
-        setIncomplete(incompleteReason && `The states are not known: ${incompleteReason}.`);
-      });
-    } catch (error) {
-      const asOf = loadedMs();
-      const shown = asOf === null ? '' : ` These are their states as of ${timeOfDay(asOf)}.`;
-      setFailure(`The checks cannot be read: ${messageOf(error)}.${shown}`);
-    }
+  function failure(): string {
+    if (error() === null) return '';
+    const asOf = loadedMs();
+    const shown = asOf === null ? '' : ` These are their states as of ${timeOfDay(asOf)}.`;
+    return `The checks cannot be read: ${messageOf(error())}.${shown}`;
   }
 
   const paceOf = (what: keyof typeof PACES) => () => PACES[what][0] + store.checks.length * PACES[what][1];
 
   function follow(over: 'day' | 'month') {
     const [answer, setAnswer] = createSignal<Availability | null>(null);
-    const [problem, setProblem] = createSignal('');
-    poll(
-      () => (problem() === '' ? paceOf(over)() : PACES[over][0]),
-      async () => {
-        try {
-          const { incompleteReason } = setAnswer(await request('GET /api/v1/availability', { query: { over } }));
-          setProblem(incompleteReason ? `The availability is incomplete: ${incompleteReason}.` : '');
-        } catch (error) {
-          setProblem(`The availability cannot be read: ${messageOf(error)}.`);
-        }
-      },
-    );
+    const shares = createLoader(() => request('GET /api/v1/availability', { query: { over } }), setAnswer);
+    function problem(): string {
+      if (shares.error() !== null) return `The availability cannot be read: ${messageOf(shares.error())}.`;
+      const reason = answer()?.incompleteReason;
+      return reason ? `The availability is incomplete: ${reason}.` : '';
+    }
+    poll(() => (problem() === '' ? paceOf(over)() : PACES[over][0]), shares.load);
     return { answer, problem };
   }
 

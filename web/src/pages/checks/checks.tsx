@@ -10,7 +10,7 @@ import { CheckDialog, type Draft } from './check-dialog.tsx';
 import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
 import { type Check, type ChecksData, createChecksData } from './checks-data.ts';
 import './checks.css';
-import { completeUrl, nameFor } from './guess.ts';
+import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
 
 const SHOWN = 50;
 /** With more checks, the page has a search. */

@@ -26,7 +26,7 @@ export function DashboardList() {
           </div>
         </Show>
       </div>
-      <Show when={stored.problem() || stored.answer()?.incompleteReason}>
+      <Show when={stored.problem()}>
         {(text) => (
           <p class="notice" role="alert">
             {text()}

@@ -1,6 +1,7 @@
 // Keeps a dashboard, or the list of them, up to date with the changes of others and of this page.
 import { createSignal } from 'solid-js';
 import { ApiError, isTransient, type Json, messageOf, request } from '../../parts/api.ts';
+import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 
 export type Dashboard = Json<'Dashboard'>;
@@ -22,35 +23,27 @@ export const saveDashboard = (name: string, body: Json<'NewDashboard'> & { versi
 export const deleteDashboard = (name: string): Promise<unknown> =>
   request('DELETE /api/v1/dashboards/{name}', { params: { name } });
 
-export function createStored<Answer extends object>(ask: () => Promise<Answer>) {
+export function createStored<Answer extends { readonly incompleteReason?: string }>(ask: () => Promise<Answer>) {
   const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
-  const [answer, setAnswer] = createSignal<Answer | null>(null, { equals: isSame });
-  const [loadError, setLoadError] = createSignal<unknown>(null);
+  // False for a dashboard that does not exist.
+  const [found, setFound] = createSignal<Answer | false | null>(null, { equals: isSame });
   // Separate, because a load follows every change, and must not clear the error of that change.
   const [changeProblem, setChangeProblem] = createSignal('');
   const [isChanging, setChanging] = createSignal(false);
-  let requests = 0;
-
-  async function load(): Promise<void> {
-    const own = ++requests;
-    try {
-      const found = await ask();
-      if (own !== requests) return;
-      setAnswer(() => found);
-      setLoadError(null);
-    } catch (error) {
-      if (own !== requests) return;
-      if (isMissing(error)) setAnswer(null);
-      if (answer() === null || !isTransient(error)) setLoadError(error);
-    }
-  }
+  const { load, error, loadedMs } = createLoader(
+    () => ask().catch((failure: unknown) => (isMissing(failure) ? (false as const) : Promise.reject(failure))),
+    (given) => setFound(() => given),
+  );
+  const hasFailed = () => error() !== null && (loadedMs() === null || !isTransient(error()));
+  const answer = () => found() || null;
+  const oldText = (reason?: string) => (reason === undefined ? '' : `This may be old: ${reason}.`);
 
   /** Ignores a change while another one runs: it would have the old version. */
   async function change(make: () => Promise<unknown>): Promise<void> {
     if (isChanging()) return;
     setChanging(true);
     setChangeProblem('');
-    await make().catch((error: unknown) => setChangeProblem(messageOf(error)));
+    await make().catch((failure: unknown) => setChangeProblem(messageOf(failure)));
     await load();
     setChanging(false);
   }
@@ -58,9 +51,9 @@ export function createStored<Answer extends object>(ask: () => Promise<Answer>) 
   poll(() => EVERY_MS, load);
   return {
     answer,
-    isMissing: () => isMissing(loadError()),
+    isMissing: () => found() === false,
     isChanging,
-    problem: () => changeProblem() || (loadError() === null ? '' : messageOf(loadError())),
+    problem: () => changeProblem() || (hasFailed() ? messageOf(error()) : oldText(answer()?.incompleteReason)),
     change,
     load,
   };

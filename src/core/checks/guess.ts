@@ -1,4 +1,4 @@
-// Makes a check from what a user types. `vedette checks add` has the same rules (src/cli/checks/guess.ts); a test compares them.
+// Makes a check from what a user types.
 
 /** Completes `example.com` or `db:5432`. A port that may not be HTTP gets a TCP check, which cannot fail for that reason. */
 export function completeUrl(typed: string): string {

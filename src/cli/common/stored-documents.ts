@@ -1,0 +1,90 @@
+// Reads, stores and exports the documents of any kind (core/control/document-kind.ts) through the brokers.
+import { isDeepStrictEqual } from 'node:util';
+import { Document, visit } from 'yaml';
+import { contentOf, type Fields, type ServedKind } from '../../core/control/document-kind.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import { print } from '../alerts/output.ts';
+import type { AskBrokers } from './ask-brokers.ts';
+import type { Values } from './flags.ts';
+import { jsonLine, printableLines } from './printable.ts';
+import { hint } from './process.ts';
+
+type Kind = ServedKind<unknown>;
+/** Brokers of release 0.2.0 leave out `complete` for some kinds. */
+type Answer = Fields & { readonly complete?: boolean; readonly incompleteReason?: string };
+
+/** Calls a route of a kind: that of one document, or without a name, that of the list. */
+export function askAbout(ask: AskBrokers, kind: Kind, method: string, name?: string, body?: unknown): Promise<Answer> {
+  const { path, key = 'name' } = kind;
+  const route = `${method} ${path}${name === undefined ? '' : `/{${key}}`}`;
+  return (ask as (route: string, call: object) => Promise<Answer>)(route, { params: { [key]: name }, body });
+}
+
+export interface StoredList {
+  readonly answer: Answer;
+  readonly items: ReadonlyMap<string, Fields>;
+}
+
+export async function readList(ask: AskBrokers, kind: Kind): Promise<StoredList> {
+  const answer = await askAbout(ask, kind, 'GET');
+  const items = answer[kind.plural] as readonly Fields[];
+  return { answer, items: new Map(items.map((item) => [String(item[kind.key ?? 'name']), item])) };
+}
+
+/** Returns the documents of a list, as a file has them. @param fieldsIn finds the document in an item. */
+export const contentsOf = (kind: Kind, { items }: StoredList, fieldsIn = (item: Fields): Fields => item) =>
+  new Map([...items].map(([name, item]) => [name, contentOf(kind, fieldsIn(item))]));
+
+/** Refuses an answer that may be old. @param outcome what follows from that, such as `nothing is exported`. */
+export function checkCurrent<Given extends Answer>(answer: Given, outcome: string): Given {
+  if (answer.complete === false) throw unavailable(`${outcome}: ${answer.incompleteReason}`);
+  return answer;
+}
+
+/** An export may be kept as the only copy, so it is never made from an old list. */
+export const NOT_EXPORTED = 'nothing is exported';
+
+export interface Outcome {
+  readonly outcome: 'stored' | 'stored already';
+  readonly warnings: readonly string[];
+}
+
+/** @param before the stored document, as a file has it. It counts only if the list is known to be current. */
+export async function storeDocument(
+  ask: AskBrokers,
+  kind: Kind,
+  list: StoredList,
+  { name, body, before }: { readonly name: string; readonly body: unknown; readonly before: unknown },
+): Promise<Outcome> {
+  if (list.answer.complete === true && isDeepStrictEqual(body, before))
+    return { outcome: 'stored already', warnings: [] };
+  const { version, warnings = [] } = await askAbout(ask, kind, 'PUT', name, body).catch((error: unknown) => {
+    if (!(error instanceof VedetteError)) throw error;
+    throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
+  });
+  // Answers hide secrets, so only the brokers can tell that those have not changed. Some kinds keep their version then.
+  const isSame = version !== undefined && version === list.items.get(name)?.['version'];
+  return { outcome: isSame ? 'stored already' : 'stored', warnings: warnings as readonly string[] };
+}
+
+export function warnAbout(name: string, warnings: readonly string[]): void {
+  for (const warning of warnings) hint(`warning: ${name}: ${warning}`);
+}
+
+/** Prints a file for `apply`, with a section for each kind. */
+export function printExport(values: Values, sections: Readonly<Record<string, ReadonlyMap<string, Fields>>>): void {
+  const file = Object.fromEntries(Object.entries(sections).map(([section, all]) => [section, Object.fromEntries(all)]));
+  print(values.switch('json') ? jsonLine(file, 2) : printableYaml(file));
+}
+
+/** Only in double quotes does YAML read an escaped character as that character. */
+function printableYaml(value: unknown): string {
+  const document = new Document(value, { aliasDuplicateObjects: false });
+  visit(document, {
+    Scalar(_, scalar) {
+      if (typeof scalar.value === 'string' && printableLines(scalar.value) !== scalar.value)
+        scalar.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return printableLines(document.toString({ lineWidth: 0, doubleQuotedAsJSON: true }));
+}
