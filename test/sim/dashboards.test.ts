@@ -140,6 +140,35 @@ test("an agent's token annotates only its own hosts", async () => {
   await rejects(annotate(), /cannot annotate all hosts/);
 });
 
+test('a limited token pushes out only its own annotations, also through several brokers at once', async () => {
+  const cluster = await started(3, 3, 1);
+  const posts = cluster.ids.map((id) => {
+    const { documents, service } = cluster.broker(id);
+    return annotationRoutes(documents, createLocalPool(service)).find(({ method }) => method === 'POST');
+  });
+  const post = async (tokenId: string, at: number, body: object) => {
+    const caller = { ...localCaller, role: 'agent', tokenId, hosts: [`${tokenId}-*`] } as const;
+    const request = { params: {}, query: new URLSearchParams(), headers: {}, caller, body };
+    return (await posts[at % posts.length]?.handle(request)) as { id: string; warnings: string[] };
+  };
+  const ofDb = { text: 'of db', hosts: ['db-1'], atMs: Math.round(cluster.clock.now()) };
+  const first = await answerOf(cluster, 'an answer', post('db', 0, ofDb));
+  await clientOf(cluster).annotate({ text: 'of an admin' });
+
+  // Together they are larger than the whole room, and later than the others.
+  const hosts = Array.from({ length: 30 }, (_, at) => `web-${at}-${'x'.repeat(990)}`);
+  const flood = Array.from({ length: 300 }, (_, at) =>
+    post('web', at, { text: 'web', hosts, atMs: ofDb.atMs + 1e9 + at }),
+  );
+  const outcomes = await answerOf(cluster, 'all answers', Promise.allSettled(flood));
+  assert.match(JSON.stringify(outcomes.at(-1)), 'annotations of this token, with 800 KiB together: deleted');
+  const texts = await clientOf(cluster).texts();
+  assert.equal(texts.filter((text) => text !== 'web').sort(), ['of an admin', 'of db']);
+  assert.ok(texts.length > 20 && texts.length < 35, `${texts.length} are kept`);
+  await rejects(answerOf(cluster, 'an answer', post('web', 0, { text: 'old', hosts })), /this one is older/);
+  assert.is((await answerOf(cluster, 'a repeated request', post('db', 1, ofDb))).id, first.id);
+});
+
 test('both wait for the new formats, and survive restarts of one broker after another, and snapshots', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
   for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === THIRD });

@@ -15,7 +15,7 @@ import { OWN_HOSTS } from '../../core/own-hosts.ts';
 import { mapped } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
 import { withTimeout } from '../../streams/with-timeout.ts';
-import { localCaller } from '../api/caller.ts';
+import { localCaller, mayCall } from '../api/caller.ts';
 import { type HttpRequest, type Route } from '../api/http-route.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, listOf, timeOf } from '../api/query-parameters.ts';
@@ -23,12 +23,14 @@ import { route } from '../api/route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { type DocumentPorts, openStore } from '../control/document-store.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
+import { createTokenShares } from './token-shares.ts';
 
 export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[] {
   const { clock } = ports;
   const store = openStore(annotationKind, ports);
   const annotations = store.all;
   const fetchHosts = createFetchHosts(pool);
+  const addForToken = createTokenShares(ports, add);
 
   async function warningsAbout({ hosts: patterns }: Annotation): Promise<string[]> {
     if (patterns.length === 0) return [];
@@ -69,7 +71,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
 
   return [
     ...documentRoutes(annotationKind, { ...store, list }),
-    route('POST /api/v1/annotations', async ({ body, caller = localCaller }) => {
+    route('POST /api/v1/annotations', async ({ body, caller = localCaller, signal }) => {
       const annotation = parseAnnotation(body, clock.now());
       const beyond = hostBeyond(caller.hosts, annotation);
       if (beyond !== undefined)
@@ -78,9 +80,11 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
           `the token is for ${caller.hosts.join(', ')}, so it cannot annotate ${beyond === '*' ? 'all hosts' : JSON.stringify(beyond)}`,
           { field: 'hosts' },
         );
-      const id = idOf(annotation);
-      await add(id, annotation);
-      return { id, ...annotation, warnings: await warningsAbout(annotation) };
+      const { id, warnings } =
+        caller.tokenId === null || mayCall(caller.role, 'admin')
+          ? await add(idOf(annotation), annotation).then(() => ({ id: idOf(annotation), warnings: [] }))
+          : await addForToken(caller.tokenId, annotation, signal);
+      return { id, ...annotation, warnings: [...warnings, ...(await warningsAbout(annotation))] };
     }),
   ];
 }

@@ -19,6 +19,8 @@ export const dashboards = {
 export const annotations = {
   /** Annotations in a cluster, and the characters of all together. Beyond that, the oldest are deleted. They do not count as `control.documents`. */
   stored: { max: 20_000, lengthMax: 8 * MIB },
+  /** The same for each token that is not an admin's. Beyond that, its own oldest are deleted. If more of its requests wait at a broker, they are refused. */
+  ofToken: { max: 2_000, lengthMax: 800 * KIB, waitingMax: 1_000 },
   /** Characters in the text of an annotation, and in all its names and globs. More are refused. */
   textLengthMax: 2_000,
   hostsLengthMax: 32 * KIB,
