@@ -432,6 +432,9 @@ test('sessions beyond the limit are refused, and all sessions end when the broke
   for (const { report } of wires) ingest.open(report, CONTEXT);
   assert.is(ingest.sessions, 3);
   assert.is(wires.at(-1)?.state.error?.code, 'RESOURCE_EXHAUSTED');
+  // The token that has filled the room does not lock out another one.
+  for (const { report } of [call(), call()]) ingest.open(report, { ...CONTEXT, hosts: ['db-*'] });
+  assert.is(ingest.sessions, 4);
   ingest.stop();
   assert.is(ingest.sessions, 0);
   assert.is(wires[0]?.state.error?.code, unavailable('').code);

@@ -17,6 +17,7 @@ import { recordsBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
 import { createRouter, type Router } from './router.ts';
+import { createSessionRoom } from './session-room.ts';
 
 export interface Ingest {
   open(call: ReportCall, context: CallContext): void;
@@ -66,6 +67,7 @@ export function createIngest(ports: IngestPorts): Ingest {
   const { directory, clock, random, inspector, config, sessionsMax = limits.ingest.sessionsMax } = ports;
   const router = createRouter(directory, clock, random);
   const sessions = new Set<ReportSession>();
+  const room = createSessionRoom(sessionsMax);
   const byAgent = new Map<string, ReportSession>();
   /** Keyed by agent and host, because several agents may report under one host id. */
   const heartbeats = new Map<string, ReceivedHeartbeat & { readonly at: Millis }>();
@@ -116,16 +118,8 @@ export function createIngest(ports: IngestPorts): Ingest {
       };
     },
     open(call, context) {
-      if (sessions.size >= sessionsMax) {
-        call.responses.close(
-          new VedetteError(
-            'RESOURCE_EXHAUSTED',
-            `this broker already has ${sessions.size} sessions; the limit is ${sessionsMax}`,
-            { retryAfterMs: limits.agent.backoffMaxMs },
-          ),
-        );
-        return;
-      }
+      const leave = room.take(context.hosts);
+      if (leave instanceof VedetteError) return call.responses.close(leave);
       const session = openReportSession({
         machineId: `${directory.self}/session/${++lastSessionNumber}`,
         call,
@@ -148,7 +142,7 @@ export function createIngest(ports: IngestPorts): Ingest {
         isOverloaded: () => waitingBytes > limits.ingest.waitingBytesMax,
         acked,
         ended: () => {
-          sessions.delete(session);
+          if (sessions.delete(session)) leave();
           trouble.endedAt = clock.monotonic();
           if (forwarders.delete(session)) trouble.forwarderLostAt = trouble.endedAt;
           if (byAgent.get(session.agent) === session) byAgent.delete(session.agent);

@@ -100,6 +100,8 @@ export const ingest = {
   arrivedMax: 128,
   /** Open sessions at one broker. More are refused with RESOURCE_EXHAUSTED. */
   sessionsMax: 20_000,
+  /** This share comes on top of that, for tokens that have less than half of the sessions. So one token cannot lock out the others. */
+  spareSessionsShare: 0.25,
   /** Schemas that one session has announced and not retired, and their size. Beyond this, the session ends with RESOURCE_EXHAUSTED. */
   schemasPerSessionMax: 10_000,
   schemaBytesPerSessionMax: 64 * MIB,
