@@ -101,6 +101,11 @@ test('each violation is reported with its place and its rule', () => {
   }
 });
 
+test('a file that the pages share imports only such files', () => {
+  const { said } = check({ 'src/core/checks/guess.ts': "import { limits } from '../limits.ts';" });
+  assert.match(said.join(), /guess.ts:1 .*shared-with-pages/);
+});
+
 test('adapters, comments, and dates from a given time are allowed', () => {
   const { status, said } = check({
     'src/streams/real-clock.ts': 'setTimeout(() => {}, 1);',
