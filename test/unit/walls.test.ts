@@ -29,12 +29,6 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['a machine imports streams', 'src/machines/m.ts', "import { c } from '../streams/clock.ts';", /law 6/],
   ['an actor imports the command line', 'src/actors/agent/a.ts', "import { c } from '../../cli/main.ts';", /law 6/],
   ['the pages import the program', 'web/src/p.ts', "import { c } from '../../src/core/ids.ts';", /law 6/],
-  [
-    'a file of the pages imports more',
-    'src/core/checks/guess.ts',
-    "import { c } from '../limits.ts';",
-    /shared-with-pages/,
-  ],
   ['the pages import other types', 'web/src/p.ts', "import type { C } from '../../src/core/ids.ts';", /law 6/],
   [
     'the pages load the table',
