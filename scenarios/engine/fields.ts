@@ -141,7 +141,7 @@ export const flag: Codec<boolean> = {
 
 /** `1.5s`, `20ms`. */
 export const duration: Codec<Millis> = {
-  schema: { type: 'string', pattern: String.raw`^\d+(\.\d+)?(ms|s|m|h|d)$` },
+  schema: { type: 'string', pattern: String.raw`^(\d+(\.\d+)?(ms|s|m|h|d))+$` },
   read(value, path) {
     if (typeof value !== 'string')
       throw new FieldError(path, `must be a duration such as 500ms or 2s, not ${shown(value)}`);
@@ -156,7 +156,7 @@ export const duration: Codec<Millis> = {
 
 /** A duration that may be negative: `-30s`. */
 export const signedDuration: Codec<Millis> = {
-  schema: { type: 'string', pattern: String.raw`^-?\d+(\.\d+)?(ms|s|m|h|d)$` },
+  schema: { type: 'string', pattern: String.raw`^-?(\d+(\.\d+)?(ms|s|m|h|d))+$` },
   read(value, path) {
     const isBack = typeof value === 'string' && value.startsWith('-');
     const length = duration.read(isBack ? value.slice(1) : value, path);

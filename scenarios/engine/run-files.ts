@@ -7,6 +7,7 @@ import type { Recording } from '../../src/actors/inspector/recording.ts';
 import { encodeRecording } from '../../src/actors/inspector/recording-file.ts';
 import { readUserFile } from '../../src/actors/stores/user-file.ts';
 import { describeFileError, invalidArgument } from '../../src/core/errors.ts';
+import { printableLines, printableValue } from '../../src/core/printable.ts';
 import { FieldError, pathText } from './fields.ts';
 import { planText } from './format/plan.ts';
 import { type Scenario, scenario } from './format/scenario.ts';
@@ -119,6 +120,7 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
     console.log(
       loaded
         .map((entry) => (entry.kind === 'raft' ? raftPlanText(entry.scenario) : planText(entry.scenario)))
+        .map(printableLines)
         .join('\n\n'),
     );
     return 0;
@@ -138,7 +140,7 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
   for (const entry of loaded) {
     if (entry.kind === 'raft') {
       const report = replay(entry.scenario, raftBug, recorder);
-      if (!isJson) console.log(replayText(report));
+      if (!isJson) console.log(printableLines(replayText(report)));
       reports.push(report);
       const expectations = [
         { expectation: 'the rules of Raft', isMet: report.verdict === 'passed', evidence: replayText(report) },
@@ -148,7 +150,8 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
     }
     const report =
       live === null ? await simulate(entry.scenario, { recorder, aroundHistory }) : await live.run(entry.scenario);
-    if (!isJson) console.log(`${reports.length === 0 ? '' : '\n'}${reportText(report, paint)}`);
+    if (!isJson)
+      console.log(`${reports.length === 0 ? '' : '\n'}${reportText(printableValue(report, printableLines), paint)}`);
     reports.push(report);
     suites.push({ file: entry.file, report });
     last = report;
@@ -157,7 +160,7 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
   if (record !== undefined && recording !== undefined)
     writeFileSync(record, encodeRecording(last === undefined ? recording : matchRecording(recording, last)));
   const text = JSON.stringify(reports.length === 1 ? reports[0] : reports);
-  if (isJson) console.log(text);
+  if (isJson) console.log(printableLines(text));
   if (options.report !== undefined) writeFileSync(options.report, `${text}\n`);
   if (options.junit !== undefined) writeFileSync(options.junit, junitXml(suites));
   return exitCodeOf(reports);
@@ -183,7 +186,7 @@ async function prepareLive(
   for (const entry of loaded)
     if (attach !== null && entry.kind === 'scenario') await checkAttached(attach, entry.scenario);
   const interrupted = untilInterrupted();
-  const tell = (line: string) => void process.stderr.write(`${line}\n`);
+  const tell = (line: string) => void process.stderr.write(`${printableLines(line)}\n`);
   void interrupted.then(() => tell('healing and stopping everything …'));
   return { run: (next: Scenario) => runLive(next, attach, { interrupted, tell, recorded }) };
 }

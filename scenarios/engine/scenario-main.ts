@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { errorText } from '../../src/actors/stores/error-text.ts';
 import { didYouMean } from '../../src/core/did-you-mean.ts';
 import { describeFileError, invalidArgument, VedetteError } from '../../src/core/errors.ts';
+import { printableLines } from '../../src/core/printable.ts';
 import { scenarioSchema } from './format/scenario.ts';
 import { type WorldBug, worldBugs } from './lives/planted.ts';
 import { runFiles } from './run-files.ts';
@@ -55,7 +56,7 @@ function checkWritable(flag: 'report' | 'junit' | 'record'): void {
 }
 
 function reportFailure(error: unknown): void {
-  process.stderr.write(`vedette: ${errorText(error)}\n`);
+  process.stderr.write(`vedette: ${printableLines(errorText(error))}\n`);
   process.exitCode = error instanceof VedetteError && error.code === 'INVALID_ARGUMENT' ? 2 : 1;
 }
 

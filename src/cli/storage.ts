@@ -19,7 +19,7 @@ import { withTimeout } from '../streams/with-timeout.ts';
 import { brokersFlag } from './cluster/ask-cluster.ts';
 import { adminClientOf, adminCredentialsOf, credentialFlags } from './common/connect.ts';
 import type { Command, Values } from './common/flags.ts';
-import { clip } from './common/in-place.ts';
+import { clearLine, clip } from './common/in-place.ts';
 import { jsonLine } from './common/printable.ts';
 import { randomName } from './common/process.ts';
 import { redisOf } from './common/redis.ts';
@@ -215,11 +215,11 @@ function openProgress() {
   return {
     say(text: string): void {
       newest = text;
-      if (stderr.isTTY) stderr.write(`\r\x1b[2K${clip(text, stderr.columns - 1)}`);
+      if (stderr.isTTY) stderr.write(clearLine() + clip(text, stderr.columns - 1));
     },
     end(): void {
       if (lines !== null) clearInterval(lines);
-      if (stderr.isTTY) stderr.write('\r\x1b[2K');
+      if (stderr.isTTY) stderr.write(clearLine());
     },
   };
 }

@@ -66,8 +66,9 @@ const rangeOf = ({ start, end }: Range) => ({ start: timeOf(start), end: timeOf(
 /** Prometheus's API takes seconds, and no times before now. */
 function prometheusTime(time: Time, now: number): number | string {
   if (typeof time !== 'string') return Number(time) / 1000;
-  const [, count, unit = ''] = /^-([\d.]+)(ms|s|m|h|d)$/.exec(time) ?? [];
-  return count === undefined ? time : (now - Number(count) * (UNIT_MS[unit] ?? 0)) / 1000;
+  if (!/^-(?:[\d.]+(?:ms|[smhd]))+$/.test(time)) return time;
+  const parts = [...time.matchAll(/([\d.]+)(ms|[smhd])/g)];
+  return parts.reduce((ms, [, count, unit = '']) => ms - Number(count) * (UNIT_MS[unit] ?? 0), now) / 1000;
 }
 
 function selectionOf<Query extends Selection & Range>({ labels = {}, signal: _, ...query }: Query) {

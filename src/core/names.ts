@@ -206,15 +206,25 @@ function splitAtCommas(text: string, bracesProtect: boolean): string[] {
   return [...parts, text.slice(start)];
 }
 
-/** `['a=1', 'b=2']` → `{a: '1', b: '2'}`. @throws VedetteError INVALID_ARGUMENT naming `field`. */
-export function labelsFrom(pairs: readonly string[], field: string): Record<string, string> {
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const equals = pair.indexOf('=');
-      if (equals <= 0) throw invalidArgument(field, `${field}: ${JSON.stringify(pair)} should be name=value`);
-      return [pair.slice(0, equals).trim(), pair.slice(equals + 1).trim()];
-    }),
-  );
+/** `['a=1', 'b=2']` → `{a: '1', b: '2'}`. @param advice for a name with two values. @throws VedetteError INVALID_ARGUMENT naming `field`. */
+export function labelsFrom(
+  pairs: readonly string[],
+  field: string,
+  advice = 'write a glob that matches both, such as web-*',
+): Record<string, string> {
+  const labels = new Map<string, string>();
+  for (const pair of pairs) {
+    const equals = pair.indexOf('=');
+    if (equals <= 0) throw invalidArgument(field, `${field}: ${JSON.stringify(pair)} should be name=value`);
+    const [name, value] = [pair.slice(0, equals).trim(), pair.slice(equals + 1).trim()];
+    if ((labels.get(name) ?? value) !== value)
+      throw invalidArgument(
+        field,
+        `${field} has ${name} twice, as ${JSON.stringify(labels.get(name))} and ${JSON.stringify(value)}, but a label has one value; ${advice}`,
+      );
+    labels.set(name, value);
+  }
+  return Object.fromEntries(labels);
 }
 
 export const sortedLabels = (labels: Readonly<Record<string, string>>): Record<string, string> =>

@@ -10,14 +10,17 @@ export const DAY_MS = 24 * HOUR_MS;
 const DURATIONS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS };
 const SIZES: Readonly<Record<string, number>> = { '': 1, B: 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
-/** `500ms`, `1s`, `15m`, `2h`, `7d`; null if the text is not a duration. */
+const UNITS_DESCENDING = ['d', 'h', 'm', 's', 'ms'];
+const DURATION = new RegExp(`^${UNITS_DESCENDING.map((unit) => String.raw`(?:(\d+(?:\.\d+)?)${unit} ?)?`).join('')}$`);
+
+/** `500ms`, `1s`, `15m`, `7d`, `1h30m`; null if the text is not a duration. Larger units come first. */
 export function durationOf(text: string): Millis | null {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text.trim());
-  const unit = DURATIONS[match?.[2] ?? ''];
-  return match === null || unit === undefined ? null : Number(match[1]) * unit;
+  const match = DURATION.exec(text.trim());
+  if (match === null || match[0] === '') return null;
+  return UNITS_DESCENDING.reduce((sum, unit, at) => sum + Number(match[at + 1] ?? 0) * (DURATIONS[unit] ?? 0), 0);
 }
 
-/** `90s`, `2m`, `6h`: the largest unit that needs no fraction. The inverse of `durationOf`. */
+/** `90s`, `2m`, `6h`: the largest unit that needs no fraction. The inverse of `durationOf`. Documents are stored in this form, which every release reads. */
 export function durationText(ms: Millis): string {
   const [unit, size] = Object.entries(DURATIONS).findLast(([name, each]) =>
     ms === 0 ? name === 's' : ms % each === 0,

@@ -435,6 +435,7 @@ export const networkParsers: readonly Parser[] = [
     [
       { hosts: ['a'], rules: ['b'], for: '1h', why: 'c' },
       { hosts: ['*'], until: '2027-01-15T08:00:00Z' },
+      { matchers: ['{a=~"b|c", "d.e"!=f\\"}', 'g!~(h.){2}'], for: '1h30m', weekly: { days: 'mon-fri', zone: 'UTC' } },
       { labels: { a: 'b' }, from: '2h', weekly: { days: ['sat'], from: '23:00', to: '04:00', zone: 'Europe/Berlin' } },
     ],
     (silence) => parseSilence(silence, NOW),

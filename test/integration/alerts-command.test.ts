@@ -245,6 +245,24 @@ async function checks(...args: string[]): Promise<{ code: number | null; output:
   return { code: await closed, output: output() };
 }
 
+test('a failing rule is named, and a silence says what it matches, or why it matches nothing', async () => {
+  const run = (...args: string[]) => alerts(...args, '--brokers', grpc);
+  const twice = 'label_replace(vector(1), "a", "1", "", "") or vector(1)';
+  await put('rules/broken', { promql: `vector(1) / on () (${twice})` });
+  await put('rules/hostile', { promql: 'vector(1)', message: 'a\x1b[31m\x9b\u202eb' });
+  const isListed = (output: string) => output.includes('the rule broken fails: ') && output.includes('hostile/');
+  await until('both rules have run', async () => isListed((await run('list')).output), 30_000);
+  const { output } = await run('silence', '--matcher', '{alertname=~"host.*"}', '--matcher', 'a!=b', '--for', '1h30m');
+  assert.match(output, /it matches 1 of \d+ active alerts?:\n {2}a\\u001b\[31m\\u009b\\u202eb\n/);
+  const weekly = await run('silence', '--label', 'instance=~web-.*', '--weekly', 'mon-fri 02:00-03:00');
+  assert.match(weekly.output, /every mon, tue, wed, thu, fri 02:00-03:00.*it looks like a regular expression/s);
+  assert.match((await run('silence', '--label', 'a=1', '--label', 'a=2')).output, 'has a twice');
+  const printed = (await run('rules')).output;
+  assert.not.match(printed, /[^\P{Cc}\n]|\u202e/u);
+  assert.match((await checks('add', 'far', '127.0.0.1:3', '--from', 'zone=eu|us')).output, 'values are names or globs');
+  await Promise.all([run('delete', 'broken'), run('delete', 'hostile'), checks('delete', 'far')]);
+});
+
 test('`checks` adds, applies, lists and deletes checks, and prints no secret', async () => {
   const headers = ['--header', 'Accept: a, b', '--header', 'X-Key: secret'];
   const added = await checks('add', 'ops:secret@127.0.0.1:1/', '--status', '200,401', ...headers, '--json');

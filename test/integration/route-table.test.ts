@@ -118,7 +118,8 @@ async function manageAlerts({ call }: Client): Promise<void> {
   // `Required` makes these bodies have every field of their schemas. So the parsers must know them all.
   const receiver: Required<Json<'NewReceiver'>> = {
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
-    ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' } }, after: '5m', repeat: '1h' },
+    ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' }, matchers: ['a!=c'] } },
+    ...{ fallback: true, after: '5m', repeat: '1h' },
   };
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'prometheus' | 'version'>> = {
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
@@ -126,7 +127,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
     ...{ severity: 'critical', each: 'series', related: { size: METRIC } },
   };
   const silence: Required<Json<'NewSilence'>> = {
-    ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks' },
+    ...{ id: 'own', version: 0, hosts: ['db-*'], rules: [], for: '1h', until: 0, why: 'new disks', matchers: ['a!=c'] },
     ...{ from: '1h', labels: { a: 'b' }, weekly: { days: ['sat'], from: '02:00', to: '04:00', zone: 'Europe/Berlin' } },
   };
   const prometheus = { name: 'own', file: 'a.yml', group: 'a', place: 1, interval: '1h', queryOffset: '1m', limit: 5 };

@@ -69,6 +69,52 @@ test('receivers and silences choose alerts by the labels of their host', async (
   assert.equal(got('urgent'), []);
 });
 
+test('matchers choose alerts, a fallback gets the rest, and saving says what is matched', async () => {
+  const { cluster, alerts, done, putRule, got } = await alone({
+    shop: { match: { matchers: ['team=~"shop|pay"', 'instance!=pay'] } },
+    rest: { fallback: true },
+  });
+  for (const [n, team] of ['shop', 'pay', 'lab'].entries()) startAgent(cluster, team, n, 2_000, { labels: { team } });
+  await done(alerts().putSilence(null, { matchers: ['{team=~"l.*"}'], for: '1h30m' }, undefined));
+  await putRule('reports', REPORTS);
+  await cluster.advance(15_000);
+  assert.equal([got('shop'), got('rest')], [['reports/shop firing'], ['reports/pay firing']]);
+
+  const silence = (fields: object) => done(alerts().putSilence(null, { ...fields, from: '1h', for: '1h' }, undefined));
+  const { matching, warnings } = await silence({ matchers: 'team!=shop' });
+  assert.equal([matching.count, matching.of, warnings], [2, 3, []]);
+  const wrong = await done(
+    alerts().putReceiver('wrong', { url: 'https://wrong/', match: { labels: { team: 'shop|pay' } } }),
+  );
+  assert.is(wrong.matching.count, 0);
+  assert.match(wrong.warnings.join(), 'team=shop|pay: it looks like a regular expression');
+  assert.match((await silence({ labels: { instance: '"shop"' } })).warnings.join(), 'a value in quotes');
+  const rest = await done(alerts().putReceiver('rest', { fallback: true }));
+  assert.equal(rest.matching.alerts.map(({ id }) => id.split('/')[1]).sort(), ['lab', 'pay']);
+});
+
+test('matchers and fallbacks are refused while their format is off', async () => {
+  const { alerts, done } = await alone({}, { holdsFormats: true });
+  const refusal = /the format "matchers" is off/;
+  await rejects(done(alerts().putSilence(null, { matchers: ['a=b'], for: '1h' }, undefined)), refusal);
+  for (const fields of [{ fallback: true }, { match: { matchers: ['a=b'] } }])
+    await rejects(done(alerts().putReceiver('ops', { url: 'https://ops/', ...fields })), refusal);
+});
+
+test('rules and queries understand a metric as PromQL spells it', async () => {
+  const { cluster, putRule, active, done } = await alone({});
+  startAgent(cluster, 'web', 0, 2_000);
+  await cluster.advance(6_000);
+  for (const path of ['topk?metric=', 'aggregate?by=host&metric=', 'hosts/web/metrics?metrics=']) {
+    const ask = async (name: string) =>
+      (await done(cluster.fetchJson(`http-${BROKER}:1`, `/api/v1/${path}${name}`))).body;
+    assert.match(JSON.stringify(await ask('test_counter')), /^(?!.*warnings).*"web"/, path);
+    assert.match(JSON.stringify(await ask('test_count')), 'warnings', path);
+  }
+  assert.is((await putRule('reports', { ...REPORTS, metric: 'test_counter' })).rule.metric, 'test.counter');
+  await cluster.until('it fires', () => active('reports') !== undefined);
+});
+
 test('an acknowledgement stops reminders and escalations, outlasts a silence and a recovery, and ends with the alert', async () => {
   const { cluster, messages, alerts, done, putRule, got, active, restart } = await alone({
     ops: { repeat: '10s' },
@@ -229,6 +275,7 @@ test('until the new formats are on, alerts are sent, and what release 0.1.0 cann
     id,
     version,
     warnings: _,
+    matching: __,
     ...read
   } = await done(alerts().putSilence(null, { hosts: '*', for: '1h' }, undefined));
   await done(alerts().putSilence(id, read, version));

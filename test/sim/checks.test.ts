@@ -416,4 +416,14 @@ test('an agent spreads its checks over the interval, and runs only so many at a 
   assert.equal(sum(await startedEachSecond(30)), limits.checks.runsAtOnce);
 });
 
+test('a probe that throws gives no vote, and its report says why', async () => {
+  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const runs = createRuns({ clock, probe: () => Promise.reject(new Error('broken')), record() {}, changed() {} });
+  runs.assign([{ name: 'db', version: 1, definition: JSON.stringify({ url: 'tcp://db.test:1' }) }]);
+  clock.advance(1);
+  await new Promise(setImmediate);
+  assert.is(runs.reports()[0]?.reason, 'the agent failed to run it: broken');
+  runs.stop();
+});
+
 test.run();

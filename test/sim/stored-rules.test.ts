@@ -21,7 +21,7 @@ test('rules that were stored under higher limits stay listed, and show their err
   cluster.start(ID);
   await cluster.until('it is back', allReady(cluster));
   const { alerts, recordingRules } = cluster.broker(ID);
-  await cluster.until('both have run', () => alerts.runs.has('old') && recordingRules.runs.has('old'));
+  await cluster.until('both have run', () => [alerts, recordingRules].every(({ runs }) => runs.get('old')));
   const { body } = await answerOf(cluster, 'rules', cluster.fetchJson(`http-${ID}:1`, '/prometheus/api/v1/rules'));
   const { data } = body instanceof Uint8Array ? JSON.parse(Buffer.from(body).toString()) : body;
   const groups: { rules: { name: string; lastError?: string }[] }[] = data.groups;

@@ -98,6 +98,8 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       receivers: () => new Map(),
       outcomes: () => new Map(),
       verdicts: () => new Map(),
+      runs: () => [],
+      warn: () => {},
     }),
     rules: () => builtInRules,
     router: () => routerWithoutReceivers(clock),

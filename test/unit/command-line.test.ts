@@ -206,8 +206,8 @@ test('the help lists all flags with their values and defaults', () => {
 
 test('durations, sizes, addresses and counts are parsed, and errors name the flag', () => {
   assert.equal(
-    ['500ms', '1s', '15m', '2h', '7d'].map((text) => parseDuration(text, 'x')),
-    [500, 1_000, 900_000, 7_200_000, 604_800_000],
+    ['500ms', '1s', '15m', '2h', '7d', '1h30m', '1d 12h', '1m500ms'].map((text) => parseDuration(text, 'x')),
+    [500, 1_000, 900_000, 7_200_000, 604_800_000, 5_400_000, 129_600_000, 60_500],
   );
   assert.equal(
     ['4096', '512M', '10G', '1.5K'].map((text) => parseSize(text, 'x')),
@@ -225,7 +225,7 @@ test('durations, sizes, addresses and counts are parsed, and errors name the fla
   assert.equal(parsePeers('a=h:1,b=h:2', 'x'), { a: 'h:1', b: 'h:2' });
   assert.equal(parsePeers('constructor=h:1', 'x'), { constructor: 'h:1' });
   assert.is(parseCount('12', 'x', 1, 20), 12);
-  for (const bad of ['5', '1 parsec', '-1s', ''])
+  for (const bad of ['5', '1 parsec', '-1s', '', '1h30', '1m1m', '30m1h'])
     assert.throws(() => parseDuration(bad, 'interval'), usage(/--interval/));
   for (const bad of ['12Q', 'M', '-5']) assert.throws(() => parseSize(bad, 'memory'), usage(/--memory/));
   for (const bad of ['host', 'host:99999', ':80', 'a b:1'])

@@ -1,9 +1,10 @@
 // Untrusted text, such as the labels from an agent, cannot control the terminal that displays it.
+import { PassThrough } from 'node:stream';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { logLine } from '../../src/cli/common/log.ts';
 import { paintFor } from '../../src/cli/common/paint.ts';
-import { jsonLine } from '../../src/cli/common/printable.ts';
+import { guardOutput, jsonLine } from '../../src/cli/common/printable.ts';
 import { cell, table } from '../../src/cli/common/table.ts';
 import { querySeries } from '../../src/cli/query-screen.ts';
 
@@ -26,6 +27,17 @@ test('a cell of a table, a log message and JSON stay on their lines', () => {
   const [first = '', second = ''] = logLine('warn', `a\n2026-01-01T00:00:00.000Z ERROR forged\x1b[2J`).split('\n');
   assert.match(first, /WARN {2}a$/);
   assert.match(second, /^ {4}2026.*forged\\u001b\[2J$/);
+});
+
+test("a guarded stream passes the program's colours, but not the same codes in text", () => {
+  const stream = new PassThrough({ encoding: 'utf8' });
+  guardOutput([stream]);
+  stream.write(`${paintFor({ isTTY: true }, {})('red', 'down')} \x1b[31m\x9b\u2066\r\n`);
+  assert.is(stream.read(), '\x1b[31mdown\x1b[39m \\u001b[31m\\u009b\\u2066\\u000d\n');
+  stream.write(JSON.stringify({ HOSTILE }));
+  const json = String(stream.read());
+  assert.not.match(json, UNSAFE);
+  assert.equal(JSON.parse(json), { HOSTILE });
 });
 
 test.run();

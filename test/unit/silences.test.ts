@@ -95,4 +95,16 @@ test('a wrong silence is refused with the field and what would be right', () => 
     );
 });
 
+test('days can be ranges, also across the weekend, and durations can have several units', () => {
+  const daysOf = (days: string) => weekly(days, '02:00', '03:00').weekly?.days.join();
+  assert.equal(['mon-fri', 'Friday:Monday', 'sun, tue–wed', 'sat-sat'].map(daysOf), [
+    'mon,tue,wed,thu,fri',
+    'mon,fri,sat,sun',
+    'tue,wed,sun',
+    'sat',
+  ]);
+  for (const wrong of ['mon-', 'mon-wed-fri', 'mon-fry']) assert.throws(() => daysOf(wrong), /such as mon-fri/);
+  assert.is(parseSilence({ hosts: '*', for: '1h30m' }, NOW).until, NOW + 90 * 60_000);
+});
+
 test.run();

@@ -6,13 +6,19 @@ import type { Clock } from '../../streams/clock.ts';
 import { type Caller, localCaller } from '../api/caller.ts';
 import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import { documentRoutes, saveDocument } from '../control/document-routes.ts';
+import { withHealth } from '../promql/rule-errors.ts';
 import type { Alerts } from './alerts.ts';
 import { route } from '../api/route.ts';
 
 export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
   const { completeness } = alerts;
   return [
-    ...documentRoutes(ruleKind, { completeness, list: alerts.rules, put: alerts.putRule, remove: alerts.deleteRule }),
+    ...documentRoutes(ruleKind, {
+      completeness,
+      list: () => withHealth(alerts.rules, alerts.ruleHealth()),
+      put: alerts.putRule,
+      remove: alerts.deleteRule,
+    }),
     ...documentRoutes(receiverKind, {
       completeness,
       list: alerts.receivers,

@@ -4,6 +4,7 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
 import type { Completeness } from '../control/document-store.ts';
+import type { HealthOf } from '../promql/rule-errors.ts';
 import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { Json } from '../api/table/json.ts';
 
@@ -26,6 +27,8 @@ export interface Alerts {
   rules(): readonly RuleAnswer[];
   /** The latest evaluation of each rule; empty if another broker evaluates the rules. */
   readonly runs: RuleRuns;
+  /** Asks the broker that evaluates the rules which of them fail. */
+  ruleHealth(): Promise<HealthOf>;
   /** @param version the version to replace; undefined replaces any version. */
   putRule(name: string, rule: unknown, version: number | undefined): Promise<RuleAnswer>;
   /** A built-in rule comes back when the one that replaces it is deleted. */
@@ -37,7 +40,11 @@ export interface Alerts {
   deleteSilence(id: string): Promise<Silence | undefined>;
   receivers(): readonly ReceiverAnswer[];
   /** @param version as in `putRule`. */
-  putReceiver(name: string, receiver: Readonly<Record<string, unknown>>, version?: number): Promise<ReceiverAnswer>;
+  putReceiver(
+    name: string,
+    receiver: Readonly<Record<string, unknown>>,
+    version?: number,
+  ): Promise<Json<'SavedReceiver'>>;
   deleteReceiver(name: string): Promise<Receiver | undefined>;
   /** Sends a message that says it is a test. */
   testReceiver(name: string): Promise<void>;

@@ -1,4 +1,4 @@
-// The metrics about hosts, brokers, receivers, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
+// The metrics about hosts, brokers, receivers, rules, checks and the cluster that the leader computes for alert rules (core/alerts/built-in.ts).
 import type { BuiltInMetric } from '../../core/alerts/built-in.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Verdict } from '../../core/checks/vote.ts';
@@ -12,6 +12,7 @@ import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
 import type { QueryPool } from '../api/query-client.ts';
+import type { RuleRuns } from '../promql/rule-runs.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
@@ -33,11 +34,14 @@ export interface BuiltInPorts {
   readonly receivers: () => ReadonlyMap<string, unknown>;
   /** The outcome of the last message to each receiver (notifier.ts). */
   readonly outcomes: () => ReadonlyMap<string, string | null>;
+  /** The runs of alert rules, and of recording rules. */
+  readonly runs: () => readonly RuleRuns[];
   /** The verdict about each check. */
   readonly verdicts: () => ReadonlyMap<string, Verdict>;
 }
 
 interface KnownHosts {
+  /** @throws VedetteError if they cannot be listed. */
   readonly hosts: () => ReadonlyMap<string, HostAnswer>;
   /** False if the host may only be missing from an incomplete list. */
   readonly isDeleted: (host: string) => boolean;
@@ -49,6 +53,29 @@ const USUAL_STEPS = 12;
 const USUAL_STEP_MS: Millis = 5 * 60 * 1000;
 const { usualRateMin } = limits.alerts;
 const { deadlineMs } = limits.queries;
+
+function receiverReading(ports: BuiltInPorts): Reading {
+  const receivers = ports.receivers();
+  const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
+  return {
+    values: new Map(outcomes.map(([name, reason]) => [name, Number(reason !== null)])),
+    reasons: new Map(outcomes.flatMap(([name, reason]) => (reason === null ? [] : [[name, reason]]))),
+    isGone: (subject) => !receivers.has(subject),
+  };
+}
+
+/** A rule that has not been evaluated yet has no value, so its alert outlasts a change of the leader. Rules with one name share an alert. */
+function ruleReading(kinds: readonly RuleRuns[]): Reading {
+  const errors = new Map<string, string | null>();
+  for (const [name, error] of kinds.flatMap((runs) => [...runs.errors()]))
+    if (error || !errors.has(name) || errors.get(name) === '') errors.set(name, error);
+  const known = [...errors].flatMap(([name, error]) => (error === null ? [] : [[name, error] as const]));
+  return {
+    values: new Map(known.map(([name, error]) => [name, Number(error !== '')])),
+    reasons: new Map(known),
+    isGone: (subject) => !errors.has(subject),
+  };
+}
 
 export function createBuiltInReading(
   ports: BuiltInPorts,
@@ -112,16 +139,6 @@ export function createBuiltInReading(
     };
   }
 
-  function receiverReading(): Reading {
-    const receivers = ports.receivers();
-    const outcomes = [...ports.outcomes()].filter(([name]) => receivers.has(name));
-    return {
-      values: new Map(outcomes.map(([name, reason]) => [name, Number(reason !== null)])),
-      reasons: new Map(outcomes.flatMap(([name, reason]) => (reason === null ? [] : [[name, reason]]))),
-      isGone: (subject) => !receivers.has(subject),
-    };
-  }
-
   const clusterReading = (value: number): Reading => ({ values: new Map([['cluster', value]]), isGone: () => false });
 
   /**
@@ -179,7 +196,9 @@ export function createBuiltInReading(
       case 'vedette.broker.clock_in_doubt':
         return clockReading();
       case 'vedette.receiver.failing':
-        return receiverReading();
+        return receiverReading(ports);
+      case 'vedette.rule.failing':
+        return ruleReading(ports.runs());
       case 'vedette.check.down':
         return downReading(rule, ports.verdicts());
       case 'vedette.check.not_run':

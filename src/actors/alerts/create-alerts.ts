@@ -1,23 +1,24 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
-import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
 import { receiverKind } from '../../core/alerts/kinds.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
 import { maskedUrl } from '../../core/alerts/receiver.ts';
-import { DEFAULT_SEVERITY, parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
-import { type KnownNames, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
+import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { unavailable, VedetteError } from '../../core/errors.ts';
+import { describeError, unavailable } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { ControlGroup } from '../control/control-group.ts';
 import { missingDocument } from '../control/document-store.ts';
+import type { AskRuleErrors } from '../promql/rule-errors.ts';
+import type { RuleRuns } from '../promql/rule-runs.ts';
 import { createActiveAlerts } from './active-alerts.ts';
-import type { Alerts, RuleAnswer } from './alerts.ts';
+import type { Alerts } from './alerts.ts';
 import { createAlertDocuments, openAlertStores } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
@@ -26,14 +27,13 @@ import { createHeartbeats } from './heartbeats.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
 import { createOverloadAlarm } from './overload-alarm.ts';
-import { queryWarnings } from './promql-values.ts';
 import { createReadings, type ReadingsPorts } from './readings.ts';
 import { createReceivers } from './receivers.ts';
 import { createRouter } from './routing-fields.ts';
+import { createRules } from './rules.ts';
 import type { SendMessage } from './send-message.ts';
 import { createSender } from './sender.ts';
 import { createSilences } from './silences.ts';
-import { createRuleTester } from './test-rule.ts';
 import { createUnrecordedAlarm } from './unrecorded-alarm.ts';
 
 /** Within this time, a healthy broker always acknowledges some batch. */
@@ -44,6 +44,8 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   readonly unackedForMs: () => Millis;
   readonly slackMs: () => Millis;
   readonly trouble: () => ClusterTrouble;
+  readonly recordingRuns: RuleRuns;
+  readonly ruleErrors: AskRuleErrors;
   readonly self: BrokerId;
   readonly control: Pick<ControlGroup, 'raft' | 'state' | 'features'>;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
@@ -61,6 +63,16 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   readonly random: Random;
   readonly inspector: Inspector;
   readonly warn: (message: string) => void;
+}
+
+/** Returns a function that resolves to false if a change was not made, or may not have been. Its callers try again. */
+function createRecord(ports: AlertsPorts): (change: ControlChange) => Promise<boolean> {
+  const report = createProblemLog('recording alerts', ports, LASTING_MS);
+  return async (changed) => {
+    const problem = await ports.change(changed).then(() => null, describeError);
+    report(problem ?? '');
+    return problem === null;
+  };
 }
 
 export function createAlerts(ports: AlertsPorts): Alerts {
@@ -81,16 +93,14 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     others: ports.others,
     slackMs: ports.slackMs,
     verdicts: ports.verdicts,
+    runs: (): RuleRuns[] => [evaluator.runs, ports.recordingRuns],
+    warn,
     receivers: documents.allReceivers,
     outcomes: () => new Map([...notifier.outcomes, ...heartbeats.outcomes]),
   });
-  const names = createKnownNames({ pool, state, clock });
+  const names = createKnownNames({ pool, state, clock, warn });
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
-  const record = (changed: ControlChange): Promise<boolean> =>
-    change(changed).then(
-      () => true,
-      () => false,
-    );
+  const record = createRecord(ports);
   const common = { isLeading, record, clock, warn, rules: documents.rules };
   const dispatch = () =>
     createDispatch({
@@ -175,55 +185,21 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     ...{ readNames: names.read, random: ports.random },
   });
 
-  /** Reading the names goes through every series, and the warnings about a query do not use them. */
-  const namesFor = async (rule: Rule): Promise<KnownNames | null> => (rule.promql === '' ? names.read() : null);
-  const testRule = createRuleTester({ pool, promql, clock });
-
-  const warningsAbout = (rule: Rule, knownNames: KnownNames | null): string[] => [
-    ...ruleWarnings(rule, knownNames),
-    // Finding the receivers goes through all documents, which is too slow for each of a thousand rules.
-    ...(rule.to.length === 0 ? [] : receiverWarnings(rule, [...documents.receivers().keys()])),
-  ];
-
-  const ruleAnswer = (rule: Rule, version: number, warnings: readonly string[]): RuleAnswer => ({
-    name: rule.name,
-    version,
-    builtIn: version === 0,
-    rule: ruleJson(rule),
-    warnings,
-  });
-
   return {
     ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
     ...silenceStore,
-    ...createReceivers({ documents, store: stores.receivers, readNames: names.read, features: control.features }),
+    ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
+    ...createReceivers({
+      state,
+      documents,
+      store: stores.receivers,
+      readNames: names.read,
+      features: control.features,
+    }),
     completeness: stores.rules.completeness,
     runs: evaluator.runs,
+    ruleHealth: () => ports.ruleErrors('alert'),
     isAnnouncingOverload: () => overloadAlarm.hasFired(),
-    rules: () =>
-      [...documents.rules().values()].map((rule) => {
-        const version = stores.rules.versionOf(rule.name);
-        // Built-in rules also watch metrics that not every cluster has.
-        return ruleAnswer(
-          rule,
-          version,
-          warningsAbout(rule, builtInRules.has(rule.name) || rule.promql !== '' ? null : names.recent()),
-        );
-      }),
-    async putRule(name, written, version) {
-      const { value: rule, version: saved } = await stores.rules.save(name, written, version);
-      const warnings = [
-        ...warningsAbout(rule, await namesFor(rule)),
-        ...(await queryWarnings(promql, rule, clock.now())),
-      ];
-      return ruleAnswer(rule, saved, warnings);
-    },
-    async deleteRule(name) {
-      await caughtUp();
-      if (builtInRules.has(name) && stores.rules.versionOf(name) === 0)
-        throw new VedetteError('FAILED_PRECONDITION', `${name} is built in: put it with "off": true to switch it off`);
-      return stores.rules.remove(name);
-    },
     async testReceiver(name) {
       await caughtUp();
       const receiver = documents.allReceivers().get(name);
@@ -245,15 +221,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       const outcome = await send(receiver, [alert]);
       if (outcome.type !== 'sent')
         throw unavailable(`${name} (${maskedUrl(receiver.url)}) did not accept the message: ${outcome.reason}`);
-    },
-    async test(written, sinceMs, signal) {
-      const rule = parseRule('test', written);
-      if (isBuiltInMetric(rule.metric))
-        throw new VedetteError('FAILED_PRECONDITION', `${rule.metric} has no history to test with`, {
-          field: 'metric',
-        });
-      const warnings = ruleWarnings(rule, await namesFor(rule));
-      return { ...(await testRule(rule, sinceMs, signal)), warnings };
     },
     stop() {
       evaluator.stop();

@@ -97,7 +97,11 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const watched = new Map<string, WatchedAlert>();
   const byRule = new Map<string, Set<WatchedAlert>>();
   const schedule = createSchedule();
-  const runner = createRuleRunner({ ...ports, kind: 'alert rule' });
+  const runner = createRuleRunner({
+    ...ports,
+    kind: 'alert rule',
+    onFailure: (rule) => schedule.retry(rule, clock.monotonic()),
+  });
   let isBusy = false;
   let wasLeading = false;
   let isReadingPrometheus = false;
@@ -180,7 +184,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
   const isDue = (rule: Rule): boolean => rule.prometheus === null && schedule.take(rule, clock.monotonic());
 
   const evaluateRule = (rule: Rule): Promise<void> =>
-    runner.run(rule.name, clock.now(), async () => {
+    runner.run(rule, clock.now(), async () => {
       const alerted = Array.from(byRule.get(rule.name) ?? [], ({ facts }) => hostOrSubject(facts));
       const reading = await readings.read(rule, new Set(alerted));
       const refused = isLeading() ? await runWork(applyReading(rule, reading), clock) : 0;

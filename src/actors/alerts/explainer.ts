@@ -87,8 +87,10 @@ export function createExplainer(ports: ExplainerPorts): Explainer {
       } else if (answer.complete === true) task.state = 'done';
       else fail(task);
     } catch (error) {
-      if (!(error instanceof VedetteError))
-        ports.warn(`${alertId(alert)} cannot be explained: ${describeError(error)}`);
+      // Expected errors come for many alerts at once. With one text, the log counts them instead of repeating them.
+      ports.warn(
+        `${error instanceof VedetteError ? 'an alert' : alertId(alert)} cannot be explained: ${describeError(error)}`,
+      );
       fail(task);
     }
   }

@@ -1,8 +1,11 @@
 // The names of metrics, hosts and labels, for warnings about rules. Reading them asks every shard, so lists of rules use a recent answer.
 import { BUILT_IN_METRICS } from '../../core/alerts/built-in.ts';
 import type { KnownNames } from '../../core/alerts/warnings.ts';
+import { cached } from '../../core/cached.ts';
 import { checkKind } from '../../core/checks/stored-check.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
+import { describeError } from '../../core/errors.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
 import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
@@ -10,6 +13,7 @@ import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import { runWork } from '../../streams/run-work.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { createFetchHosts } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
@@ -18,6 +22,7 @@ export interface NamesPorts {
   readonly pool: QueryPool;
   readonly state: Pick<ControlState, 'brokers' | 'documents'>;
   readonly clock: Clock;
+  readonly warn: (message: string) => void;
 }
 
 const RECENT_MS: Millis = 60_000;
@@ -30,15 +35,18 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
     pool.call((client, deadlineMs) => client.aggregate(request, { deadlineMs })),
     createFetchHosts(pool)(['*', OWN_HOSTS]),
   ]);
-  const [metrics, counters] = [new Set<string>(), new Set<string>()];
+  const counters = new Set<string>();
+  const metrics = new Map<string, SeriesDefinition>();
   const labels = new Map<string, Set<string>>();
   const addLabels = (named: Readonly<Record<string, string>>) => {
     for (const [label, value] of Object.entries(named)) labels.set(label, (labels.get(label) ?? new Set()).add(value));
   };
-  const add = ({ group, kind }: vedette.v1.IAggregateSeries) => {
+  const add = ({ group, unit, kind }: vedette.v1.IAggregateSeries) => {
     const metric = group?.['metric'] ?? '';
-    metrics.add(metric);
-    if (kind === vedette.v1.MetricKind.COUNTER) counters.add(metric);
+    const isCounter = kind === vedette.v1.MetricKind.COUNTER;
+    const first = { metric, labels: {}, unit: unit ?? '', kind: isCounter ? 'counter' : 'gauge' } as const;
+    Object.assign(cached(metrics, metric, () => first).labels, group);
+    if (isCounter) counters.add(metric);
     addLabels(group ?? {});
   };
   await runWork(each(series, 200, add), clock);
@@ -47,7 +55,8 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
   const checks = state.documents.all(checkKind.name).map(({ name }) => name);
   for (const check of checks) addLabels({ check });
   return {
-    metrics: [...new Set([...metrics, ...BUILT_IN_METRICS])],
+    metrics: [...new Set([...metrics.keys(), ...BUILT_IN_METRICS])],
+    series: [...metrics.values()],
     counters: [...counters],
     hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST, ...checks],
     labels,
@@ -56,6 +65,7 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
 
 export function createKnownNames(ports: NamesPorts) {
   const { clock } = ports;
+  const report = createProblemLog('listing names for the warnings about rules', ports, LASTING_MS);
   let names: KnownNames | null = null;
   let readAt = Number.NEGATIVE_INFINITY;
 
@@ -69,7 +79,11 @@ export function createKnownNames(ports: NamesPorts) {
     next ??= Promise.resolve().then(() =>
       enqueue(async () => {
         next = null;
-        names = await readNames(ports).catch(() => null);
+        names = await readNames(ports).catch((error: unknown) => {
+          report(describeError(error));
+          return null;
+        });
+        if (names !== null) report('');
         return names;
       }),
     );

@@ -11,11 +11,12 @@ import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-host
 import type { vedette } from '../../core/proto.ts';
 import { each, type Work } from '../../core/work.ts';
 import { runWork } from '../../streams/run-work.ts';
-import { createFetchHosts, type HostAnswer, type HostsAnswer } from '../queries/fetch-hosts.ts';
+import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
+import { createHostList } from './host-list.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
-import { isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
+import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
 import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
 
 export interface Reading {
@@ -49,26 +50,24 @@ export interface Readings {
 
 export interface ReadingsPorts extends BuiltInPorts {
   readonly promql: RuleQueries;
+  readonly warn: (message: string) => void;
 }
 
 const { rowsLateMs } = limits.alerts;
-const NO_HOSTS: HostsAnswer = { hosts: [], complete: false, reason: '' };
 
 export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
-  const fetchHosts = createFetchHosts(pool);
+  const list = createHostList(ports);
+  const report = createDetailLog(ports);
   const prometheusReading = createPrometheusReading(ports.promql, clock);
-  /** The hosts, as they were at the start of this round. Targets that Prometheus has removed count as deleted. */
-  let hosts: ReadonlyMap<string, HostAnswer> = new Map();
-  let hasAllHosts = false;
 
   /** @param hasValue false if the rows have no value for the subject. */
   function arrivedUntil(subject: string, hasValue: boolean): Millis | null {
     const surelyArrived = clock.now() - rowsLateMs;
     if (isOwnHost(subject))
       return (state.events.observed?.away ?? []).some((id) => ownHostOf(id) === subject) ? null : surelyArrived;
-    const host = hosts.get(subject);
-    if (host === undefined) return hasAllHosts ? surelyArrived : null;
+    const host = list.hosts().get(subject);
+    if (host === undefined) return list.isComplete() ? surelyArrived : null;
     // A host that has never sent a heartbeat is `unseen` even while it sends rows.
     if (!host.current || !['online', 'unseen'].includes(host.state) || host.lastSeen === null) return null;
     // A heartbeat also counts as seen, and may arrive before the rows.
@@ -80,7 +79,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     const isNamed = matchHosts(rule.hosts);
     const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchNames([value])] as const);
     let until = clock.now() - rowsLateMs;
-    for (const host of hosts.values()) {
+    for (const host of list.hosts().values()) {
       // If a host does not have a label, its series may have it.
       const isOther = labels.some(
         ([name, matches]) => Object.hasOwn(host.labels, name) && !matches(host.labels[name] ?? ''),
@@ -96,9 +95,9 @@ export function createReadings(ports: ReadingsPorts): Readings {
   const isDeleted = (subject: string): boolean =>
     isOwnHost(subject)
       ? ![...state.brokers.keys()].some((id) => id === shownName(subject))
-      : hasAllHosts && !hosts.has(subject);
+      : list.isComplete() && !list.hosts().has(subject);
 
-  const builtInReading = createBuiltInReading(ports, { hosts: () => hosts, isDeleted });
+  const builtInReading = createBuiltInReading(ports, { hosts: list.current, isDeleted });
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
@@ -149,9 +148,15 @@ export function createReadings(ports: ReadingsPorts): Readings {
       ? series
       : failing.length === 0
         ? []
-        : await seriesSamples(pool, rule, failing, range);
+        : await seriesSamples({ pool, report }, rule, failing, range);
     const isNamed = matchHosts(rule.hosts);
-    const byHost = await withRelated({ pool, run }, rule, await run(seriesByHost(detailed, valueOf)), failing, now);
+    const byHost = await withRelated(
+      { pool, report, run },
+      rule,
+      await run(seriesByHost(detailed, valueOf)),
+      failing,
+      now,
+    );
     return {
       ...withoutExempt(rule, failing, values, byHost),
       isGone: (subject) => !withSamples.has(subject),
@@ -163,12 +168,8 @@ export function createReadings(ports: ReadingsPorts): Readings {
   }
 
   return {
-    hosts: () => hosts,
-    async refresh() {
-      const answer = await fetchHosts([]).catch(() => NO_HOSTS);
-      hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
-      hasAllHosts = answer.complete;
-    },
+    hosts: list.hosts,
+    refresh: list.refresh,
     async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);

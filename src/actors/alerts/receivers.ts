@@ -1,16 +1,29 @@
 // Lists, stores and deletes receivers.
+import { type AgreedAlert, hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { type Receiver, warningsAboutReceiver } from '../../core/alerts/receiver.ts';
-import { hostWarnings, type KnownNames } from '../../core/alerts/warnings.ts';
+import { isRoutedTo } from '../../core/alerts/routing.ts';
+import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
+import {
+  foreignNameWarnings,
+  hostWarnings,
+  type KnownNames,
+  NOT_CHECKED,
+  USE_MATCHERS,
+} from '../../core/alerts/warnings.ts';
+import type { ControlState } from '../../core/control/control-state.ts';
 import type { Feature } from '../../core/control/features.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
+import { foreignHint } from '../../core/foreign-patterns.ts';
 import { instanceName } from '../../core/instances.ts';
 import { matchNames } from '../../core/names.ts';
 import { shownName } from '../../core/own-hosts.ts';
 import type { Entry } from '../control/document-store.ts';
 import type { Alerts, ReceiverAnswer } from './alerts.ts';
 import type { AlertDocuments, AlertStores } from './documents.ts';
+import { matching } from './matching.ts';
 
 export interface ReceiversPorts {
+  readonly state: Pick<ControlState, 'alerts'>;
   readonly documents: AlertDocuments;
   readonly store: AlertStores['receivers'];
   readonly readNames: () => Promise<KnownNames | null>;
@@ -22,29 +35,51 @@ const NOT_MOVED =
 
 export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers' | 'putReceiver' | 'deleteReceiver'> {
   const { documents, store } = ports;
+  const activeAlerts = () => [...ports.state.alerts.active.values()];
 
   function warningsAbout({ match }: Receiver): string[] {
     if (match?.severity === undefined) return [];
     const rules = [...documents.rules().values()];
     // A template can give any severity.
-    if (rules.some(({ prometheus }) => prometheus?.labels['severity']?.includes('{{'))) return [];
+    if (rules.some(({ prometheus }) => prometheus?.labels['severity']?.includes('{{')))
+      return foreignNameWarnings('severity', match.severity, USE_MATCHERS);
     const known = [...new Set(rules.map(({ severity }) => severity.toLowerCase()))];
     return match.severity
       .filter((word) => !known.some(matchNames([word.toLowerCase()])))
-      .map((word) => `no rule has the severity ${JSON.stringify(word)}${didYouMean(word, known, '')}`);
+      .map(
+        (word) =>
+          `no rule has the severity ${JSON.stringify(word)}${foreignHint(word) === '' ? didYouMean(word, known, '') : `: ${foreignHint(word, USE_MATCHERS)}`}`,
+      );
   }
 
-  async function warningsAboutHosts({ match }: Receiver): Promise<string[]> {
-    const hosts = match?.hosts && (await ports.readNames())?.hosts;
-    if (match?.hosts === undefined || hosts === undefined) return [];
-    // Alerts are also about brokers and receivers.
-    const others = [...hosts.flatMap((id) => [shownName(id), instanceName(id)]), ...documents.allReceivers().keys()];
-    return hostWarnings(match.hosts, [...new Set([...hosts, ...others, 'cluster'])]);
+  async function selectionWarnings({ match = {} }: Receiver): Promise<string[]> {
+    if ((match.hosts ?? match.labels ?? match.matchers) === undefined) return [];
+    const names = await ports.readNames();
+    const [alerts, rules] = [activeAlerts(), [...documents.rules().values()]];
+    // Alerts are also about brokers, receivers and rules.
+    const others = [...documents.allReceivers().keys(), ...alerts.map(hostOrSubject), 'cluster'];
+    const hosts = names?.hosts?.flatMap((id) => [id, shownName(id), instanceName(id)]).concat(others);
+    return [
+      ...(names === null ? [NOT_CHECKED] : []),
+      ...hostWarnings(match.hosts ?? [], hosts && [...new Set(hosts)], USE_MATCHERS),
+      ...selectorWarnings(match, { names, rules, alerts }),
+    ];
+  }
+
+  function fallbackWarnings({ fallback }: Receiver): string[] {
+    const [name] = (fallback && [...documents.receivers()].find(([, other]) => !other.fallback && !other.match)) || [];
+    return name === undefined ? [] : [`the receiver ${name} has no match, so it leaves no alerts for a fallback`];
+  }
+
+  function matchingOf({ name, value }: Entry<Receiver>) {
+    const [rules, all] = [documents.rules(), new Map(documents.receivers()).set(name, value)];
+    const isSelected = (alert: AgreedAlert) => isRoutedTo(alert, rules.get(alert.rule), [name, value], all);
+    return matching(activeAlerts(), (alert) => value.kind !== 'heartbeat' && isSelected(alert));
   }
 
   const answerOf = (entry: Entry<Receiver>): ReceiverAnswer => ({
     ...store.answerOf(entry),
-    warnings: [...warningsAboutReceiver(entry.value), ...warningsAbout(entry.value)],
+    warnings: [...warningsAboutReceiver(entry.value), ...warningsAbout(entry.value), ...fallbackWarnings(entry.value)],
   });
 
   return {
@@ -53,7 +88,11 @@ export function createReceivers(ports: ReceiversPorts): Pick<Alerts, 'receivers'
       const saved = await store.save(name, written, version);
       const { warnings, ...answer } = answerOf(saved);
       const unmoved = saved.value.former === undefined || ports.features.has('pagerduty-keys') ? [] : [NOT_MOVED];
-      return { ...answer, warnings: [...warnings, ...unmoved, ...(await warningsAboutHosts(saved.value))] };
+      return {
+        ...answer,
+        warnings: [...warnings, ...unmoved, ...(await selectionWarnings(saved.value))],
+        matching: matchingOf(saved),
+      };
     },
     deleteReceiver: store.remove,
   };

@@ -7,6 +7,7 @@ import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 
@@ -104,19 +105,39 @@ export async function screenedSamples(
   return { series: parts.flatMap(({ series }) => series), complete: parts.every(({ complete }) => complete) };
 }
 
+export interface DetailPorts {
+  readonly pool: QueryPool;
+  /** Takes the problem of each attempt, or ''. */
+  readonly report: (rule: Rule, problem: string) => void;
+}
+
+/** Logs for each rule and metric by itself, so that a read that works does not hide one that fails. */
+export function createDetailLog(ports: Parameters<typeof createProblemLog>[1]): DetailPorts['report'] {
+  const logs = new Map<string, (problem: string) => void>();
+  return ({ name, metric }, problem) => {
+    const subject = `reading ${metric} for the texts of the rule ${name}`;
+    if (problem !== '' && !logs.has(subject)) logs.set(subject, createProblemLog(subject, ports, LASTING_MS));
+    logs.get(subject)?.(problem);
+    if (problem === '') logs.delete(subject);
+  };
+}
+
 /** Reads each series of some of the rule's hosts. They only add details to an alert, so a failure gives none. */
 export async function seriesSamples(
-  pool: QueryPool,
+  { pool, report }: DetailPorts,
   rule: Rule,
   hosts: readonly string[],
   range: Range,
 ): Promise<readonly vedette.v1.IAggregateSeries[]> {
   const narrowed = hosts.length <= limits.queries.patternsMax ? { ...rule, hosts } : rule;
   try {
-    return (await aggregate(pool, narrowed, range, BY_SERIES)).series;
+    const { series } = await aggregate(pool, narrowed, range, BY_SERIES);
+    report(rule, '');
+    return series;
   } catch (error) {
-    if (error instanceof VedetteError) return [];
-    throw error;
+    if (!(error instanceof VedetteError)) throw error;
+    report(rule, error.message);
+    return [];
   }
 }
 

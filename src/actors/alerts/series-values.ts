@@ -7,8 +7,7 @@ import type { Millis } from '../../core/ids.ts';
 import { labelOf } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
 import { each, type Work } from '../../core/work.ts';
-import type { QueryPool } from '../api/query-client.ts';
-import { seriesSamples } from './rule-samples.ts';
+import { type DetailPorts, seriesSamples } from './rule-samples.ts';
 
 export type SeriesByHost = ReadonlyMap<string, readonly SeriesValue[]>;
 
@@ -30,7 +29,7 @@ export const lastPoint = ({ values }: vedette.v1.IAggregateSeries): number | nul
 
 /** Adds the rule's related values to the series of these hosts. A value that cannot be read is left out: the alert matters more. */
 export async function withRelated(
-  { pool, run }: { readonly pool: QueryPool; readonly run: <T>(work: Work<T>) => Promise<T> },
+  { run, ...ports }: DetailPorts & { readonly run: <T>(work: Work<T>) => Promise<T> },
   rule: Rule,
   byHost: SeriesByHost,
   hosts: readonly string[],
@@ -39,7 +38,7 @@ export async function withRelated(
   const result = new Map(byHost);
   for (const [name, metric] of hosts.length === 0 ? [] : Object.entries(rule.related)) {
     const range = { startMs: now - rule.windowMs, endMs: now, stepMs: 0 };
-    const found = await seriesSamples(pool, { ...rule, metric, fn: 'last', labels: {} }, hosts, range);
+    const found = await seriesSamples(ports, { ...rule, metric, fn: 'last', labels: {} }, hosts, range);
     for (const [host, others] of await run(seriesByHost(found, lastPoint))) {
       const add = (one: SeriesValue): SeriesValue => {
         const match = others.find(({ labels }) =>

@@ -2,18 +2,18 @@
 import { hostOrSubject } from '../../core/alerts/alert-log.ts';
 import { builtInAlerts } from '../../core/alerts/built-in.ts';
 import { silenceKind } from '../../core/alerts/kinds.ts';
-import { selectAlerts } from '../../core/alerts/selection.ts';
-import { isInEffect, type Silence, windowOf } from '../../core/alerts/silence.ts';
-import { type KnownNames, namesakeWarnings, silenceWarnings } from '../../core/alerts/warnings.ts';
+import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
+import { isInEffect, selectionOf, type Silence, windowOf } from '../../core/alerts/silence.ts';
+import { type KnownNames, namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import type { Millis } from '../../core/ids.ts';
-import { compileGlob } from '../../core/names.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { Entry } from '../control/document-store.ts';
 import type { Alerts, SilenceAnswer } from './alerts.ts';
 import type { AlertDocuments, AlertStores } from './documents.ts';
+import { matching } from './matching.ts';
 
 const CLEAN_EVERY_MS: Millis = 10_000;
 const CLEANED_AT_ONCE = 20;
@@ -50,24 +50,16 @@ export function createSilences(
 
   async function warningsAbout(silence: Silence): Promise<string[]> {
     const never = windowOf(silence, clock.now()) === null ? ['the silence ends before its first weekly time'] : [];
-    const { hosts, labels } = (await ports.readNames()) ?? {};
-    if (hosts === undefined) return never;
-    const alerts = [...state.alerts.active.values()];
-    const unknown = Object.entries(silence.labels ?? {}).filter(
-      ([name, value]) =>
-        !['severity', 'alertname', 'instance'].includes(name) &&
-        ![...(labels?.get(name) ?? [])].some(compileGlob(value)) &&
-        !alerts.some(selectAlerts([], { [name]: value })),
-    );
+    const names = await ports.readNames();
+    const [alerts, rules] = [[...state.alerts.active.values()], [...documents.rules().values()]];
+    // Alerts are also about brokers, receivers and sets of labels.
+    const hosts = names?.hosts && [...names.hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'];
     return [
       ...never,
-      ...silenceWarnings(silence, {
-        // Alerts are also about brokers, receivers and sets of labels.
-        hosts: [...hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'],
-        rules: [...documents.rules().keys(), ...builtInAlerts],
-      }),
-      ...namesakeWarnings(silence, [...documents.rules().values()]),
-      ...unknown.map(([name, value]) => `no host and no active alert has the label ${name}=${value}`),
+      ...(names === null ? [NOT_CHECKED] : []),
+      ...silenceWarnings(silence, { hosts, rules: [...documents.rules().keys(), ...builtInAlerts] }),
+      ...namesakeWarnings(silence, rules),
+      ...selectorWarnings(silence, { names, rules, alerts }),
     ];
   }
 
@@ -80,7 +72,11 @@ export function createSilences(
     async putSilence(requestedId, written, version) {
       const id = requestedId ?? `s${ports.random.integer(0, 0xffff_ffff).toString(36)}`;
       const saved = await store.save(id, written, requestedId === null ? 0 : version);
-      return { ...answerOf(saved), warnings: await warningsAbout(saved.value) };
+      return {
+        ...answerOf(saved),
+        warnings: await warningsAbout(saved.value),
+        matching: matching([...state.alerts.active.values()], selectionOf(saved.value)),
+      };
     },
     deleteSilence: store.remove,
     stop: () => cleaning.cancel(),

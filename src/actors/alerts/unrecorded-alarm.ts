@@ -3,7 +3,7 @@
 // split, each part sends one.
 import { ABOUT_CLUSTER, lateText, type NotifiedAlert } from '../../core/alerts/notification.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
-import { routeOf } from '../../core/alerts/routing.ts';
+import { isRoutedTo, routeOf } from '../../core/alerts/routing.ts';
 import { ofCluster } from '../../core/alerts/selection.ts';
 import { type Silence, silencer } from '../../core/alerts/silence.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -88,7 +88,9 @@ export function createUnrecordedAlarm(
   /** If `match` leaves nobody to tell, everybody is told. Nobody can acknowledge the alert, so `after` only delays it. */
   function chosen(lastedMs: Millis): [string, Receiver][] {
     const all = [...ports.receivers()];
-    const matching = all.filter(([, receiver]) => routeOf(receiver).matches(ofCluster(rule, severity())));
+    const matching = all.filter((named) =>
+      isRoutedTo(ofCluster(rule, severity()), { to: [] }, named, ports.receivers()),
+    );
     return (matching.length > 0 ? matching : all).filter(([, receiver]) => routeOf(receiver).afterMs <= lastedMs);
   }
 

@@ -37,7 +37,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
     const asked = withTimeout(clock, limits.annotations.hostsDeadlineMs, 'no hosts', fetchHosts(['*', OWN_HOSTS]));
     const answer = await asked.catch(() => null);
     const known = answer?.complete === true ? answer.hosts.flatMap(({ hostId }) => namesFor(hostId)) : null;
-    return known === null ? [] : hostWarnings(patterns, known);
+    return hostWarnings(patterns, known ?? undefined);
   }
 
   async function add(id: string, annotation: Annotation): Promise<void> {

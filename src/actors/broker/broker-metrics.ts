@@ -10,6 +10,7 @@ import {
   processMetrics,
 } from '../api/metrics-text.ts';
 import { storageMetrics } from './storage-metrics.ts';
+import { failingRules } from '../promql/rule-runs.ts';
 import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
 
 export interface BrokerProcessFigures extends ProcessFigures {
@@ -144,6 +145,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
         [{ operation: 'redis' }, broker.storage()?.failedCommands ?? 0],
       ],
     ],
+    ...ruleMetrics(broker),
     ...remoteWriteMetrics(broker),
     ...storageMetrics(broker),
   ];
@@ -156,6 +158,24 @@ export function prometheusText(broker: Broker, process: BrokerProcessFigures): s
     histogramText('vedette_write_duration_seconds', 'Time from a batch of an agent to its acknowledgement.', writes),
     histogramText('vedette_query_duration_seconds', 'Time that queries of clients took.', queries),
   ].join('');
+}
+
+function ruleMetrics({ alerts, recordingRules }: Broker): Metric[] {
+  const kinds = Object.entries({ alert: alerts.runs, recording: recordingRules.runs });
+  return [
+    [
+      'vedette_rules_failing',
+      'gauge',
+      'Rules whose last evaluation failed. Only the leader of the control group evaluates them. Label: kind.',
+      kinds.map(([kind, runs]) => [{ kind }, failingRules(runs).length] as const),
+    ],
+    [
+      'vedette_rule_failures_total',
+      'counter',
+      'Evaluations of rules that failed. Label: kind.',
+      kinds.map(([kind, runs]) => [{ kind }, runs.failures()] as const),
+    ],
+  ];
 }
 
 function remoteWriteMetrics(broker: Broker): readonly Metric[] {

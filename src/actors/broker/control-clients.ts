@@ -10,6 +10,7 @@ import type { ControlGroup } from '../control/control-group.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
 import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
+import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
 import { createRemoteWrite } from '../protocols/remote-writers.ts';
 import type { BrokerService } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -55,8 +56,16 @@ export function createControlClients({
           random: random.fork('remote-write'),
         });
   stops.add(remoteWrite);
+  const leader = () => control.raft.status.leader && directory.client(control.raft.status.leader);
+  const ruleErrors = createRuleErrors({
+    ...documents,
+    isLeading,
+    leader,
+    own: (): RunsByKind => ({ alerts, recordingRules }),
+  });
   const recordingRules = createRecordingRules({
     ...documents,
+    ruleErrors,
     promql: parts.promql,
     samples: parts.samples,
     isLeading,
@@ -65,7 +74,7 @@ export function createControlClients({
   const checks = createChecks({
     ...documents,
     isLeading,
-    leader: () => control.raft.status.leader && directory.client(control.raft.status.leader),
+    leader,
     pool: createLocalPool(parts.service),
     samples: parts.samples,
   });
@@ -78,6 +87,8 @@ export function createControlClients({
     pool: createLocalPool(parts.service),
     explain: parts.explain,
     verdicts: () => checks.verdicts(),
+    ruleErrors,
+    recordingRuns: recordingRules.runs,
     promql: parts.promql,
     reachesLeader,
     others: () =>

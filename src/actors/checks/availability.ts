@@ -2,6 +2,7 @@
 // unknown gets none. So the mean is the share of the known time, and the number of samples says how much time is known.
 import type { Verdict } from '../../core/checks/vote.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
+import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { NO_HOST } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
@@ -10,6 +11,7 @@ import { STALE } from '../../core/series/sample-record.ts';
 import { DAY_MS, HOUR_MS } from '../../core/units.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
 import type { SampleIntake } from '../protocols/sample-intake.ts';
@@ -26,10 +28,12 @@ export interface RecordingPorts {
   readonly isLeading: () => boolean;
   readonly samples: Pick<SampleIntake, 'storeComputed'>;
   readonly clock: Clock;
+  readonly warn: (message: string) => void;
 }
 
 /** Samples have the time at which they were due, so a new leader adds no second one for an interval. */
-export function recordVerdicts({ verdicts, isLeading, samples, clock }: RecordingPorts): Timer {
+export function recordVerdicts({ verdicts, isLeading, samples, clock, warn }: RecordingPorts): Timer {
+  const report = createProblemLog('recording the availability of checks', { clock, warn }, LASTING_MS);
   const { unit, kind } = hostMetrics[METRIC];
   let lastMs = 0;
   let lastNames: readonly string[] = [];
@@ -45,7 +49,11 @@ export function recordVerdicts({ verdicts, isLeading, samples, clock }: Recordin
       definition: { metric: METRIC, labels: { check }, unit, kind },
     }));
     // If this fails, the interval counts as unknown.
-    if (series.length > 0) samples.storeComputed(series).catch(() => {});
+    if (series.length > 0)
+      void samples
+        .storeComputed(series)
+        .then(({ reason }) => reason, describeError)
+        .then(report);
   });
 }
 

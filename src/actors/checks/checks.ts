@@ -3,6 +3,7 @@ import { shownCheck } from '../../core/checks/secrets.ts';
 import { checkKind, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
 import { jobVerdict, undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
+import { foreignLabelWarnings } from '../../core/foreign-patterns.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { QueryPool } from '../api/query-client.ts';
@@ -78,7 +79,16 @@ export function createChecks(ports: ChecksPorts): Checks {
   function answerOf(named: Named, voted?: Verdict): Json<'Check'> {
     const [name, { check, version }] = named;
     const { awaited: _, ...verdict } = verdictOf(named, voted);
-    return { name, version, ...shownCheck(check), ...verdict, lastPingMs: lastPingOf(named) };
+    const from = check.kind === 'service' && verdict.agents.length === 0 ? check.from : {};
+    const warnings = foreignLabelWarnings('from', Object.entries(from));
+    return {
+      name,
+      version,
+      ...shownCheck(check),
+      ...verdict,
+      lastPingMs: lastPingOf(named),
+      ...(warnings.length > 0 && { warnings }),
+    };
   }
 
   async function describe(some: readonly Named[]): Promise<Listed<Json<'Check'>[]>> {

@@ -6,7 +6,7 @@ import { cutText } from '../../core/alerts/text.ts';
 import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
 import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
 import type { CheckSamples } from '../../core/checks/samples.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
 import { hash32 } from '../../core/hash.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -38,6 +38,8 @@ interface Running {
   agents: number;
   timer: Timer | null;
   last: ProbeResult | null;
+  /** Set if the last run threw an error. That says nothing about the service. */
+  fault: string | null;
   /** The monotonic time at which the last run ended; before that, at which the first was due. */
   lastAt: Millis;
 }
@@ -55,11 +57,14 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     const result = await enqueue(() => {
       [startMs, startedAt] = [clock.now(), clock.monotonic()];
       return probe(check, ending.signal);
-    }, ending.signal).catch(() => null);
+    }, ending.signal).catch(describeError);
     if (ending.signal.aborted) return;
     // After a pause of this process, a timeout says nothing about the service.
     const wasPaused = clock.monotonic() - startedAt > check.timeoutMs + limits.checks.quietMs;
-    if (result !== null && !wasPaused) {
+    const hadFault = running.fault !== null;
+    running.fault = typeof result === 'string' ? cutText(`the agent failed to run it: ${result}`, reasonMax) : null;
+    if (hadFault !== (running.fault !== null)) changed();
+    if (typeof result !== 'string' && !wasPaused) {
       const hasChanged = running.last?.up !== result.up;
       running.last = { ...result, reason: cutText(result.reason, reasonMax) };
       running.lastAt = clock.monotonic();
@@ -77,7 +82,7 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     const delay = afterMs % (check?.everyMs ?? 1);
     const ending = new AbortController();
     const lastAt = clock.monotonic() + delay;
-    const running: Running = { name, version, check, ending, agents: 0, timer: null, last: null, lastAt };
+    const running: Running = { name, version, check, ending, agents: 0, timer: null, last: null, fault: null, lastAt };
     if (check !== null) running.timer = clock.after(delay, () => void run(running, check));
     return running;
   }
@@ -88,9 +93,10 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     all.delete(name);
   }
 
-  function reportOf({ name, version, agents, check, last, lastAt }: Running): vedette.v1.ICheckReport {
+  function reportOf({ name, version, agents, check, last, fault, lastAt }: Running): vedette.v1.ICheckReport {
     const which = { name, version, agents };
     if (check === null) return { ...which, outcome: CHECK_SKIPPED, reason: 'the agent is too old for this check' };
+    if (fault !== null) return { ...which, outcome: CHECK_SKIPPED, reason: fault };
     const ageMs = Math.max(0, Math.round(clock.monotonic() - lastAt));
     if (ageMs > (last === null ? 0 : 1.5 * check.everyMs) + check.timeoutMs + overdueMs)
       return { ...which, outcome: CHECK_SKIPPED, reason: 'its run is overdue' };

@@ -22,6 +22,7 @@ import { asLabelList } from './label-lists.ts';
 import { keepLargest } from './largest-series.ts';
 import { instantFrom, limitFrom, rangeFrom, selectorsFrom, timeFrom, timeoutFrom } from './prometheus-parameters.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
+import { ownRuleErrors, RULE_ERRORS_PATH } from './rule-errors.ts';
 import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
 
 export interface PrometheusError {
@@ -118,6 +119,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     query_exemplars: () => success([]),
     rules: (parameters) => success(rules.rules(parameters)),
     alerts: () => success(rules.alerts()),
+    [RULE_ERRORS_PATH]: () => success(ownRuleErrors(sources())),
     'status/buildinfo'() {
       // Grafana chooses features by the version of Prometheus.
       const unknown = { branch: '', buildUser: '', buildDate: '', goVersion: '' };

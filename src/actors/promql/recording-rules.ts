@@ -29,8 +29,10 @@ import { runWork } from '../../streams/run-work.ts';
 import type { Json } from '../api/table/json.ts';
 import type { DocumentHandlers } from '../control/document-routes.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
+import { createProblemLog } from '../agent/problem-log.ts';
 import type { SampleIntake } from '../protocols/sample-intake.ts';
 import type { Promql } from './promql.ts';
+import { type AskRuleErrors, withHealth } from './rule-errors.ts';
 import { createRuleRunner, type RuleRuns } from './rule-runs.ts';
 
 export interface RecordingRules extends DocumentHandlers<RecordingRule, typeof recordingRuleKind.path> {
@@ -45,6 +47,7 @@ export interface RecordingRules extends DocumentHandlers<RecordingRule, typeof r
 export interface RecordingRulesPorts extends DocumentPorts {
   /** True on the broker that evaluates the rules. */
   readonly isLeading: () => boolean;
+  readonly ruleErrors: AskRuleErrors;
   readonly promql: Pick<Promql, 'query'>;
   readonly samples: Pick<SampleIntake, 'storeComputed'>;
 }
@@ -60,14 +63,15 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
   const evaluatedAt = new Map<string, Millis>();
   /** The series that this broker stored last for each rule. */
   const lastResults = new Map<string, readonly ReportedSeries[]>();
-  const runner = createRuleRunner({ ...ports, kind: 'recording rule' });
+  const runner = createRuleRunner({ ...ports, rules, kind: 'recording rule' });
+  const report = createProblemLog('ending the series of a deleted recording rule', ports);
 
   const enqueue = createQueryQueue({ atOnce: limits.alerts.prometheus.atOnce, waitingMax: Number.POSITIVE_INFINITY });
   const runningGroups = new Set<string>();
   let isStopped = false;
 
   const evaluate = (rule: RecordingRule, at: Millis): Promise<void> =>
-    runner.run(rule.name, at, async () => {
+    runner.run(rule, at, async () => {
       const { value, warnings } = await promql.query(rule.promql, { startMs: at, endMs: at, stepMs: 0 }, AS_RULE);
       // Do not store an incomplete result: a sample cannot carry a warning.
       const missing = warnings.find(isMissingData);
@@ -93,7 +97,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       // If this fails, the series of the deleted rule end after five minutes.
       runWork(markersFor(series, [], clock.now()), clock)
         .then((markers) => samples.storeComputed(markers))
-        .catch(() => {});
+        .catch((error: unknown) => report(describeError(error)));
     }
     for (const [key, group] of dueGroups()) {
       runningGroups.add(key);
@@ -107,7 +111,8 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
     const groups = new Map<string, RecordingRule[]>();
     for (const rule of rules().values()) {
       const lastMs = evaluatedAt.get(rule.name) ?? 0;
-      if (lastMs >= dueAt(rule, clock.now()) && !isAheadOf(lastMs, clock.now())) continue;
+      if (lastMs >= dueAt(rule, clock.now()) && !isAheadOf(lastMs, clock.now()) && !isRepaired(runner.runs, rule))
+        continue;
       const key = rule.prometheus === null ? rule.name : groupKey(rule.prometheus);
       if (!runningGroups.has(key)) cached(groups, key, () => []).push(rule);
     }
@@ -127,6 +132,7 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
     ...documents,
     all: () => [...rules().values()],
     runs: runner.runs,
+    list: () => withHealth(documents.list, ports.ruleErrors('recording')),
     async put(name, written, version) {
       const rule = await documents.put(name, written, version);
       const at = clock.now();
@@ -141,6 +147,12 @@ export function createRecordingRules(ports: RecordingRulesPorts): RecordingRules
       pollTimer.cancel();
     },
   };
+}
+
+/** A rule that has failed and was changed since does not wait for its next interval. */
+function isRepaired(runs: RuleRuns, rule: RecordingRule): boolean {
+  const run = runs.get(rule.name);
+  return run !== undefined && run.error !== '' && run.rule !== rule;
 }
 
 const keyOf = ({ host, definition }: ReportedSeries): string => `${host} ${seriesKey(definition)}`;

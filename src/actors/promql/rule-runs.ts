@@ -1,9 +1,18 @@
-// The latest evaluation of each rule, as Prometheus's API reports it. Only the broker that evaluates the rules has them.
+// The latest evaluation of each rule. Only the broker that evaluates the rules has them; the others ask it (rule-errors.ts).
+import { cutText } from '../../core/alerts/text.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 
+interface NamedRule {
+  readonly name: string;
+  readonly off?: boolean;
+}
+
 export interface RuleRun {
+  /** A changed rule is a new object. */
+  readonly rule: NamedRule;
   /** The time for which the rule was evaluated. */
   readonly atMs: Millis;
   readonly tookMs: Millis;
@@ -11,40 +20,70 @@ export interface RuleRun {
   readonly error: string;
 }
 
-/** The latest run of each rule, by name. */
-export type RuleRuns = ReadonlyMap<string, RuleRun>;
+export interface RuleRuns {
+  /** The latest run of the rule with this name, perhaps of an earlier version of it. */
+  get(name: string): RuleRun | undefined;
+  /** The error of each rule that is on: '' if it works, and null if it has not been evaluated here since it was changed. */
+  errors(): ReadonlyMap<string, string | null>;
+  /** The evaluations that have failed since this broker started. */
+  failures(): number;
+}
 
-export interface RuleRunner {
+export interface RuleRunner<Rule> {
   readonly runs: RuleRuns;
   /** Evaluates a rule, and records its error. It never rejects, or a rule that triggers a bug would crash one leader after another. */
-  run(name: string, atMs: Millis, evaluate: () => Promise<unknown>): Promise<void>;
+  run(rule: Rule, atMs: Millis, evaluate: () => Promise<unknown>): Promise<void>;
   clear(): void;
 }
 
-export interface RuleRunnerPorts {
+export interface RuleRunnerPorts<Rule> {
   readonly kind: 'alert rule' | 'recording rule';
+  readonly rules: () => ReadonlyMap<string, Rule>;
   readonly isLeading: () => boolean;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
+  readonly onFailure?: (rule: Rule) => void;
 }
 
-export function createRuleRunner({ kind, isLeading, clock, warn }: RuleRunnerPorts): RuleRunner {
+export function createRuleRunner<Rule extends NamedRule>(ports: RuleRunnerPorts<Rule>): RuleRunner<Rule> {
+  const { kind, rules, isLeading, clock, warn, onFailure } = ports;
   const runs = new Map<string, RuleRun>();
+  let failures = 0;
+
+  function errors(): ReadonlyMap<string, string | null> {
+    const all = rules();
+    for (const name of runs.keys()) if (!all.has(name)) runs.delete(name);
+    const found = new Map<string, string | null>();
+    for (const [name, rule] of all) {
+      const run = runs.get(name);
+      if (rule.off !== true) found.set(name, run?.rule === rule ? run.error : null);
+    }
+    return found;
+  }
+
   return {
-    runs,
-    async run(name, atMs, evaluate) {
-      const began = clock.monotonic();
+    runs: { get: (name) => runs.get(name), errors, failures: () => failures },
+    async run(rule, atMs, evaluate) {
+      const [{ name }, began] = [rule, clock.monotonic()];
       let error = '';
       try {
         await evaluate();
       } catch (failure) {
-        error = failure instanceof VedetteError ? failure.message : `internal error: ${describeError(failure)}`;
+        const text = failure instanceof VedetteError ? failure.message : `internal error: ${describeError(failure)}`;
+        error = cutText(text || 'unknown error', limits.alerts.textMax);
       }
       if (!isLeading()) return;
       if (error !== (runs.get(name)?.error ?? ''))
         warn(error === '' ? `${kind} ${name} works again` : `${kind} ${name} fails: ${error}`);
-      runs.set(name, { atMs, tookMs: clock.monotonic() - began, error });
+      runs.set(name, { rule, atMs, tookMs: clock.monotonic() - began, error });
+      if (error === '') return;
+      failures++;
+      onFailure?.(rule);
     },
     clear: () => runs.clear(),
   };
 }
+
+/** The names and errors of the rules that fail. */
+export const failingRules = (runs: RuleRuns): [name: string, error: string][] =>
+  [...runs.errors()].flatMap(([name, error]) => (error ? [[name, error] as [string, string]] : []));

@@ -1,10 +1,11 @@
 // Sends all rows on to another system, such as VictoriaMetrics or Mimir (`vedette broker --remote-write URL`). Each broker sends the rows of the
 // shards that it leads.
 import type { ControlState } from '../../core/control/control-state.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { repeat } from '../../streams/repeat.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { ControlChanges } from '../control/create-admin-service.ts';
 import { createShardWriters, type LedShardWriter, type ShardWritersPorts } from '../shard/shard-writers.ts';
 import {
@@ -55,11 +56,14 @@ export function createRemoteWrite({ target, state, change, ...ports }: RemoteWri
     return typeof saved === 'number' ? [saved, 0] : saved;
   }
 
+  const report = createProblemLog('saving the position of remote write', ports, LASTING_MS);
+
   function savePosition(shard: ShardId, position: SentPosition): void {
     const name = nameOf(shard);
     const version = documentOf(shard)?.version ?? 0;
     // If this fails, the next position is saved a few seconds later.
-    change({ documentChanged: { kind: 'position', name, version, body: JSON.stringify(position) } }).catch(() => {});
+    const saving = change({ documentChanged: { kind: 'position', name, version, body: JSON.stringify(position) } });
+    void saving.then(() => '', describeError).then(report);
   }
 
   /** The receiver's last request to wait. It holds for all shards. */

@@ -1,5 +1,6 @@
 // GET /api/v1/aggregate and /api/v1/topk. Results may be up to a second old, so that many viewers of one chart need only one query.
 import { invalidArgument, renameField } from '../../core/errors.ts';
+import { foreignLabelWarnings } from '../../core/foreign-patterns.ts';
 import { timeoutFactorFor } from '../../core/history/timeout-factor.ts';
 import type { Millis } from '../../core/ids.ts';
 import { labelsFrom } from '../../core/names.ts';
@@ -7,7 +8,7 @@ import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { toTimestamp } from './timestamps.ts';
 import type { Route } from '../api/http-route.ts';
-import { nameWarnings } from './name-warnings.ts';
+import { nameWarnings, respelled } from './name-warnings.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, choiceOf, listOf, stepOf, timeOf } from '../api/query-parameters.ts';
 import { route } from '../api/route.ts';
@@ -20,48 +21,62 @@ const AGGREGATE_FIELDS = { ...FIELDS, step_ms: 'step', function: 'fn', group_by:
 const TOP_K_FIELDS = { ...FIELDS, by: 'fn' };
 
 export function aggregateRoutes(pool: QueryPool, clock: Clock): Route[] {
+  async function aggregate(query: URLSearchParams, signal: AbortSignal | undefined) {
+    const by = listOf(query, 'by');
+    const request = {
+      ...commonOf(query, clock.now()),
+      function: query.get('fn') ?? '',
+      groupBy: by,
+      stepMs: stepOf(query),
+    };
+    const answer = aggregateJson(await askAggregate(pool, clock.now(), request, signal));
+    const isEmpty = answer.series.length === 0;
+    const unused = by.filter((name) => !BUILT_IN_GROUPS.has(name) && answer.series.every(({ group }) => !group[name]));
+    return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, isEmpty, unused)) };
+  }
+
+  async function topK(query: URLSearchParams, signal: AbortSignal | undefined) {
+    const request = {
+      ...commonOf(query, clock.now()),
+      k: countOf(query.get('k') ?? String(DEFAULT_K)),
+      by: query.get('fn') ?? '',
+      ascending: choiceOf(query, 'order', ['desc', 'asc']) === 'asc',
+      includeOther: ['true', '1'].includes(choiceOf(query, 'other', ['false', 'true', '0', '1'])),
+    };
+    const answer = topKJson(await askTopK(pool, clock.now(), request, signal));
+    return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, answer.rows.length === 0, [])) };
+  }
+
   return [
-    route('GET /api/v1/aggregate', async ({ query, signal }) => {
+    route('GET /api/v1/aggregate', ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/aggregate');
-      const by = listOf(query, 'by');
-      const answer = aggregateJson(
-        await askAggregate(
-          pool,
-          clock.now(),
-          {
-            ...commonOf(query, clock.now()),
-            function: query.get('fn') ?? '',
-            groupBy: by,
-            stepMs: stepOf(query),
-          },
-          signal,
-        ),
-      );
-      const isEmpty = answer.series.length === 0;
-      const unused = by.filter(
-        (name) => !BUILT_IN_GROUPS.has(name) && answer.series.every(({ group }) => !group[name]),
-      );
-      return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, isEmpty, unused)) };
+      return inEitherSpelling({ pool, clock, signal }, query, 'metric', aggregate);
     }),
-    route('GET /api/v1/topk', async ({ query, signal }) => {
+    route('GET /api/v1/topk', ({ query, signal }) => {
       checkParameters(query, 'GET /api/v1/topk');
-      const answer = topKJson(
-        await askTopK(
-          pool,
-          clock.now(),
-          {
-            ...commonOf(query, clock.now()),
-            k: countOf(query.get('k') ?? String(DEFAULT_K)),
-            by: query.get('fn') ?? '',
-            ascending: choiceOf(query, 'order', ['desc', 'asc']) === 'asc',
-            includeOther: ['true', '1'].includes(choiceOf(query, 'other', ['false', 'true', '0', '1'])),
-          },
-          signal,
-        ),
-      );
-      return { ...answer, ...(await warningsJson(pool, clock, { query, signal }, answer.rows.length === 0, [])) };
+      return inEitherSpelling({ pool, clock, signal }, query, 'metric', topK);
     }),
   ];
+}
+
+/** Asks again if the answer warns about a name, and the metrics in the parameter `field` are stored in their other spelling. */
+export async function inEitherSpelling<Answer extends { readonly warnings?: readonly string[] }>(
+  {
+    pool,
+    clock,
+    signal,
+  }: { readonly pool: QueryPool; readonly clock: Clock; readonly signal: AbortSignal | undefined },
+  query: URLSearchParams,
+  field: 'metric' | 'metrics',
+  ask: (query: URLSearchParams, signal: AbortSignal | undefined) => Promise<Answer>,
+  hosts: readonly string[] = listOf(query, 'hosts'),
+): Promise<Answer> {
+  const answer = await ask(query, signal);
+  const metrics = answer.warnings && (await respelled(pool, clock, { metrics: listOf(query, field), hosts }, signal));
+  if (!metrics) return answer;
+  const again = new URLSearchParams(query);
+  again.set(field, metrics.join());
+  return ask(again, signal);
 }
 
 /** The values of `by` that are not label names. */
@@ -76,7 +91,11 @@ async function warningsJson(
   unused: readonly string[],
 ): Promise<{ warnings?: readonly string[] }> {
   const [metrics, hosts] = isEmpty ? [listOf(query, 'metric'), listOf(query, 'hosts')] : [[], []];
-  const warnings = await nameWarnings(pool, clock, { metrics, hosts, by: unused }, signal);
+  const labels = isEmpty ? Object.entries(labelsFrom(listOf(query, 'labels'), 'labels')) : [];
+  const warnings = [
+    ...foreignLabelWarnings('labels', labels),
+    ...(await nameWarnings(pool, clock, { metrics, hosts, by: unused }, signal)),
+  ];
   return warnings.length === 0 ? {} : { warnings };
 }
 

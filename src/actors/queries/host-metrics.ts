@@ -11,7 +11,14 @@ import type { Clock } from '../../streams/clock.ts';
 import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import { runBatch } from './many-metrics.ts';
 import type { Route } from '../api/http-route.ts';
-import { askAggregate, completeJson, estimateJson, timeoutFactorOf, rangeOf } from './aggregate-routes.ts';
+import {
+  askAggregate,
+  completeJson,
+  estimateJson,
+  inEitherSpelling,
+  timeoutFactorOf,
+  rangeOf,
+} from './aggregate-routes.ts';
 import { nameWarnings } from './name-warnings.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import { checkParameters, listOf, stepOf } from '../api/query-parameters.ts';
@@ -39,15 +46,20 @@ interface Call {
 export function hostMetricsRoutes(pool: QueryPool, clock: Clock): Route[] {
   const callOf = (signal?: AbortSignal): Call => ({ pool, clock, signal, pace: createPace(clock, signal) });
   return [
-    route('GET /api/v1/hosts/{id}/metrics', async ({ params, query, signal }) => {
+    route('GET /api/v1/hosts/{id}/metrics', ({ params, query, signal }) => {
       const call = callOf(signal);
-      const answer = await hostMetrics(call, params.id, query, limits.dashboard.answerValuesMax);
-      const missing = await runPaced(unmatched(listOf(query, 'metrics'), answer.columns), call.pace);
-      const warnings = await nameWarnings(pool, clock, { metrics: missing, hosts: [answer.hostId], by: [] }, signal);
-      return warnings.length === 0 ? answer : { ...answer, warnings };
+      return inEitherSpelling(call, query, 'metrics', (asked) => withWarnings(call, params.id, asked), [params.id]);
     }),
     route('POST /api/v1/query/batch', ({ body, signal }) => batch(callOf(signal), body)),
   ];
+}
+
+async function withWarnings(call: Call, id: string, query: URLSearchParams): Promise<HostMetrics> {
+  const { pool, clock, signal } = call;
+  const answer = await hostMetrics(call, id, query, limits.dashboard.answerValuesMax);
+  const missing = await runPaced(unmatched(listOf(query, 'metrics'), answer.columns), call.pace);
+  const warnings = await nameWarnings(pool, clock, { metrics: missing, hosts: [answer.hostId], by: [] }, signal);
+  return warnings.length === 0 ? answer : { ...answer, warnings };
 }
 
 function* unmatched(selectors: readonly string[], columns: HostMetrics['columns']): Work<string[]> {

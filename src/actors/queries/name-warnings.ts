@@ -1,10 +1,15 @@
 // Warns about names in a query that nobody reports. Such a query is valid, but its empty answer looks like missing data.
 import { cached } from '../../core/cached.ts';
 import { nearest } from '../../core/did-you-mean.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { foreignHint, foreignLabelWarnings } from '../../core/foreign-patterns.ts';
+import type { SeriesDefinition } from '../../core/frame.ts';
 import { DISK_USE, FULLEST_DISK } from '../../core/host-figures/fullest-disk.ts';
-import { matchSeries, parseSelector } from '../../core/names.ts';
+import { compileGlob, matchSeries, parseSelector } from '../../core/names.ts';
 import { nearestMetric } from '../../core/nearest-metric.ts';
+import { inStoredSpelling } from '../../core/other-spelling.ts';
 import { namesOfHost } from '../../core/own-hosts.ts';
+import { stemOf } from '../../core/prometheus/names.ts';
 import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -22,16 +27,13 @@ export interface QueriedNames {
   readonly by: readonly string[];
 }
 
-interface KnownSeries {
-  readonly metric: string;
-  readonly labels: Readonly<Record<string, string>>;
-}
-
 /** A series is known if it was reported in the last ten minutes. */
 const RECENT_MS = 600_000;
 const NAMES_SHOWN = 5;
 /** Each warning searches all known names. */
 const WARNINGS_MAX = 10;
+
+const SIMILAR_MAX = 50;
 
 const isPattern = (name: string): boolean => /[*?]/.test(name);
 
@@ -47,7 +49,9 @@ export async function nameWarnings(
   try {
     const knownHosts = hosts.length + by.length === 0 ? [] : (await createFetchHosts(pool)(['*', ...hosts])).hosts;
     const ids = knownHosts.flatMap(({ hostId }) => namesOfHost(hostId));
-    const unknown = hosts.filter((host) => !isPattern(host) && !ids.includes(host));
+    const unknown = hosts.filter(
+      (host) => (!isPattern(host) || foreignHint(host) !== '') && !ids.some(compileGlob(host)),
+    );
     if (unknown.length > 0)
       return unknown
         .slice(0, WARNINGS_MAX)
@@ -76,6 +80,32 @@ export async function nameWarnings(
   }
 }
 
+/**
+ * For selectors without a result: returns them in the spelling in which their metrics and labels are stored. Returns null if that is how
+ * they are written, or if the brokers do not answer.
+ */
+export async function respelled(
+  pool: QueryPool,
+  clock: Clock,
+  { metrics, hosts }: Pick<QueriedNames, 'metrics' | 'hosts'>,
+  signal?: AbortSignal,
+): Promise<string[] | null> {
+  try {
+    const recent = async (metric: string, group: 'metric' | 'series') =>
+      (await recentSeries(pool, clock, { hosts, metric, group }, signal)).series;
+    const stems = metrics.slice(0, WARNINGS_MAX).map((selector) => stemOf(parseSelector(selector).name));
+    const isSimilar = (stem: string) => stems.some((other) => other.startsWith(stem) || stem.startsWith(other));
+    const similar = [...(await recent('*', 'metric')).keys()].filter((name) => isSimilar(stemOf(name)));
+    if (similar.length === 0) return null;
+    const stored = [...(await recent(similar.slice(0, SIMILAR_MAX).join(), 'series')).values()].flat();
+    const found = metrics.map((selector, at) => (at < WARNINGS_MAX ? inStoredSpelling(selector, stored) : selector));
+    return found.some((selector, at) => selector !== metrics[at]) ? found : null;
+  } catch (error) {
+    if (error instanceof VedetteError) return null;
+    throw error;
+  }
+}
+
 /** Returns the series by metric, and the names of all their labels. */
 async function recentSeries(
   pool: QueryPool,
@@ -100,11 +130,16 @@ async function recentSeries(
     1,
     { signal, hedges: false },
   );
-  const series = new Map<string, KnownSeries[]>();
+  const series = new Map<string, SeriesDefinition[]>();
   const labelNames = new Set<string>();
-  const sorting = each(answer.series, 200, ({ group }) => {
+  const sorting = each(answer.series, 200, ({ group, unit, kind }) => {
     const { metric = '', ...labels } = group ?? {};
-    cached(series, metric, () => []).push({ metric, labels });
+    cached(series, metric, () => []).push({
+      metric,
+      labels,
+      unit: unit ?? '',
+      kind: kind === vedette.v1.MetricKind.COUNTER ? 'counter' : 'gauge',
+    });
     for (const name of Object.keys(labels)) labelNames.add(name);
   });
   await runWork(sorting, clock, signal);
@@ -113,7 +148,7 @@ async function recentSeries(
 
 function metricWarning(
   selector: string,
-  series: ReadonlyMap<string, readonly KnownSeries[]>,
+  series: ReadonlyMap<string, readonly SeriesDefinition[]>,
   hosts: readonly string[],
 ): string[] {
   const [name = '', braces = ''] = selector.split('{');
@@ -126,7 +161,9 @@ function metricWarning(
     return [`${who} ${JSON.stringify(name)}${hint(name, metrics, 'metrics')}`];
   }
   const isWanted = matchSeries([selector]);
-  if (same.some(({ metric, labels }) => isWanted({ metric, labels, unit: '', kind: 'gauge' }))) return [];
+  if (same.some(isWanted)) return [];
+  const foreign = foreignLabelWarnings(name, parseSelector(selector).labels);
+  if (foreign.length > 0) return foreign;
   const labels = same.flatMap((entry) => Object.keys(entry.labels));
   const selectorLabels = [...braces.matchAll(/(?:^|,)\s*([^=,]+?)\s*=/g)].map(([, label = '']) => label);
   const unknown = selectorLabels.filter((label) => !labels.includes(label));
@@ -144,6 +181,7 @@ function listed(names: readonly string[]): string {
 }
 
 function hint(name: string, candidates: readonly string[], what: string): string {
+  if (foreignHint(name) !== '') return `: ${foreignHint(name)}`;
   const all = [...new Set(candidates)];
   const near =
     what === 'metrics' ? nearestMetric(name, all) : (nearest(name, all) ?? all.find((other) => other.includes(name)));

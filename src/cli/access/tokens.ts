@@ -29,7 +29,11 @@ export const tokensCommand: Command = {
       help: 'create: viewer reads, agent reports metrics, admin does everything; dashboard is for one with a public certificate',
     },
     name: { value: 'TEXT', help: 'create: who gets the token; shown in the list and in the audit log' },
-    hosts: { value: 'ID,…', help: 'create: the hosts that an agent may report for, such as web-*; default: all' },
+    hosts: {
+      value: 'ID,…',
+      repeats: true,
+      help: 'create: the hosts that an agent may report for, such as web-*; default: all',
+    },
     label: {
       value: 'NAME=VALUE',
       repeats: true,

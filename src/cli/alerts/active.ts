@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
 import { invalidArgument } from '../../core/errors.ts';
-import { findBrokers } from '../common/ask-brokers.ts';
+import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import type { Style } from '../common/paint.ts';
 import { jsonLine, printable } from '../common/printable.ts';
@@ -23,6 +23,16 @@ const notifiedText = ({ notified, refusedBy }: Json<'Alert'>): string =>
 
 /** Brokers of release 0.1.0 do not send these fields. */
 const FORMER = { severity: 'warning', acknowledged: null, heldBy: '', refusedBy: [], explanation: null };
+
+/** Says which rules fail. Their alerts are missing from every list. */
+export async function warnOfFailingRules(ask: AskBrokers): Promise<void> {
+  const [alert, recording] = await Promise.all([ask('GET /api/v1/alerts/rules'), ask('GET /api/v1/recording-rules')]);
+  for (const [kind, { rules }] of Object.entries({ rule: alert, 'recording rule': recording }))
+    for (const { name, error } of rules)
+      if (error !== undefined) hint(printable(`warning: the ${kind} ${name} fails: ${error}`));
+  const unknown = alert.rules[0]?.errorUnknown;
+  if (unknown !== undefined) hint(`warning: it is not known whether rules fail, because ${unknown}`);
+}
 
 export async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
@@ -46,6 +56,7 @@ export async function list(values: Values): Promise<number> {
     );
   for (const { rule, hostId, explanation } of values.switch('json') ? [] : alerts)
     if (explanation !== null) print(`${printable(`${rule}/${hostId}: ${explanation.text}`)}\n`);
+  await warnOfFailingRules(ask);
   if (!answer.complete)
     hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');
   return 0;

@@ -11,6 +11,7 @@ import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import { timeOf } from '../common/time-range.ts';
+import { matchingText } from './matching.ts';
 import { print, timeText } from './output.ts';
 
 export const silenceFlags: Flags = {
@@ -23,7 +24,16 @@ export const silenceFlags: Flags = {
     variable: 'VEDETTE_SILENCE_LABEL',
     help: 'silence: only alerts with this label, of their own or of their host',
   },
-  weekly: { value: 'TIMES', help: 'silence: only at these times, such as "sat,sun 02:00-04:00"' },
+  matcher: {
+    value: 'TEXT',
+    repeats: true,
+    variable: 'VEDETTE_SILENCE_MATCHER',
+    help: `silence: only alerts that fit this, as in Alertmanager, such as 'team=~"shop|pay"'; can be repeated`,
+  },
+  weekly: {
+    value: 'TIMES',
+    help: 'silence: only at these times, such as "sat,sun 02:00-04:00" or "mon-fri 02:00-03:00"',
+  },
   zone: {
     value: 'NAME',
     variable: 'VEDETTE_SILENCE_ZONE',
@@ -45,10 +55,13 @@ function checkWords(values: Values, words: readonly string[]): void {
       durationOf(span) === null ? 'write the duration after --for, such as --for 90m' : `did you mean --for ${span}?`;
     throw invalidArgument('words', `${JSON.stringify(span)} is not the name of a host or a rule; ${meant}`);
   }
-  if (words.length > 2 || (words.length === 0 && values.optional('label') === undefined))
+  if (
+    words.length > 2 ||
+    (words.length === 0 && (values.optional('label') ?? values.optional('matcher')) === undefined)
+  )
     throw invalidArgument(
       'words',
-      'vedette alerts silence takes a host, and perhaps a rule, or --label: silence backup-1 cpu-high --for 2h',
+      'vedette alerts silence takes a host, and perhaps a rule, or --label or --matcher: silence backup-1 cpu-high --for 2h',
     );
 }
 
@@ -71,22 +84,27 @@ function weeklyFlag(values: Values): Weekly | undefined {
   const [text, zone] = [values.optional('weekly'), values.optional('zone')];
   if (text === undefined && zone !== undefined) throw invalidArgument('zone', '--zone is only for --weekly');
   if (text === undefined) return undefined;
-  const [, days, from, to] = /^([a-z, ]+)(?:([\d:]+) ?[-–] ?([\d:]+))?$/i.exec(text.trim()) ?? [];
+  const [, days, from, to] = /^([a-z][-–:a-z, ]*)(?:(\d[\d:]*) ?[-–] ?([\d:]+))?$/i.exec(text.trim()) ?? [];
   if (days === undefined)
     throw invalidArgument(
       'weekly',
       `--weekly is ${JSON.stringify(text)}; write the days and a time: "sat,sun 02:00-04:00"`,
     );
   return parseWeekly({
-    ...{ days: days.split(/[, ]+/).filter(Boolean), from, to },
+    ...{
+      days: days
+        .replace(/ *([-–]) */g, '$1')
+        .split(/[, ]+/)
+        .filter(Boolean),
+      from,
+      to,
+    },
     zone: zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
   });
 }
 
-const labelsText = ({ labels = {} }: Json<'Silence'>): string =>
-  Object.entries(labels)
-    .map(([name, value]) => `${name}=${value}`)
-    .join(', ');
+const labelsText = ({ labels = {}, matchers = [] }: Json<'Silence'>): string =>
+  [...Object.entries(labels).map(([name, value]) => `${name}=${value}`), ...matchers].join(', ');
 
 /** `until 2026-01-31 12:00:00`, `every sat 02:00-04:00 (Europe/Berlin)`. */
 function whenText({ from = 0, until, weekly }: Json<'Silence'>): string {
@@ -102,9 +120,11 @@ export async function silence(values: Values, words: readonly string[]): Promise
   const [from, until, weekly] = [timeFlag(values, 'from'), timeFlag(values, 'until'), weeklyFlag(values)];
   const span = values.optional('for') ?? (until === undefined && weekly === undefined ? '1h' : undefined);
   const pairs = values.optional('label')?.split(',');
+  const matchers = values.each('matcher');
   const body: Json<'NewSilence'> = {
     ...{ hosts: words.slice(0, 1), rules: words.slice(1), why: values.optional('why') ?? '' },
-    ...(pairs !== undefined && { labels: labelsFrom(pairs, 'label') }),
+    ...(pairs !== undefined && { labels: labelsFrom(pairs, 'label', `for either, write --matcher 'NAME=~"a|b"'`) }),
+    ...(matchers.length > 0 && { matchers }),
     ...(from !== undefined && { from }),
     ...(until !== undefined && { until }),
     ...(span !== undefined && { for: span }),
@@ -112,10 +132,12 @@ export async function silence(values: Values, words: readonly string[]): Promise
   };
   const ask = await findBrokers(values);
   const answer = await ask('POST /api/v1/silences', { body });
-  const what = `${words.toReversed().join(' of ') || 'everything'}${pairs ? ` with ${labelsText(answer)}` : ''}`;
+  const what = `${words.toReversed().join(' of ') || 'everything'}${labelsText(answer) ? ` with ${labelsText(answer)}` : ''}`;
   print(values.switch('json') ? jsonLine(answer) : `${printable(what)} is silenced ${whenText(answer)}\n`);
   if (weekly !== undefined && answer.window !== null)
     hint(`${answer.active ? 'now' : 'next'}: ${timeText(answer.window.from)} to ${timeText(answer.window.until)}`);
+  // Brokers of release 0.2.0 do not send it.
+  if ('matching' in answer && !values.switch('json')) hint(matchingText('it', answer.matching));
   hint(`to end it sooner: vedette alerts unsilence ${answer.id}`);
   for (const warning of answer.warnings) hint(`warning: ${warning}`);
   return 0;

@@ -31,14 +31,17 @@ export const addFlags: Flags = Object.fromEntries(
 );
 
 /** Repeated flags arrive joined by commas. A comma that no `Name:` follows belongs to a value. */
-const headersIn = (text: string): Record<string, string> =>
-  Object.fromEntries(
-    text.split(/,(?=[\w-]+:(?!\/\/))/).map((line) => {
-      const [, name, value = ''] = /^([^:]+):(.*)$/s.exec(line) ?? [];
-      if (name === undefined) throw invalidArgument('header', '--header must look like "Authorization: Bearer TOKEN"');
-      return [name.trim(), value];
-    }),
-  );
+function headersIn(text: string): Record<string, string> {
+  const headers = new Map<string, string>();
+  for (const line of text.split(/,(?=[\w-]+:(?!\/\/))/)) {
+    const [, name, value = ''] = /^([^:]+):(.*)$/s.exec(line) ?? [];
+    if (name === undefined) throw invalidArgument('header', '--header must look like "Authorization: Bearer TOKEN"');
+    if ((headers.get(name.trim()) ?? value) !== value)
+      throw invalidArgument('header', `--header has ${name.trim()} twice; give it once, with all its values`);
+    headers.set(name.trim(), value);
+  }
+  return Object.fromEntries(headers);
+}
 
 /** The fields that the flags give. */
 function fieldsOf(values: Values): Record<string, unknown> {
@@ -90,6 +93,7 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body });
   const what = isJob ? `a job that calls within ${check.heartbeat}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
+  for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);
   if (isJob && !values.switch('json'))
     hint(
       `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  curl -fsS -m 30 --retry 3 -X POST http://DASHBOARD/api/v1/checks/${name}/ping`,

@@ -52,6 +52,8 @@ export interface Values {
   /** The value of a flag. @throws VedetteError if it has none. */
   text(name: string): string;
   optional(name: string): string | undefined;
+  /** Each value of a flag that repeats. A variable or the configuration file gives one. */
+  each(name: string): readonly string[];
   switch(name: string): boolean;
   /** Returns the error. If it is about an invalid value from the environment, the message is changed to name the variable. */
   explain(error: unknown): unknown;
@@ -124,7 +126,7 @@ export function parseFlags(command: Command, args: readonly string[], environmen
   const oneDash = args.find((arg) => /^-[a-z]{2}/.test(arg) && Object.hasOwn(flags, arg.slice(1).split('=')[0] ?? ''));
   if (oneDash !== undefined) throw unknownFlag(oneDash, Object.keys(flags), command.name);
   const { tokens } = parseArgs({ args: [...args], options, strict: false, allowPositionals: true, tokens: true });
-  const given = new Map<string, string>();
+  const given = new Map<string, readonly string[]>();
   const words: string[] = [];
   for (const token of tokens) {
     if (token.kind !== 'option-terminator')
@@ -140,18 +142,17 @@ export function parseFlags(command: Command, args: readonly string[], environmen
     }
     if (flag.value === undefined && token.value !== undefined)
       throw invalidArgument(token.name, `--${token.name} takes no value`);
-    const before = flag.repeats === true ? given.get(token.name) : undefined;
-    // Once joined, it would look like the rest of the value before it.
-    if (before !== undefined && flag.value?.includes('=') === true && token.value?.includes('=') !== true)
-      throw invalidArgument(token.name, `--${token.name} ${JSON.stringify(token.value)} should be ${flag.value}`);
-    given.set(token.name, [...(before === undefined ? [] : [before]), token.value ?? 'true'].join());
+    given.set(token.name, withValue(token.name, flag, given.get(token.name) ?? [], token.value ?? 'true'));
   }
   if (words.length > 0 && command.words === undefined)
     throw invalidArgument('words', `vedette ${command.name} takes no ${JSON.stringify(words[0])}; flags begin with --`);
-  const file = readConfig(given.get('config') ?? environment[environmentName('config')] ?? command.config, flags);
+  const file = readConfig(
+    given.get('config')?.join() ?? environment[environmentName('config')] ?? command.config,
+    flags,
+  );
 
   const sources = [
-    (name: string) => given.get(name),
+    (name: string) => given.get(name)?.join(),
     (name: string) => fromEnvironment(name, flags[name], environment),
     (name: string) => file.get(name),
   ];
@@ -176,6 +177,7 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       return value;
     },
     optional: find,
+    each: (name) => given.get(name) ?? [find(name) ?? []].flat(),
     switch(name) {
       const value = find(name) ?? 'false';
       const at = ['false', '0', 'no', 'off', 'true', '1', 'yes', 'on'].indexOf(value.toLowerCase());
@@ -193,6 +195,26 @@ export function parseFlags(command: Command, args: readonly string[], environmen
       return invalidArgument(field, named === message ? `${variable}: ${message}` : named);
     },
   };
+}
+
+/** Returns the values of a flag after it was given once more. */
+function withValue(
+  name: string,
+  { repeats, value: form = '' }: Flag,
+  before: readonly string[],
+  value: string,
+): string[] {
+  if (before.length === 0) return [value];
+  if (repeats !== true) {
+    // A later value may be meant to replace an earlier one. In a list, it is more likely meant to add to it.
+    if (form.endsWith(',…') && before.join() !== value)
+      process.stderr.write(`warning: only the last --${name} counts; to give several, write --${name} ${form}\n`);
+    return [value];
+  }
+  // Once joined, it would look like the rest of the value before it.
+  if (form.includes('=') && !value.includes('='))
+    throw invalidArgument(name, `--${name} ${JSON.stringify(value)} should be ${form}`);
+  return [...before, value];
 }
 
 function checkConfusion({ name, confusion }: Command, word: string): void {

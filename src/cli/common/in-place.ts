@@ -1,4 +1,10 @@
 // Redraws lines in place on a terminal.
+import { ownSequences } from './printable.ts';
+
+const sequence = (code: string): string => ownSequences(`\x1b[${code}`);
+
+/** Moves to the start of the line, and clears it. */
+export const clearLine = (): string => sequence('G') + sequence('2K');
 
 export interface Drawing {
   draw(lines: readonly string[]): void;
@@ -9,22 +15,24 @@ export interface Drawing {
 
 export function drawInPlace(out: NodeJS.WriteStream): Drawing {
   let height = 0;
-  const backToTop = () => (height === 0 ? '' : `\x1b[${height}A`);
+  const backToTop = () => (height === 0 ? '' : sequence(`${height}A`));
   // A new width wraps the lines differently, so the screen is cleared.
   const resized = () => {
     height = 0;
-    out.write('\x1b[2J\x1b[H');
+    out.write(sequence('2J') + sequence('H'));
   };
   out.prependListener('resize', resized);
   return {
     draw(lines) {
       // One line less than the height of the terminal, so that it does not scroll.
-      const shown = lines.slice(0, Math.max(1, out.rows - 1)).map((line) => `\x1b[2K${clip(line, out.columns)}\n`);
-      out.write(`${backToTop()}${shown.join('')}\x1b[0J`);
+      const shown = lines
+        .slice(0, Math.max(1, out.rows - 1))
+        .map((line) => `${sequence('2K')}${clip(line, out.columns)}\n`);
+      out.write(`${backToTop()}${shown.join('')}${sequence('0J')}`);
       height = shown.length;
     },
     clear() {
-      out.write(`${backToTop()}\x1b[0J`);
+      out.write(`${backToTop()}${sequence('0J')}`);
       height = 0;
     },
     end() {
@@ -40,7 +48,7 @@ export function clip(line: string, width: number): string {
   let isColor = false;
   for (const character of line) {
     if (character === '\x1b') isColor = true;
-    else if (!isColor && --room < 0) return `${kept}\x1b[0m`;
+    else if (!isColor && --room < 0) return kept + sequence('0m');
     else if (character === 'm') isColor = false;
     kept += character;
   }

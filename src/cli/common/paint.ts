@@ -1,12 +1,12 @@
 // Colours for terminals. They are off if the output is not a terminal, if NO_COLOR is set, or if TERM is `dumb`.
 import { styleText } from 'node:util';
-import { printableLines } from './printable.ts';
+import { ownSequences, printableLines } from './printable.ts';
 
 export type Style = 'bold' | 'dim' | 'green' | 'yellow' | 'red' | 'cyan';
 export type Paint = (style: Style, text: string) => string;
 
 const plain: Paint = (_, text) => printableLines(text);
-const colored: Paint = (style, text) => styleText(style, printableLines(text), { validateStream: false });
+const colored: Paint = (style, text) => ownSequences(styleText(style, printableLines(text), { validateStream: false }));
 
 /** The number of columns to use. `COLUMNS` sets it for output that is not a terminal. */
 export function widthOf(stream: { readonly columns?: number }, environment: NodeJS.ProcessEnv = process.env): number {

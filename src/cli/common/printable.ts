@@ -1,21 +1,27 @@
-// Text from others, such as the labels that an agent reports, must not control the terminal that shows it.
+// Keeps control characters out of what commands print. `guardOutput` covers every write. Text that must stay on its line, or whose width
+// counts, needs `printable` as well.
+import { randomInt } from 'node:crypto';
+import { printableLines } from '../../core/printable.ts';
 
-/** Control characters, line breaks, and characters that change the direction of writing. */
-const UNSAFE = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
+export { printable, printableLines, printableValue } from '../../core/printable.ts';
 
-const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const ESCAPE = '\x1b';
+/** Begins the program's own escape sequences until they are written. Users' text cannot imitate it, because it is random. */
+let ownEscape = ESCAPE;
 
-/** Writes unsafe characters as `\u001b`. */
-export const printable = (text: string): string => text.replace(UNSAFE, escaped);
+/** Marks the escape sequences in a text as the program's own, so that they reach the terminal. */
+export const ownSequences = (text: string): string => text.replaceAll(ESCAPE, ownEscape);
 
-/** Like `printable`, for text of several lines. */
-export const printableLines = (text: string): string =>
-  text.replace(UNSAFE, (character) => (character === '\n' || character === '\t' ? character : escaped(character)));
+/** From now on, these streams escape every unsafe character in text, except in `ownSequences`. The result is valid in a JSON string. */
+export function guardOutput(streams: readonly NodeJS.WritableStream[]): void {
+  ownEscape = `${ESCAPE}${randomInt(2 ** 47, 2 ** 48)}`;
+  for (const stream of streams) {
+    const write = stream.write.bind(stream) as (chunk: unknown, ...rest: unknown[]) => boolean;
+    stream.write = (chunk: unknown, ...rest: unknown[]): boolean =>
+      write(typeof chunk === 'string' ? chunk.split(ownEscape).map(printableLines).join(ESCAPE) : chunk, ...rest);
+  }
+}
 
 /** The value as JSON. `JSON.stringify` escapes only some of the unsafe characters. */
 export const jsonLine = (value: unknown, indentation = 0): string =>
   `${printableLines(JSON.stringify(value, null, indentation))}\n`;
-
-/** A copy of a JSON value in which all text is printable. */
-export const printableValue = <T>(value: T): T =>
-  JSON.parse(JSON.stringify(value), (_, part: unknown) => (typeof part === 'string' ? printable(part) : part)) as T;

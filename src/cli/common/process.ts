@@ -9,7 +9,7 @@ import { packageRoot } from '../../actors/stores/package-root.ts';
 import { describeFileError, fileProblem, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { isLogging, logLine, warn } from './log.ts';
-import { printableLines } from './printable.ts';
+import { guardOutput, printableLines } from './printable.ts';
 
 export function randomName(bytes = 8): string {
   return randomBytes(bytes).toString('hex');
@@ -70,6 +70,7 @@ let outputError: Error | null = null;
 
 /** Call this once, before everything else. */
 export function prepareProcess(): void {
+  guardOutput([process.stdout, process.stderr]);
   process.on('uncaughtException', fail);
   process.on('unhandledRejection', fail);
   // By default, Node.js gives up an address after 250 ms, which is too short for a far server.

@@ -12,6 +12,7 @@ export const BUILT_IN_METRICS = [
   'vedette.broker.down',
   'vedette.broker.clock_in_doubt',
   'vedette.receiver.failing',
+  'vedette.rule.failing',
   'vedette.check.down',
   'vedette.check.not_run',
   'vedette.check.certificate_days',
@@ -39,6 +40,7 @@ export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
   ['broker-cut-off', MINUTE],
   ['redis-away', MINUTE],
   ['timeouts', MINUTE],
+  ['rule-failing', MINUTE],
   ['slow-writes', 5 * MINUTE],
   ['slow-queries', 5 * MINUTE],
   ['frequent-elections', 10 * MINUTE],
@@ -126,6 +128,14 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     for: '30s',
     message: 'Alerts do not reach {host}: {reason}',
     why: 'People who rely on this receiver get no alerts. Messages are sent again until it accepts them.',
+  },
+  'rule-failing': {
+    metric: 'vedette.rule.failing',
+    threshold: 0.5,
+    // A failover fails some evaluations.
+    for: '1m',
+    message: 'Rule {host} fails: {reason}',
+    why: 'While an alert rule fails, its alerts may neither begin nor end. A recording rule stores nothing. Repair the rule, or switch it off.',
   },
   'frequent-elections': {
     metric: 'vedette.cluster.elections',

@@ -17,8 +17,8 @@ import { type AgreedAlert, type Alert, alertKey, type AlertLog, awaitingEnd, typ
 import { formerTargetOf } from './former-keys.ts';
 import { URGENCIES, urgencyOf } from './messages/facts.ts';
 import type { Receiver } from './receiver.ts';
-import { routeOf } from './routing.ts';
-import { isSentTo, type Rule } from './rule.ts';
+import { isRoutedTo, routeOf } from './routing.ts';
+import type { Rule } from './rule.ts';
 import type { Selectable } from './selection.ts';
 import { type Silence, silencer } from './silence.ts';
 
@@ -100,7 +100,7 @@ export function createDispatch(state: DispatchState): Dispatch {
       cached(held, alert.host, () => []).push(alert);
 
   const fits = (alert: Selectable, name: string, receiver: Receiver): boolean =>
-    isSentTo(rules.get(alert.rule), name) && routeOf(receiver).matches(alert);
+    isRoutedTo(alert, rules.get(alert.rule), [name, receiver], receivers);
 
   function isChosen(alert: Selectable, name: string, receiver: Receiver): boolean {
     if (receiver.kind === 'alertmanager') return fits(alert, name, receiver);

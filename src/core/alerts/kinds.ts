@@ -1,19 +1,24 @@
 // Rules, silences and receivers as kinds of documents.
-import { documentKind } from '../control/document-kind.ts';
+import { documentKind, type Format } from '../control/document-kind.ts';
 import { checkLogin } from '../url-login.ts';
 import { withBuiltIn } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
+import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
 import { NEW_SILENCE_FIELDS, parseSilence } from './silence.ts';
 import { storedRule } from './stored-rule.ts';
+
+const needsMatchers = (field: string | undefined): Format[] =>
+  field === undefined ? [] : [{ feature: 'matchers', field }];
 
 export const ruleKind = documentKind({
   name: 'rule',
   noun: 'alert rule',
   plural: 'rules',
   path: '/api/v1/alerts/rules',
+  onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
   stored: (rule, has) => storedRule(rule, has('alerts')),
@@ -25,14 +30,16 @@ export const silenceKind = documentKind({
   plural: 'silences',
   path: '/api/v1/silences',
   key: 'id',
-  onlyAnswered: ['active', 'window'],
+  onlyAnswered: ['active', 'window', 'matching'],
   read: (_, stored) => parseSilence(stored, null),
   parse(id, written, { now }) {
     checkName(id, 'id');
     return parseSilence(written, now);
   },
-  formats: (silence) =>
-    NEW_SILENCE_FIELDS.filter((field) => field in silence).map((field) => ({ feature: 'alerts', field })),
+  formats: (silence) => [
+    ...NEW_SILENCE_FIELDS.filter((field) => field in silence).map((field): Format => ({ feature: 'alerts', field })),
+    ...needsMatchers(silence.matchers && 'matchers'),
+  ],
   shown: (silence) => silence,
 });
 
@@ -40,6 +47,7 @@ export const receiverKind = documentKind({
   name: 'receiver',
   plural: 'receivers',
   path: '/api/v1/alerts/receivers',
+  onlyAnswered: ['matching'],
   read: (_, stored) => parseStoredReceiver(stored),
   parse(name, written, { before }): Receiver {
     checkName(name);
@@ -52,7 +60,8 @@ export const receiverKind = documentKind({
   formats(receiver) {
     const field = newFieldOf(receiver);
     const what = field === 'kind' ? `the kind ${receiver.kind}` : field;
-    return field === undefined || what === undefined ? [] : [{ feature: 'alerts', field, what }];
+    const ofAlerts: Format[] = field === undefined || what === undefined ? [] : [{ feature: 'alerts', field, what }];
+    return [...needsMatchers(matchersFieldOf(receiver)), ...ofAlerts];
   },
   shown: shownReceiver,
   secrets: receiverSecrets,

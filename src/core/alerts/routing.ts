@@ -8,7 +8,8 @@ import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText } from '../units.ts';
 import { checkFields, labelsOf, listOf } from './fields.ts';
-import { type RuleJson } from './rule.ts';
+import { matchersOf } from './matchers.ts';
+import { isSentTo, type Rule, type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
 
 /** An alert must fit every field, and one item of each list. */
@@ -16,25 +17,36 @@ export interface Match {
   readonly severity?: readonly string[];
   readonly hosts?: readonly string[];
   readonly labels?: Labels;
+  /** In Alertmanager's syntax. They need the feature `matchers`, like `fallback`. */
+  readonly matchers?: readonly string[];
 }
 
 /** Fields without an effect are left out, so that release 0.1.0 can read a receiver that does not use them. */
 export interface Routing {
   readonly match?: Match;
+  /** The receiver gets only the alerts that go to no other receiver. */
+  readonly fallback?: true;
   /** The receiver gets an alert only if nobody has acknowledged it for this time. */
   readonly after?: string;
   /** The receiver gets an alert again at this interval, until somebody acknowledges it. */
   readonly repeat?: string;
 }
 
-export const ROUTING_FIELDS = ['match', 'after', 'repeat'] as const;
+export const ROUTING_FIELDS = ['match', 'fallback', 'after', 'repeat'] as const;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseRouting(json: RuleJson): Routing {
   const match = parseMatch(json['match'] ?? {});
   const [afterMs, repeatMs] = [spanOf(json, 'after'), spanOf(json, 'repeat')];
+  const fallback = json['fallback'] ?? false;
+  if (typeof fallback !== 'boolean')
+    throw invalidArgument(
+      'fallback',
+      `fallback is ${JSON.stringify(fallback)}; it must be true or false, without quotes`,
+    );
   return {
     ...(Object.keys(match).length > 0 && { match }),
+    ...(fallback && { fallback }),
     ...(afterMs > 0 && { after: durationText(afterMs) }),
     ...(repeatMs > 0 && { repeat: durationText(repeatMs) }),
   };
@@ -42,12 +54,14 @@ export function parseRouting(json: RuleJson): Routing {
 
 function parseMatch(written: unknown): Match {
   try {
-    const json = checkFields(written, ['severity', 'hosts', 'labels'], 'match');
+    const json = checkFields(written, ['severity', 'hosts', 'labels', 'matchers'], 'match');
+    const matchers = matchersOf(json);
     const [severity, hosts, labels] = [listOf(json, 'severity'), listOf(json, 'hosts'), labelsOf(json['labels'] ?? {})];
     return {
       ...(severity.length > 0 && { severity }),
       ...(hosts.length > 0 && { hosts }),
       ...(Object.keys(labels).length > 0 && { labels }),
+      ...(matchers.length > 0 && { matchers }),
     };
   } catch (error) {
     throw error instanceof VedetteError ? invalidArgument('match', `match: ${error.message}`) : error;
@@ -75,12 +89,33 @@ export interface Route {
 const routes = new WeakMap<Routing, Route>();
 
 export const routeOf = (routing: Routing): Route =>
-  cached(routes, routing, ({ match: { severity = [], hosts = [], labels = {} } = {}, after = '', repeat = '' }) => {
+  cached(routes, routing, ({ match = {}, after = '', repeat = '' }) => {
+    const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
     const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
-    const isSelected = selectAlerts(hosts, labels);
+    const isSelected = selectAlerts(hosts, labels, matchers);
     return {
       matches: (alert) => hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
       afterMs: durationOf(after) ?? 0,
       repeatMs: durationOf(repeat) ?? 0,
     };
   });
+
+/**
+ * True if the rule's `to` and the receiver's `match` give the alert to this receiver. A fallback gets it if the rule names the fallback, or
+ * if only fallbacks are left.
+ * @param rule undefined if it was deleted. @param all the receivers of alerts.
+ */
+export function isRoutedTo(
+  alert: Selectable,
+  rule: Pick<Rule, 'to'> | undefined,
+  [name, receiver]: readonly [string, Routing],
+  all: ReadonlyMap<string, Routing>,
+): boolean {
+  const fits = (each: string, routing: Routing) => isSentTo(rule, each) && routeOf(routing).matches(alert);
+  if (receiver.fallback !== true || rule === undefined || rule.to.includes(name)) return fits(name, receiver);
+  return routeOf(receiver).matches(alert) && ![...all].some(([each, other]) => !other.fallback && fits(each, other));
+}
+
+/** The field for which the cluster needs the feature `matchers` (core/control/features.ts). */
+export const matchersFieldOf = ({ match, fallback }: Routing): string | undefined =>
+  match?.matchers !== undefined ? 'matchers' : fallback && 'fallback';

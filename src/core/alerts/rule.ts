@@ -232,7 +232,7 @@ export const notVector = (type: string): string => `the query gives a ${type}; a
 export const recoveryMs = (rule: Rule): Millis => rule.prometheus?.keepFiringMs ?? rule.forMs;
 
 /** True if the alerts of a rule are sent to this receiver. @param rule undefined if it was deleted. */
-export const isSentTo = (rule: Rule | undefined, receiver: string): boolean =>
+export const isSentTo = (rule: Pick<Rule, 'to'> | undefined, receiver: string): boolean =>
   rule !== undefined && (rule.to.length === 0 || rule.to.includes(receiver));
 
 /** Returns the rule with all fields, in the form that `parseRule` reads. */

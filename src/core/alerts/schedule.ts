@@ -11,10 +11,12 @@ export interface Schedule {
   /** If the rule is due, this also schedules its next evaluation. Times are monotonic. */
   take(rule: Rule, at: Millis): boolean;
   takeFromPrometheus(rules: Iterable<Rule>, at: Millis): Rule[];
+  /** Call this when a rule has failed. With a long window, it would count as failing for minutes after one timeout. */
+  retry(rule: Rule, at: Millis): void;
   clear(): void;
 }
 
-const { everyMs, everyMaxMs, perWindow, prometheus } = limits.alerts;
+const { everyMs, everyMaxMs, perWindow, retryMs, prometheus } = limits.alerts;
 
 /** The interval of a group that has none, if there are so many rules of Prometheus. */
 export const defaultIntervalMs = (count: number): Millis =>
@@ -43,6 +45,9 @@ export function createSchedule(): Schedule {
       const taken = due.slice(0, Math.max(share, prometheus.perRound));
       for (const rule of taken) dueAt.set(rule, at + (roundsOf(rule) - 0.5) * everyMs);
       return taken;
+    },
+    retry(rule, at) {
+      if (rule.prometheus === null) dueAt.set(rule, Math.min(dueOf(rule), at + retryMs));
     },
     clear() {
       dueAt = new WeakMap();

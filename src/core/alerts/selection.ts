@@ -2,7 +2,9 @@
 import { instanceName } from '../instances.ts';
 import { labelOf, matchLabels } from '../names.ts';
 import { matchHostNames } from '../own-hosts.ts';
+import { promqlLabel } from '../prometheus/names.ts';
 import { type Alert, hostOrSubject } from './alert-log.ts';
+import { parseMatchers } from './matchers.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -21,9 +23,25 @@ function selectableLabel(alert: Selectable, name: string): string {
   return labelOf(alert.labels, name) ?? labelOf(alert.hostLabels, name) ?? labelOf(implied, name) ?? '';
 }
 
+/** Alertmanager knows the label `os.type` as `os_type`, so a matcher may use either name. */
+function matchedLabel(alert: Selectable, name: string): string {
+  const value = selectableLabel(alert, name);
+  if (value !== '' || !name.includes('_')) return value;
+  const others = [...Object.entries(alert.labels), ...Object.entries(alert.hostLabels)];
+  return others.find(([other]) => promqlLabel(other) === name)?.[1] ?? '';
+}
+
 /** Hosts and the values of labels are names or globs. A missing label matches only '', and not `*`. */
-export function selectAlerts(hosts: readonly string[], labels: Labels): (alert: Selectable) => boolean {
+export function selectAlerts(
+  hosts: readonly string[],
+  labels: Labels,
+  matchers: readonly string[],
+): (alert: Selectable) => boolean {
   const isHost = matchHostNames(hosts);
   const hasLabels = matchLabels(labels, selectableLabel);
-  return (alert) => isHost(hostOrSubject(alert)) && hasLabels(alert);
+  const tests = parseMatchers(matchers);
+  return (alert) =>
+    isHost(hostOrSubject(alert)) &&
+    hasLabels(alert) &&
+    tests.every(({ label, matches }) => matches(matchedLabel(alert, label)));
 }

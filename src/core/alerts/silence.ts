@@ -6,6 +6,7 @@ import { limits } from '../limits.ts';
 import { matchNames } from '../names.ts';
 import { durationOf, durationText, parseDate } from '../units.ts';
 import { checkFields, labelsOf, listOf, textOf } from './fields.ts';
+import { matchersOf } from './matchers.ts';
 import { type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, selectAlerts } from './selection.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
@@ -16,6 +17,8 @@ export interface Silence {
   readonly hosts: readonly string[];
   readonly rules: readonly string[];
   readonly labels?: Labels;
+  /** In Alertmanager's syntax. They need the feature `matchers`. */
+  readonly matchers?: readonly string[];
   /** Milliseconds since 1970. */
   readonly from?: Millis;
   readonly until: Millis;
@@ -31,7 +34,20 @@ export const NEW_SILENCE_FIELDS = ['labels', 'from', 'weekly'] as const;
 export const NO_END: Millis = Date.UTC(9999, 0);
 
 /** `id`, `active` and `window` are accepted, because people send back what they have read. */
-const FIELDS = ['id', 'hosts', 'rules', 'labels', 'from', 'for', 'until', 'weekly', 'why', 'active', 'window'];
+const FIELDS = [
+  'id',
+  'hosts',
+  'rules',
+  'labels',
+  'matchers',
+  'from',
+  'for',
+  'until',
+  'weekly',
+  'why',
+  'active',
+  'window',
+];
 
 /**
  * @param now the current time; null to read a stored silence.
@@ -50,10 +66,12 @@ export function parseSilence(written: unknown, now: Millis | null): Silence {
       'say how long: "for": "1h", or "until": a time in RFC 3339 or milliseconds since 1970',
     );
   const labels = labelsOf(json['labels'] ?? {});
+  const matchers = matchersOf(json);
   const silence: Silence = {
     hosts: listOf(json, 'hosts'),
     rules: listOf(json, 'rules'),
     ...(Object.keys(labels).length > 0 && { labels }),
+    ...(matchers.length > 0 && { matchers }),
     ...(from !== null && { from }),
     until,
     ...(weekly !== null && { weekly }),
@@ -64,7 +82,7 @@ export function parseSilence(written: unknown, now: Millis | null): Silence {
 }
 
 function checkNew(silence: Silence, now: Millis, endField: string): void {
-  const { hosts, rules, labels, from = now, until, weekly } = silence;
+  const { hosts, rules, labels, matchers, from = now, until, weekly } = silence;
   const { silenceMaxMs } = limits.alerts;
   if (until <= now)
     throw invalidArgument(
@@ -78,8 +96,11 @@ function checkNew(silence: Silence, now: Millis, endField: string): void {
       'until',
       `a silence lasts at most ${durationText(silenceMaxMs)}; switch the rule off instead`,
     );
-  if (hosts.length === 0 && rules.length === 0 && labels === undefined)
-    throw invalidArgument('hosts', 'name the hosts, rules or labels to silence; "hosts": ["*"] silences everything');
+  if (hosts.length === 0 && rules.length === 0 && labels === undefined && matchers === undefined)
+    throw invalidArgument(
+      'hosts',
+      'name the hosts, rules, labels or matchers to silence; "hosts": ["*"] silences everything',
+    );
 }
 
 function timeOf(json: RuleJson, field: 'from' | 'until'): Millis | null {
@@ -112,8 +133,8 @@ export function windowOf({ from = 0, until, weekly }: Silence, now: Millis): { f
 const selections = new WeakMap<Silence, (alert: Selectable) => boolean>();
 
 export const selectionOf = (silence: Silence): ((alert: Selectable) => boolean) =>
-  cached(selections, silence, ({ hosts, rules, labels = {} }) => {
-    const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels)];
+  cached(selections, silence, ({ hosts, rules, labels = {}, matchers = [] }) => {
+    const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels, matchers)];
     return (alert) => isRule(alert.rule) && isSelected(alert);
   });
 

@@ -1,5 +1,7 @@
 // Warnings about valid rules that probably do not do what was meant. Such a rule may work later, once a host reports its metric.
 import { parseFunction } from '../compute/functions.ts';
+import { foreignHint, foreignLabelHint, foreignLabelWarnings } from '../foreign-patterns.ts';
+import type { SeriesDefinition } from '../frame.ts';
 import { hostMetrics } from '../host-metrics.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
 import { nearestMetric } from '../nearest-metric.ts';
@@ -11,23 +13,34 @@ import { unitOf } from './text.ts';
 
 const AGENT_COUNTERS = Object.entries(hostMetrics).flatMap(([name, { kind }]) => (kind === 'counter' ? [name] : []));
 
-function missing(what: string, name: string, names: readonly string[]): string {
+export const NOT_CHECKED = 'the names of hosts and labels are not checked, because the brokers cannot list them now';
+export const USE_MATCHERS = 'matchers take regular expressions and negations, such as instance=~"web-.*"';
+
+function missing(what: string, name: string, names: readonly string[], hint = foreignHint(name)): string {
+  if (hint !== '') return `${what} ${JSON.stringify(name)}: ${hint}`;
   const near = nearestMetric(name, names);
   return `${what} ${JSON.stringify(name)}${near === undefined ? '' : `; did you mean ${near}?`}`;
 }
 
 /** Each of these searches all known names, so a long list gets only this many warnings, and only this many of its globs are checked. */
-const WARNINGS_MAX = 10;
+export const WARNINGS_MAX = 10;
 const GLOBS_MAX = 100;
 
 /** Warns about the patterns that match none of the names. */
-function unmatched(what: string, patterns: readonly string[], names: readonly string[], match = matchNames): string[] {
+function unmatched(
+  what: string,
+  patterns: readonly string[],
+  names: readonly string[],
+  { match = matchNames, advice = '' } = {},
+): string[] {
   const known = new Set(names);
   let globs = 0;
   const wrong = patterns.filter((pattern) =>
     isGlob(pattern) ? ++globs <= GLOBS_MAX && !names.some(match([pattern])) : !known.has(pattern),
   );
-  const warnings = wrong.slice(0, WARNINGS_MAX).map((pattern) => missing(`no ${what} matches`, pattern, names));
+  const warnings = wrong
+    .slice(0, WARNINGS_MAX)
+    .map((pattern) => missing(`no ${what} matches`, pattern, names, foreignHint(pattern, advice)));
   return wrong.length > WARNINGS_MAX
     ? [...warnings, `no ${what} matches ${wrong.length - WARNINGS_MAX} more names`]
     : warnings;
@@ -36,6 +49,8 @@ function unmatched(what: string, patterns: readonly string[], names: readonly st
 /** The names that rules can use now. */
 export interface KnownNames {
   readonly metrics: readonly string[];
+  /** One for each metric, with the names of the labels of all its series. */
+  readonly series?: readonly SeriesDefinition[];
   /** The metrics that are counters. The agent's own counters need not be listed. */
   readonly counters?: readonly string[];
   /** Undefined if they are not known. */
@@ -58,6 +73,7 @@ export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
   const [name = ''] = metric.split('{');
   if (fn === 'avg' && (AGENT_COUNTERS.includes(name) || known?.counters?.includes(name) === true))
     warnings.push(`${name} is a counter, which only grows; add "fn": "rate" to compare its growth per second`);
+  if (known?.hosts === undefined) warnings.push(...foreignWarnings(rule));
   if (known === null) return warnings;
   if (!isGlob(name) && !known.metrics.includes(name))
     warnings.push(missing('no host reports the metric', name, known.metrics));
@@ -73,13 +89,32 @@ function unusedWarnings({ hosts, labels, together, aheadMs, related }: Rule): st
   );
 }
 
+/** Without the names that exist, only the form of a selector shows that it is misread. */
+function foreignWarnings({ hosts, labels, metric }: Rule): string[] {
+  return [
+    ...foreignNameWarnings('hosts', hosts),
+    ...foreignLabelWarnings('labels', Object.entries(labels)),
+    ...foreignLabelWarnings('metric', parseSelector(metric).labels),
+  ].slice(0, WARNINGS_MAX);
+}
+
+export const foreignNameWarnings = (field: string, patterns: readonly string[], advice = ''): string[] =>
+  patterns
+    .filter((pattern) => foreignHint(pattern) !== '')
+    .slice(0, WARNINGS_MAX)
+    .map((pattern) => `${field} has ${JSON.stringify(pattern)}: ${foreignHint(pattern, advice)}`);
+
 /** Warns about hosts and labels that select nothing. */
 function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] {
-  const warnings = hosts === undefined ? [] : unmatched('host', rule.hosts, hosts.flatMap(namesOfHost), matchHosts);
+  const warnings =
+    hosts === undefined ? [] : unmatched('host', rule.hosts, hosts.flatMap(namesOfHost), { match: matchHosts });
   const selected = [...Object.entries(rule.labels), ...parseSelector(rule.metric).labels];
   for (const [label, pattern] of labels === undefined ? [] : selected.slice(0, WARNINGS_MAX)) {
     const values = labels?.get(label);
-    if (values === undefined) warnings.push(missing('no host has the label', label, [...(labels?.keys() ?? [])]));
+    if (values === undefined)
+      warnings.push(
+        missing('no host has the label', label, [...(labels?.keys() ?? [])], foreignLabelHint(label, pattern)),
+      );
     else if (![...values].some(matchNames([pattern])))
       warnings.push(missing(`no host has the label ${label} with the value`, pattern, [...values]));
   }
@@ -88,9 +123,15 @@ function selectionWarnings(rule: Rule, { hosts, labels }: KnownNames): string[] 
 
 const named = (patterns: readonly string[]): string[] => patterns.filter((pattern) => pattern !== '*');
 
-/** Warnings about the hosts of a silence or a receiver that do not exist. */
-export const hostWarnings = (patterns: readonly string[], hosts: readonly string[]): string[] =>
-  unmatched('host', named(patterns), hosts.flatMap(namesOfHost));
+/** Warnings about the hosts of a silence or a receiver that do not exist. @param hosts undefined if they are not known. */
+export const hostWarnings = (
+  patterns: readonly string[],
+  hosts: readonly string[] | undefined,
+  advice = '',
+): string[] =>
+  hosts === undefined
+    ? foreignNameWarnings('hosts', patterns, advice)
+    : unmatched('host', named(patterns), hosts.flatMap(namesOfHost), { advice });
 
 /** Several rules of Prometheus may have one name in their files, but only the first keeps it here. */
 export function namesakeWarnings(silence: Silence, rules: readonly Rule[]): string[] {
@@ -107,9 +148,12 @@ export function namesakeWarnings(silence: Silence, rules: readonly Rule[]): stri
 /** Warnings about hosts and rules that do not exist: nothing is silenced for them. */
 export function silenceWarnings(
   silence: Silence,
-  known: { readonly hosts: readonly string[]; readonly rules: readonly string[] },
+  known: { readonly hosts: readonly string[] | undefined; readonly rules: readonly string[] },
 ): string[] {
-  return [...hostWarnings(silence.hosts, known.hosts), ...unmatched('rule', named(silence.rules), known.rules)];
+  return [
+    ...hostWarnings(silence.hosts, known.hosts, USE_MATCHERS),
+    ...unmatched('rule', named(silence.rules), known.rules, { advice: USE_MATCHERS }),
+  ];
 }
 
 /** Warnings about receivers in `to` that do not exist: they are not notified. */

@@ -29,7 +29,9 @@ const SEARCHED_MS: Millis = 15 * DAY_MS;
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseWeekly(written: unknown): Weekly {
   const json = checkFields(written, ['days', 'from', 'to', 'zone'], 'weekly time');
-  const named = listOf(json, 'days').map(dayOf);
+  const named = listOf(json, 'days')
+    .flatMap((text) => text.split(','))
+    .flatMap(daysIn);
   if (named.length === 0)
     throw invalidArgument('weekly.days', 'weekly.days is missing: name the days, such as ["sat", "sun"]');
   const [from, to] = [clockTime(json['from'] ?? '00:00', 'from'), clockTime(json['to'] ?? '24:00', 'to')];
@@ -38,10 +40,20 @@ export function parseWeekly(written: unknown): Weekly {
   return { days: DAYS.filter((day) => named.includes(day)), from, to, zone: checkZone(textOf(json, 'zone')) };
 }
 
+/** `mon`, `mon-fri` or `fri-mon`. Alertmanager writes `monday:friday`. */
+function daysIn(text: string): Day[] {
+  const [, first = text, last = first] = /^([^-–:]+)[-–:]([^-–:]+)$/.exec(text) ?? [];
+  const week = [...DAYS, ...DAYS].slice(DAYS.indexOf(dayOf(first.trim())));
+  return week.slice(0, week.indexOf(dayOf(last.trim())) + 1);
+}
+
 function dayOf(name: string): Day {
   const day = DAYS.find((short, at) => [short, DAY_NAMES[at]].includes(name.toLowerCase()));
   if (day !== undefined) return day;
-  throw invalidArgument('weekly.days', `weekly.days has ${JSON.stringify(name)}; the days are ${DAYS.join(', ')}`);
+  throw invalidArgument(
+    'weekly.days',
+    `weekly.days has ${JSON.stringify(name)}; the days are ${DAYS.join(', ')}, or a range such as mon-fri`,
+  );
 }
 
 function clockTime(value: unknown, field: 'from' | 'to'): string {

@@ -6,8 +6,9 @@ import { VedetteError } from '../errors.ts';
  * `alerts`: the fields of rules, alerts, silences and receivers that release 0.1.0 would misread or drop; and checks, which it would not run.
  * `token-labels`: tokens that are bound to labels. Release 0.2.0 would ignore them, and give such a token the secrets of all checks.
  * `pagerduty-keys`: the former keys of a receiver, for which release 0.2.0 would ignore it; and the key of each delivery (alerts/former-keys.ts).
+ * `matchers`: the fields `matchers` and `fallback`. Release 0.2.0 would ignore a silence or a receiver that has one.
  */
-export const FEATURES = ['samples', 'alerts', 'token-labels', 'pagerduty-keys'] as const;
+export const FEATURES = ['samples', 'alerts', 'token-labels', 'pagerduty-keys', 'matchers'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

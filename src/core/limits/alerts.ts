@@ -4,6 +4,18 @@ export const alerts = {
   /** The longest window of a rule, and the longest duration of a silence. */
   windowMaxMs: 24 * 60 * 60 * 1000,
   silenceMaxMs: 30 * 24 * 60 * 60 * 1000,
+  /** The `matchers` of one silence or receiver. A plain list such as `a|b|c` needs no instructions. */
+  matchers: {
+    max: 100,
+    lengthMax: 20_000,
+    regexSizeMax: 2_000,
+    /** The values of a label for which a regular expression keeps its answer. */
+    rememberedMax: 2_000,
+  },
+  /** The active alerts that the answer names when a silence or a receiver is saved. */
+  matchesShown: 100,
+  /** A rule that has failed is evaluated again within this time, unless it comes from Prometheus. */
+  retryMs: 15_000,
   /** A notification is sent when the cluster could not record anything for this time. */
   unrecordedMs: 30_000,
   /** The longest time range over which a rule can be tested. */

@@ -13,7 +13,7 @@ type ValueTest = (value: string) => boolean | Work<boolean>;
 const LIST = /^(?:[\w :@/%&=,;<>~#!|-]|\\[.\-+*?^$/()[\]{}])*$/;
 
 /** All texts that a list matches, alone or in a group between two texts, as in `web-(1|2):9100`. Null for any other pattern. */
-function choicesOf(pattern: string): Set<string> | null {
+export function choicesOf(pattern: string): Set<string> | null {
   const group = LIST.test(pattern) ? null : /^([^(|]{0,100})\(([^]*)\)([^)|]{0,100})$/.exec(pattern);
   const parts = group?.slice(1) ?? ['', pattern, ''];
   if (!parts.every((part) => LIST.test(part))) return null;

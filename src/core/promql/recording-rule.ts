@@ -72,6 +72,7 @@ export const recordingRuleKind = documentKind({
   name: 'recording rule',
   plural: 'rules',
   path: '/api/v1/recording-rules',
+  onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRecordingRule,
   parse: parseRecordingRule,
   stored: recordingJson,

@@ -2,20 +2,46 @@
 import { createSignal, For, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { onlyAdmin } from '../store/session.ts';
-import { messageOf } from './api.ts';
+import { type Json, messageOf } from './api.ts';
+import { count } from './format.ts';
 import './form-dialog.css';
+
+interface Saved {
+  readonly warnings: readonly string[];
+  readonly matching?: Json<'Matching'>;
+}
+
+const MATCHES_SHOWN = 8;
+
+function Matching(props: { matching: Json<'Matching'> }) {
+  return (
+    <div role="status">
+      <p>
+        It matches {props.matching.count || 'none'} of {count(props.matching.of, 'active alert')}
+        {props.matching.count === 0 ? '.' : ':'}
+      </p>
+      <ul>
+        <For each={props.matching.alerts.slice(0, MATCHES_SHOWN)}>{({ text }) => <li>{text}</li>}</For>
+        <Show when={props.matching.count > MATCHES_SHOWN}>
+          <li>and {props.matching.count - MATCHES_SHOWN} more</li>
+        </Show>
+      </ul>
+    </div>
+  );
+}
 
 export function FormDialog(props: {
   title: string;
   action: string;
-  /** Resolves to warnings about what it has saved. The dialog shows them before it closes. */
-  save: () => Promise<readonly string[]>;
+  /** Resolves to warnings about what it has saved, and perhaps the alerts that this selects. The dialog shows them before it closes. */
+  save: () => Promise<readonly string[] | Saved>;
   onClose: () => void;
   children: JSX.Element;
 }) {
   let dialog!: HTMLDialogElement;
   const [problem, setProblem] = createSignal<string | null>(null);
-  const [warnings, setWarnings] = createSignal<readonly string[]>([]);
+  const [saved, setSaved] = createSignal<Saved | null>(null);
+  const warnings = () => saved()?.warnings ?? [];
   const [isSaving, setSaving] = createSignal(false);
   onMount(() => dialog.showModal());
 
@@ -25,7 +51,10 @@ export function FormDialog(props: {
     setSaving(true);
     setProblem(null);
     try {
-      if (setWarnings(await props.save()).length === 0) dialog.close();
+      const answer = await props.save();
+      const result: Saved = 'warnings' in answer ? answer : { warnings: answer };
+      if (result.warnings.length === 0 && !result.matching?.of) dialog.close();
+      else setSaved(result);
     } catch (error) {
       setProblem(messageOf(error));
     }
@@ -37,7 +66,10 @@ export function FormDialog(props: {
       <dialog class="fields" ref={dialog} aria-label={props.title} onClose={() => props.onClose()}>
         <h2>{props.title}</h2>
         <form method="dialog" onSubmit={(event) => void submit(event)}>
-          <Show when={warnings().length === 0} fallback={<p>It is saved, but:</p>}>
+          <Show
+            when={saved() === null}
+            fallback={<p>{warnings().length === 0 ? 'It is saved.' : 'It is saved, but:'}</p>}
+          >
             {props.children}
           </Show>
           <For each={problem() === null ? warnings() : [problem()]}>
@@ -47,11 +79,12 @@ export function FormDialog(props: {
               </p>
             )}
           </For>
+          <Show when={saved()?.matching}>{(matching) => <Matching matching={matching()} />}</Show>
           <div class="buttons">
             <button type="button" onClick={() => dialog.close()}>
-              {warnings().length === 0 ? 'Cancel' : 'Close'}
+              {saved() === null ? 'Cancel' : 'Close'}
             </button>
-            <Show when={warnings().length === 0}>
+            <Show when={saved() === null}>
               <button type="submit" class="primary" {...onlyAdmin()}>
                 {props.action}
               </button>
@@ -102,11 +135,21 @@ export const labelsText = (labels: Readonly<Record<string, string>> = {}): strin
 /** The inverse of `labelsText`. A comma that no `name=` follows belongs to a value. @throws Error */
 export function labelsIn(text: string): Record<string, string> {
   const pairs = text.split(/,(?=[^,=]+=)/).filter((pair) => pair.trim() !== '');
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const [, name, value = ''] = /^\s*([^=\s]+)\s*=(.*)$/.exec(pair) ?? [];
-      if (name === undefined) throw new Error(`Labels has “${pair.trim()}”. Write name=value, such as role=db.`);
-      return [name, value.trim()];
-    }),
-  );
+  const labels = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, name, value = ''] = /^\s*([^=\s]+)\s*=(.*)$/.exec(pair) ?? [];
+    if (name === undefined) throw new Error(`Labels has “${pair.trim()}”. Write name=value, such as role=db.`);
+    if (labels.has(name)) throw new Error(`Labels has ${name} twice, but a label has one value.`);
+    labels.set(name, value.trim());
+  }
+  return Object.fromEntries(labels);
 }
+
+/** Labels and matchers as one text. */
+export const selectorText = ({ labels, matchers = [] }: Pick<Json<'Silence'>, 'labels' | 'matchers'>): string =>
+  [labelsText(labels), ...matchers].filter(Boolean).join(', ');
+
+/** The brokers split a text of matchers at its commas. */
+export const matchersIn = (text: string): string[] => (text.trim() === '' ? [] : [text.trim()]);
+
+export const MATCHERS_HINT = 'any; or team=~"shop|pay", env!="test"';

@@ -2,7 +2,7 @@
 import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { type Json, request } from './api.ts';
-import { Field, FormDialog, labelsIn, namesIn } from './form-dialog.tsx';
+import { Field, FormDialog, labelsIn, MATCHERS_HINT, matchersIn, namesIn } from './form-dialog.tsx';
 import { Segmented } from './segmented.tsx';
 
 const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
@@ -16,7 +16,7 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
   const [time, setTime] = createSignal<(typeof TIMES)[number][0]>('now');
   const [days, setDays] = createStore<Partial<Record<(typeof DAYS)[number], boolean>>>({});
   const [form, setForm] = createStore({
-    ...{ hosts: props.hosts, rules: '', labels: '', why: '', span: '1h', begin: '' },
+    ...{ hosts: props.hosts, rules: '', labels: '', matchers: '', why: '', span: '1h', begin: '' },
     ...{ from: '02:00', to: '04:00', zone: Intl.DateTimeFormat().resolvedOptions().timeZone },
   });
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (text: string) => setForm(name, text) });
@@ -30,10 +30,12 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
     return { weekly: { days: chosen, from, to: to === '00:00' ? '24:00' : to, zone } };
   }
 
-  async function save(): Promise<readonly string[]> {
+  async function save(): Promise<Json<'SavedSilence'>> {
     const selection = { hosts: namesIn(form.hosts), rules: namesIn(form.rules), labels: labelsIn(form.labels) };
-    const body = { ...selection, ...timeFields(), why: form.why };
-    return (await request('POST /api/v1/silences', { body })).warnings;
+    const matchers = matchersIn(form.matchers);
+    // Brokers of release 0.2.0 refuse the field, even if it is empty.
+    const body = { ...selection, ...(matchers.length > 0 && { matchers }), ...timeFields(), why: form.why };
+    return request('POST /api/v1/silences', { body });
   }
 
   return (
@@ -43,6 +45,7 @@ export function SilenceDialog(props: { hosts: string; onClose: () => void }) {
         <Field label="Rules" hint="all; or cpu-high" {...bound('rules')} />
         <Field label="Labels of the alert or host" hint="any; or role=db" {...bound('labels')} />
       </div>
+      <Field label="Matchers, as in Alertmanager" hint={MATCHERS_HINT} {...bound('matchers')} />
       <Segmented label="When" choices={TIMES} chosen={time()} onChoose={setTime} />
       <Show
         when={time() === 'weekly'}

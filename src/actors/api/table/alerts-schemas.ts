@@ -55,12 +55,18 @@ const Rule = z.object({
 const level = z.union([z.number(), text]).describe('A number, a share such as "90 %", or a size such as "4 GiB".');
 const writtenRule = z.strictObject({ ...Rule.shape, threshold: level, recover: level }).partial();
 
+const health = {
+  error: text.exactOptional().describe('Present while the evaluation of the rule fails.'),
+  errorUnknown: text.exactOptional().describe('Present if this broker cannot tell whether the rule fails. Says why.'),
+};
+
 const RuleAnswer = z.object({
   name: text,
   version: version.describe('0 for a built-in rule that has not been replaced.'),
   builtIn: z.boolean(),
   rule: Rule,
   warnings: texts,
+  ...health,
   ...mayBeOld,
 });
 
@@ -119,15 +125,30 @@ const AlertToAcknowledge = z.strictObject({
   by: text.max(100).exactOptional().describe('Your name. It counts only if the request has no token.'),
 });
 
+const matchers = texts.describe('In the syntax of Alertmanager, such as `team=~"shop|pay"`. An alert must fit all.');
+
+const Matching = z
+  .object({
+    count: count.describe('The active alerts that it selects.'),
+    of: count.describe('All active alerts.'),
+    alerts: z.array(z.object({ id: text, text })).describe('The first 100 that it selects.'),
+  })
+  .describe('The alerts that a silence or a receiver selects now.');
+
 const routing = {
   match: z
     .strictObject({
       severity: texts.exactOptional(),
       hosts: texts.exactOptional().describe('Names or globs.'),
       labels: labels.exactOptional().describe('Labels of the alert or of its host. Values may be globs.'),
+      matchers: matchers.exactOptional(),
     })
     .exactOptional()
     .describe('The receiver gets only the alerts that fit every field.'),
+  fallback: z
+    .boolean()
+    .exactOptional()
+    .describe('True if the receiver gets only the alerts that go to no other receiver.'),
   after: duration.exactOptional().describe('The receiver gets an alert if nobody has acknowledged it for this time.'),
   repeat: duration
     .exactOptional()
@@ -177,6 +198,7 @@ const Silence = z.object({
   hosts: texts,
   rules: texts,
   labels: labels.exactOptional(),
+  matchers: matchers.exactOptional(),
   from: time.exactOptional(),
   until: time.describe('In the year 9999 for a weekly silence without an end.'),
   weekly: weekly.exactOptional(),
@@ -193,13 +215,14 @@ const NewSilence = z
   .strictObject({
     id: text,
     version: replaced,
-    hosts: texts.describe('Names or globs. A silence needs `hosts`, `rules` or `labels`.'),
+    hosts: texts.describe('Names or globs. A silence needs `hosts`, `rules`, `labels` or `matchers`.'),
     rules: texts,
     labels: labels.describe('Labels of the alert or of its host. Values may be globs.'),
+    matchers,
     from: z
       .union([z.number(), text])
       .describe('The beginning: like `until`, or a duration from now. `for` counts from it.'),
-    weekly,
+    weekly: weekly.extend({ days: texts.describe('Days such as `sat`, or ranges such as `mon-fri`.') }),
     for: duration,
     until: z.union([z.number(), text]).describe('Instead of `for`: milliseconds since 1970, or an RFC 3339 time.'),
     why: text,
@@ -213,6 +236,7 @@ const RecordingRule = z.object({
   every: duration,
   labels: labels.exactOptional(),
   prometheus,
+  ...health,
   ...mayBeOld,
 });
 
@@ -232,7 +256,9 @@ export const alertSchemas = {
   ReceiverTest: z.object({ name: text, sent: z.literal(true) }),
   Silence,
   NewSilence,
-  SavedSilence: Silence.extend({ warnings: texts.describe('Points out hosts and rules that do not exist.') }),
+  SavedSilence: Silence.extend({ warnings: texts.describe('Points out what selects nothing.'), matching: Matching }),
+  SavedReceiver: Receiver.extend({ matching: Matching }),
+  Matching,
   SilenceList: z.object({ silences: z.array(Silence), ...completeness }),
   RecordingRule,
   NewRecordingRule: z.strictObject({

@@ -38,7 +38,7 @@ export const alerts = {
     list: 'ReceiverList',
     one: 'Receiver',
     body: 'NewReceiver',
-    saved: 'Receiver',
+    saved: 'SavedReceiver',
   }),
   'POST /api/v1/alerts/receivers/{name}/test': {
     summary: 'Sends a test message to a receiver.',

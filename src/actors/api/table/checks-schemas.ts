@@ -50,6 +50,10 @@ const Check = z.object({
   durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   lastPingMs: time.nullable().describe('The last call of a job.'),
+  warnings: z
+    .array(text)
+    .exactOptional()
+    .describe('Present if no agent runs it, and `from` looks like another syntax.'),
   ...mayBeOld,
 });
 

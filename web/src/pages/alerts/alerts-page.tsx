@@ -10,6 +10,7 @@ import { AlertCard, canAcknowledge, shownState } from './alert-card.tsx';
 import { createAlertsData, type Silence } from './alerts-data.ts';
 import { Earlier } from './earlier.tsx';
 import { createLongList } from './long-list.tsx';
+import { FailingRules } from './failing-rules.tsx';
 import { Receivers } from './receivers.tsx';
 import { Rules } from './rules.tsx';
 import { rankOf } from './severity.tsx';
@@ -85,7 +86,12 @@ function Alerts() {
 
   const silencedUntil = () =>
     endOf(
-      data.silences().filter(({ hosts, rules, labels, active }) => active && isAll(hosts) && isAll(rules) && !labels),
+      data
+        .silences()
+        .filter(
+          ({ hosts, rules, labels, matchers, active }) =>
+            active && isAll(hosts) && isAll(rules) && !labels && !matchers,
+        ),
     );
 
   return (
@@ -127,6 +133,7 @@ function Alerts() {
           All alerts are silenced: nobody is notified {untilText(silencedUntil())}.
         </p>
       </Show>
+      <FailingRules rules={data.rules()} />
       <Show when={data.receivers()?.every(({ kind }) => kind === 'heartbeat')}>
         <p class="notice" role="status">
           Nobody is notified of alerts yet. Add a webhook or an e-mail address under “Notifications”.

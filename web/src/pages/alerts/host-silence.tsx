@@ -5,7 +5,7 @@ import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { whenText } from '../../parts/format.ts';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
-import { reloadAlerts } from '../../store/alerts.ts';
+import { activeAlerts, reloadAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { createLoader } from '../../parts/loader.ts';
@@ -32,7 +32,12 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
     Object.hasOwn(props.labels, name) && matches(glob, props.labels[name] ?? '');
 
   /** `some` if the silence names rules, or labels that only an alert can have. */
-  function coverage({ hosts, rules, labels = {} }: Silence): 'all' | 'some' | 'none' {
+  function coverage({ id, hosts, rules, labels = {}, matchers }: Silence): 'all' | 'some' | 'none' {
+    // Only the brokers evaluate matchers, and only for alerts.
+    if (matchers !== undefined)
+      return activeAlerts().some(({ hostId, silencedBy }) => hostId === props.hostId && silencedBy.includes(id))
+        ? 'some'
+        : 'none';
     const pairs = Object.entries(labels);
     const isNamed = hosts.some((glob) => matches(glob, props.hostId) || matches(glob, hostName(props.hostId)));
     const isOther = pairs.some((pair) => Object.hasOwn(props.labels, pair[0]) && !ofHost(pair));

@@ -1,9 +1,17 @@
 // The dialog for a receiver: where its messages go, which alerts it gets, and when.
-import { For, Show } from 'solid-js';
+import { createSignal, For, Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { dashboardUrl } from '../../frame/address.ts';
 import { type Json, request } from '../../parts/api.ts';
-import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
+import {
+  Field,
+  FormDialog,
+  labelsIn,
+  labelsText,
+  MATCHERS_HINT,
+  matchersIn,
+  namesIn,
+} from '../../parts/form-dialog.tsx';
 import type { Receiver } from './alerts-data.ts';
 
 type Kind = Receiver['kind'];
@@ -25,6 +33,30 @@ const KINDS: Readonly<Record<Kind, readonly [name: string, url: string, secret?:
   heartbeat: ['Heartbeat', 'the URL that a watchdog expects to be called'],
 };
 
+/** One list: without the braces that an item may have. */
+const matchersText = (matchers: readonly string[]): string =>
+  matchers.map((text) => text.trim().replace(/^\{(.*?),?\s*\}$/s, '$1')).join(', ');
+
+function KindField(props: { kind: string; isNew: boolean; onChoose: (kind: string) => void }) {
+  return (
+    <label>
+      <span>Kind</span>
+      <select onChange={(event) => props.onChoose(event.currentTarget.value)}>
+        <Show when={props.isNew}>
+          <option value="">as the URL says</option>
+        </Show>
+        <For each={Object.entries(KINDS)}>
+          {([kind, [name]]) => (
+            <option value={kind} selected={props.kind === kind}>
+              {name}
+            </option>
+          )}
+        </For>
+      </select>
+    </label>
+  );
+}
+
 /** @param before missing for a new receiver. */
 export function ReceiverDialog(props: {
   before?: Receiver | undefined;
@@ -34,10 +66,16 @@ export function ReceiverDialog(props: {
 }) {
   // A copy, because the page keeps reloading the receiver.
   const before = props.before && { ...props.before };
-  const { severity = [], hosts = [], labels = {} } = before?.match ?? {};
+  const { severity = [], hosts = [], labels = {}, matchers = [] } = before?.match ?? {};
+  const [isFallback, setFallback] = createSignal(before?.fallback === true);
   const first = {
     ...{ name: before?.name ?? props.name, url: before ? '' : props.url, kind: before?.kind ?? '', secret: '' },
-    ...{ severity: severity.join(', '), hosts: hosts.join(', '), labels: labelsText(labels) },
+    ...{
+      severity: severity.join(', '),
+      hosts: hosts.join(', '),
+      labels: labelsText(labels),
+      matchers: matchersText(matchers),
+    },
     ...{ after: before?.after ?? '', repeat: before?.repeat ?? '', dashboard: before?.dashboard ?? dashboardUrl },
   };
   const [form, setForm] = createStore({ ...first });
@@ -50,12 +88,17 @@ export function ReceiverDialog(props: {
       severity: form.severity === first.severity ? severity : namesIn(form.severity),
       hosts: form.hosts === first.hosts ? hosts : namesIn(form.hosts),
       labels: form.labels === first.labels ? labels : labelsIn(form.labels),
+      // Brokers of release 0.2.0 refuse the newer fields, even if they are empty.
+      ...(form.matchers.trim() !== '' && {
+        matchers: form.matchers === first.matchers ? matchers : matchersIn(form.matchers),
+      }),
     },
+    ...(isFallback() && { fallback: true }),
     after: form.after.trim(),
     repeat: form.repeat.trim(),
   });
 
-  async function save(): Promise<readonly string[]> {
+  async function save(): Promise<Json<'SavedReceiver'>> {
     // With the version, the brokers keep the fields that the dialog does not send.
     const body: Json<'NewReceiver'> = {
       ...{ version: before?.version ?? 0, dashboard: form.dashboard },
@@ -64,7 +107,7 @@ export function ReceiverDialog(props: {
       ...(form.secret !== '' && { secret: form.secret }),
       ...(form.kind !== 'heartbeat' && routing()),
     };
-    return (await request('PUT /api/v1/alerts/receivers/{name}', { params: { name: form.name }, body })).warnings;
+    return request('PUT /api/v1/alerts/receivers/{name}', { params: { name: form.name }, body });
   }
 
   return (
@@ -73,21 +116,7 @@ export function ReceiverDialog(props: {
         <Show when={before === undefined}>
           <Field label="Name" hint="ops" required {...bound('name')} />
         </Show>
-        <label>
-          <span>Kind</span>
-          <select onChange={(event) => setForm('kind', event.currentTarget.value)}>
-            <Show when={before === undefined}>
-              <option value="">as the URL says</option>
-            </Show>
-            <For each={Object.entries(KINDS)}>
-              {([kind, [name]]) => (
-                <option value={kind} selected={form.kind === kind}>
-                  {name}
-                </option>
-              )}
-            </For>
-          </select>
-        </label>
+        <KindField kind={form.kind} isNew={before === undefined} onChoose={(kind) => setForm('kind', kind)} />
       </div>
       <Field
         label="URL"
@@ -112,6 +141,11 @@ export function ReceiverDialog(props: {
           <Field label="Hosts" hint="all; or db-*, web-1" {...bound('hosts')} />
         </div>
         <Field label="Labels of the alert or host" hint="any; or team=storage" {...bound('labels')} />
+        <Field label="Matchers, as in Alertmanager" hint={MATCHERS_HINT} {...bound('matchers')} />
+        <label>
+          <input type="checkbox" checked={isFallback()} onChange={(event) => setFallback(event.target.checked)} /> Only
+          alerts that go to no other receiver
+        </label>
         <h3>While nobody acknowledges</h3>
         <div class="pair">
           <Field label="Send only after" hint="at once; or 15m" {...bound('after')} />

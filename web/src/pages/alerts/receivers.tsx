@@ -1,7 +1,7 @@
 // The list of receivers, and the form for a new one.
 import { createSignal, For, Show } from 'solid-js';
 import { dashboardUrl } from '../../frame/address.ts';
-import { labelsText } from '../../parts/form-dialog.tsx';
+import { selectorText } from '../../parts/form-dialog.tsx';
 import { count, spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
@@ -10,11 +10,11 @@ import type { AlertsData, Receiver } from './alerts-data.ts';
 import { ReceiverDialog } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
-function routingText({ kind, match: { severity, hosts, labels } = {}, after, repeat }: Receiver): string {
+function routingText({ kind, match: { severity, hosts, ...others } = {}, fallback, after, repeat }: Receiver): string {
   if (kind === 'heartbeat') return 'called every minute';
   const which = `${severity?.join(' or ') ?? 'all'} alerts${hosts ? ` of ${hosts.join(', ')}` : ''}`;
   return [
-    `${which}${labels ? ` with ${labelsText(labels)}` : ''}`,
+    `${which}${selectorText(others) && ` with ${selectorText(others)}`}${fallback ? ' that go to no other receiver' : ''}`,
     ...(after ? [`after ${spanText(after)}`] : []),
     ...(repeat ? [`again every ${spanText(repeat)}`] : []),
   ].join(', ');

@@ -12,7 +12,10 @@ const SHOWN = 30;
 export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => void }) {
   const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
   const list = createLongList(
-    () => props.data.rules().toSorted((a, b) => Number(a.builtIn) - Number(b.builtIn)),
+    () =>
+      props.data
+        .rules()
+        .toSorted((a, b) => Number(!a.error) - Number(!b.error) || Number(a.builtIn) - Number(b.builtIn)),
     ({ name, rule }) => `${name} ${rule.severity} ${rule.prometheus?.group ?? ''} ${conditionText(rule)}`,
     SHOWN,
   );
@@ -38,6 +41,9 @@ export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => 
               <p class="small muted condition" title={conditionText(entry.rule)}>
                 {conditionText(entry.rule)}
               </p>
+              <Show when={entry.error}>
+                <p class="small warning">It fails: {entry.error}</p>
+              </Show>
               <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
             </div>
             <button

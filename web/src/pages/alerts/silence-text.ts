@@ -1,5 +1,5 @@
 // Silences in words.
-import { labelsText } from '../../parts/form-dialog.tsx';
+import { selectorText } from '../../parts/form-dialog.tsx';
 import { whenText } from '../../parts/format.ts';
 import { hostName } from '../../store/host.ts';
 import type { Silence } from './alerts-data.ts';
@@ -10,8 +10,8 @@ const isEndless = (until: number): boolean => until >= Date.UTC(9000, 0);
 export const untilText = (until: number): string => `until ${isEndless(until) ? 'further notice' : whenText(until)}`;
 
 /** `db-*, everything with role=db` */
-export const selectionText = ({ hosts, rules, labels }: Silence): string =>
-  `${hosts.map(hostName).join(', ') || 'all hosts'}, ${rules.join(', ') || 'everything'}${labels ? ` with ${labelsText(labels)}` : ''}`;
+export const selectionText = ({ hosts, rules, ...others }: Silence): string =>
+  `${hosts.map(hostName).join(', ') || 'all hosts'}, ${rules.join(', ') || 'everything'}${selectorText(others) && ` with ${selectorText(others)}`}`;
 
 /** `until 09:00`, `every sat 02:00–04:00 (Europe/Berlin), next 3 Jan 01:00` */
 export function timesText(silence: Silence): string {

@@ -84,9 +84,9 @@ export function CheckDialog(props: {
     if (version === 0 && props.taken.includes(name))
       throw new Error(`There is already a check ${name}. Choose another name.`);
     const body = { version, ...(isJob ? { heartbeat: form.heartbeat.trim() } : service()) };
-    await request('PUT /api/v1/checks/{name}', { params: { name }, body });
+    const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
     props.onSaved(name);
-    return [];
+    return warnings;
   }
 
   const Name = () => (

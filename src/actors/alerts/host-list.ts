@@ -1,0 +1,49 @@
+// The hosts, as they were at the start of a round of the rules. Targets that Prometheus has removed count as deleted.
+import { describeError, unavailable } from '../../core/errors.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { createFetchHosts, type HostAnswer } from '../queries/fetch-hosts.ts';
+
+type Hosts = ReadonlyMap<string, HostAnswer>;
+
+export interface HostList {
+  /** If the last refresh failed, these are the hosts from before, and none is `current`. Alerts are still routed by their labels. */
+  readonly hosts: () => Hosts;
+  /** For rules about the hosts themselves. @throws VedetteError UNAVAILABLE if the last refresh failed. */
+  readonly current: () => Hosts;
+  readonly isComplete: () => boolean;
+  readonly refresh: () => Promise<void>;
+}
+
+export function createHostList(ports: {
+  readonly pool: QueryPool;
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+}): HostList {
+  const fetchHosts = createFetchHosts(ports.pool);
+  const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
+  let hosts: Hosts = new Map();
+  let isComplete = false;
+  let failure: string | null = null;
+  return {
+    hosts: () => hosts,
+    isComplete: () => isComplete,
+    current() {
+      if (failure !== null) throw unavailable(`the hosts cannot be listed: ${failure}`);
+      return hosts;
+    },
+    async refresh() {
+      try {
+        const answer = await fetchHosts([]);
+        hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
+        [isComplete, failure] = [answer.complete, null];
+        report(answer.reason);
+      } catch (error) {
+        hosts = new Map([...hosts].map(([id, host]) => [id, { ...host, current: false }]));
+        [isComplete, failure] = [false, describeError(error)];
+        report(failure);
+      }
+    },
+  };
+}

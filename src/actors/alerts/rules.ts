@@ -1,0 +1,88 @@
+// Lists, stores, tests and deletes alert rules.
+import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
+import { parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
+import { type KnownNames, NOT_CHECKED, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
+import { VedetteError } from '../../core/errors.ts';
+import { isObject } from '../../core/is-object.ts';
+import { matchSeries } from '../../core/names.ts';
+import { inStoredSpelling } from '../../core/other-spelling.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import type { Alerts, RuleAnswer } from './alerts.ts';
+import type { AlertDocuments, AlertStores } from './documents.ts';
+import type { createKnownNames } from './known-names.ts';
+import { queryWarnings, type RuleQueries } from './promql-values.ts';
+import { createRuleTester } from './test-rule.ts';
+
+export interface RulesPorts {
+  readonly documents: AlertDocuments;
+  readonly store: AlertStores['rules'];
+  readonly names: ReturnType<typeof createKnownNames>;
+  readonly caughtUp: () => Promise<void>;
+  readonly pool: QueryPool;
+  readonly promql: RuleQueries;
+  readonly clock: Clock;
+}
+
+const answerOf = (rule: Rule, version: number, warnings: readonly string[]): RuleAnswer => ({
+  name: rule.name,
+  version,
+  builtIn: version === 0,
+  rule: ruleJson(rule),
+  warnings,
+});
+
+export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule' | 'deleteRule' | 'test'> {
+  const { documents, store, names, promql, clock } = ports;
+  const testRule = createRuleTester(ports);
+
+  const warningsAbout = (rule: Rule, known: KnownNames | null): string[] => [
+    ...ruleWarnings(rule, known),
+    // Finding the receivers goes through all documents, which is too slow for each of a thousand rules.
+    ...(rule.to.length === 0 ? [] : receiverWarnings(rule, [...documents.receivers().keys()])),
+  ];
+
+  /** Reads the names that exist, and spells the metric of a rule as it is stored. */
+  async function withNames(written: unknown): Promise<{ written: unknown; known: KnownNames | null; notes: string[] }> {
+    const { metric, promql: query } = (isObject(written) ? written : {}) as Record<string, unknown>;
+    // Reading the names goes through every series, and the warnings about a query do not use them.
+    if (query) return { written, known: null, notes: [] };
+    const known = await names.read();
+    if (known === null) return { written, known, notes: [NOT_CHECKED] };
+    if (typeof metric !== 'string' || metric === '') return { written, known, notes: [] };
+    matchSeries([metric], 'metric');
+    const stored = inStoredSpelling(metric, known.series ?? []);
+    if (stored === metric) return { written, known, notes: [] };
+    const notes = [`${metric} is stored as ${stored}, so the rule has that name for it`];
+    return { written: { ...(written as object), metric: stored }, known, notes };
+  }
+
+  return {
+    rules: () =>
+      [...documents.rules().values()].map((rule) => {
+        // Built-in rules also watch metrics that not every cluster has.
+        const known = builtInRules.has(rule.name) || rule.promql !== '' ? null : names.recent();
+        return answerOf(rule, store.versionOf(rule.name), warningsAbout(rule, known));
+      }),
+    async putRule(name, given, version) {
+      const { written, known, notes } = await withNames(given);
+      const { value: rule, version: saved } = await store.save(name, written, version);
+      const ofQuery = await queryWarnings(promql, rule, clock.now());
+      return answerOf(rule, saved, [...notes, ...warningsAbout(rule, known), ...ofQuery]);
+    },
+    async deleteRule(name) {
+      await ports.caughtUp();
+      if (builtInRules.has(name) && store.versionOf(name) === 0)
+        throw new VedetteError('FAILED_PRECONDITION', `${name} is built in: put it with "off": true to switch it off`);
+      return store.remove(name);
+    },
+    async test(given, sinceMs, signal) {
+      const { metric } = parseRule('test', given);
+      if (isBuiltInMetric(metric))
+        throw new VedetteError('FAILED_PRECONDITION', `${metric} has no history to test with`, { field: 'metric' });
+      const { written, known, notes } = await withNames(given);
+      const rule = parseRule('test', written);
+      return { ...(await testRule(rule, sinceMs, signal)), warnings: [...notes, ...ruleWarnings(rule, known)] };
+    },
+  };
+}

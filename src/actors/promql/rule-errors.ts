@@ -1,0 +1,63 @@
+// The errors of rules, at any broker. Only the leader of the control group evaluates rules, so the others ask it.
+import { describeError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { MonitorClient } from '../api/monitor-client.ts';
+import { failingRules, type RuleRuns } from './rule-runs.ts';
+
+/** A path of the method `Prometheus` that only brokers ask for. Release 0.2.0 answers it with 404. */
+export const RULE_ERRORS_PATH = 'vedette/rule-errors';
+
+export interface RunsByKind {
+  readonly alerts: { readonly runs: RuleRuns };
+  readonly recordingRules: { readonly runs: RuleRuns };
+}
+
+export const ownRuleErrors = ({ alerts, recordingRules }: RunsByKind) => ({
+  alert: failingRules(alerts.runs),
+  recording: failingRules(recordingRules.runs),
+});
+type AllErrors = ReturnType<typeof ownRuleErrors>;
+
+/** Gives the fields that an answer about a rule gains. It has none while the rule works. */
+export type HealthOf = (name: string) => { readonly error?: string; readonly errorUnknown?: string };
+
+/** Never rejects: without a leader, the rules can still be listed. */
+export type AskRuleErrors = (kind: keyof AllErrors) => Promise<HealthOf>;
+
+export interface RuleErrorsPorts {
+  readonly own: () => RunsByKind;
+  readonly isLeading: () => boolean;
+  /** Null if there is no leader, or no connection to it. */
+  readonly leader: () => MonitorClient | null;
+  readonly slackMs: () => Millis;
+}
+
+export function createRuleErrors({ own, isLeading, leader, slackMs }: RuleErrorsPorts): AskRuleErrors {
+  /** Resolves to a text if the errors are not known. */
+  async function ask(): Promise<AllErrors | string> {
+    if (isLeading()) return ownRuleErrors(own());
+    const client = leader();
+    if (client === null) return 'this broker reaches no leader';
+    const options = { forwarded: true, deadlineMs: limits.queries.attemptMs + slackMs() };
+    const { status, body } = await client.prometheus({ path: RULE_ERRORS_PATH }, options);
+    if (status !== 200) return 'the leader runs an older version';
+    return (JSON.parse(new TextDecoder().decode(body)) as { data: AllErrors }).data;
+  }
+
+  return async (kind) => {
+    const all = await ask().catch((error: unknown) => `the leader does not answer: ${describeError(error)}`);
+    if (typeof all === 'string') return () => ({ errorUnknown: all });
+    const errors = new Map(all[kind]);
+    return (name) => (errors.has(name) ? { error: errors.get(name) ?? '' } : {});
+  };
+}
+
+/** Lists rules with their errors. */
+export async function withHealth<Rule extends { readonly name: string }>(
+  list: () => readonly Rule[],
+  health: Promise<HealthOf>,
+): Promise<{ readonly items: (Rule & ReturnType<HealthOf>)[] }> {
+  const healthOf = await health;
+  return { items: list().map((rule) => ({ ...rule, ...healthOf(rule.name) })) };
+}

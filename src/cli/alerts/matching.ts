@@ -1,0 +1,13 @@
+// Says which of the active alerts a silence or a receiver selects.
+import type { Json } from '../../actors/api/table/json.ts';
+import { countText } from '../../core/units.ts';
+import { printable } from '../common/printable.ts';
+
+const SHOWN = 10;
+
+export function matchingText(subject: string, { count, of, alerts }: Json<'Matching'>): string {
+  if (count === 0) return `${subject} matches no active alert${of === 0 ? '' : ` (of ${of})`}`;
+  const lines = alerts.slice(0, SHOWN).map(({ text }) => `\n  ${printable(text)}`);
+  const more = count > lines.length ? `\n  and ${count - lines.length} more` : '';
+  return `${subject} matches ${count} of ${countText(of, 'active alert')}:${lines.join('')}${more}`;
+}
