@@ -185,7 +185,8 @@ function outlineOf(disk: Disk, directory: string): string {
     }
   };
   const names = orElse([], () => disk.list(directory)).filter((name) => !name.startsWith('lock'));
-  return names.map((name) => `${name} ${orElse('', () => describe(name))}`).join('\n');
+  // Directories cannot be read, and are left out: they have locks of their own.
+  return names.map((name) => orElse('', () => `${name} ${describe(name)}\n`)).join('');
 }
 
 function orElse<T>(fallback: T, read: () => T): T {

@@ -3,10 +3,11 @@ import type { Random } from '../../../../src/streams/random.ts';
 import type { SimDisk } from './sim-disk.ts';
 
 /** `cut`: the last segment is shorter. `zeros`: its last bytes read as zeros. `gone`: it is missing. */
-export const losses = ['cut', 'zeros', 'gone'] as const;
+const losses = ['cut', 'zeros', 'gone'] as const;
 
 /** The process must have ended. */
-export function loseEnd(disk: SimDisk, directory: string, random: Random, loss = losses[random.integer(0, 2)]): void {
+export function loseEnd(disk: SimDisk, directory: string, random: Random): void {
+  const loss = losses[random.integer(0, losses.length - 1)];
   const path = disk.paths().findLast((name) => name.startsWith(`${directory}/`) && name.endsWith('.log'));
   if (path === undefined) return;
   disk.rewrite(path, (bytes) => {

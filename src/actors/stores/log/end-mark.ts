@@ -21,7 +21,7 @@ export interface EndMark {
 
 const MARK_BYTES = 8;
 
-export function readEndMark(disk: Disk, directory: string): number | null {
+function readEndMark(disk: Disk, directory: string): number | null {
   let file: DiskFile | null = null;
   try {
     file = disk.open(`${directory}/end`, 'read');

@@ -64,12 +64,13 @@ export function recover(segments: readonly SegmentFile[], mark: number | null, p
   });
   const { last, end, unreadable } = position;
   const hasLostEnd = endsBefore(last, mark);
+  const goesOn = ports.isAlone && segments.length > 0;
   if (hasLostEnd) {
-    const outlook = ports.isAlone ? '. No other broker has them, so this one continues without them' : '';
+    const outlook = goesOn ? '. No other broker has them, so this one continues without them' : '';
     const where = segments.at(-1)?.path ?? 'its first segment';
     ports.warn(`the log has lost its end, in or after ${where}: acknowledged writes are missing${outlook}`);
   }
-  if (unreadable || (hasLostEnd && !ports.isAlone)) markUncertain(ports.groups);
+  if (unreadable || (hasLostEnd && !goesOn)) markUncertain(ports.groups);
   const foundUncertain = recordUncertain(ports);
   return { last: last ?? beginning, end, foundUncertain: foundUncertain || unreadable || hasLostEnd };
 }
