@@ -385,6 +385,8 @@ export interface Scenario {
     readonly heartbeat?: Duration;
     /** Of the history; default: for ever */
     readonly retention?: Duration;
+    /** The free space on the disk of each broker */
+    readonly 'free-bytes'?: number;
     /** Each replica takes a snapshot after this many bytes of entries, and keeps no more of its log than it must */
     readonly 'log-bytes'?: number;
   };

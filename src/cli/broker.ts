@@ -13,6 +13,7 @@ import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
 import { checkRaftOptions } from '../actors/raft/options.ts';
 import { createEngineClient } from '../actors/history/engine-client.ts';
 import { createParquetStore } from '../actors/history/parquet-store.ts';
+import { historyDirectories } from '../actors/history/shard-files.ts';
 import { openBrokerDirectory } from '../actors/stores/broker-directory.ts';
 import { holdsIdentity, type Identity, readIdentity } from '../actors/stores/identity.ts';
 import { openSnapshots } from '../actors/stores/snapshots.ts';
@@ -96,7 +97,10 @@ export const brokerCommand: Command = {
       default: '400d',
       help: 'time for which rollups, the summaries of each minute, are kept',
     },
-    'retention-bytes': { value: 'SIZE', help: 'disk space for both; the oldest samples go first' },
+    'retention-bytes': {
+      value: 'SIZE',
+      help: 'disk space for both, such as 20G, or 50% of the disk; the oldest samples go first',
+    },
     'hold-formats': {
       help: 'keep the cluster from turning on new formats, so that you can return to the older version',
     },
@@ -144,7 +148,7 @@ async function runBroker(values: Values): Promise<number> {
   const remoteWriteTarget = onwards === undefined ? {} : { remoteWrite: openRemoteWriteTarget(onwards, options) };
 
   const memoryBytes = parseSize(values.text('memory'), 'memory');
-  const retention = retentionOf(values);
+  const retention = retentionOf(values, historyDirectories(directory).directory);
   const raft = {
     heartbeatMs: parseDuration(values.text('heartbeat'), 'heartbeat'),
     electionMinMs: parseDuration(values.text('election-min'), 'election-min'),
@@ -248,7 +252,7 @@ async function runBroker(values: Values): Promise<number> {
     warn,
     history: createParquetStore({
       disk,
-      directory: `${directory}/history`,
+      ...historyDirectories(directory),
       engine: createEngineClient({
         id: `${id}/history`,
         processes: engineProcesses,

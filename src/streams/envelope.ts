@@ -5,6 +5,7 @@ import type { BrokerId, ClusterId, GroupId, HostId, LogIndex, Millis, ShardId, T
 import type { ControlResult } from '../core/control/control-sessions.ts';
 import type { BrokerFeatures } from '../core/control/features.ts';
 import type { AgentAddress } from '../core/frame.ts';
+import type { HistoryGaps } from '../core/history/gaps.ts';
 import type { Outcome } from '../core/outcome.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
@@ -96,6 +97,8 @@ export interface LoadReport {
   readonly doubtsClock: boolean;
   /** The reason why its storage is degraded; '' if it is ready. */
   readonly storageProblem: string;
+  /** Missing if it has all its history. */
+  readonly historyGaps?: HistoryGaps;
 }
 
 /** Agents that report under one host's id at the same time. */
@@ -185,6 +188,8 @@ export type RpcRequest =
   /** Asks for the index up to which the control group must be applied to include everything acknowledged. */
   | { readonly what: 'read' }
   | { readonly what: 'transfer'; readonly group: GroupId; readonly to: BrokerId }
+  /** Only `broker` carries this out. */
+  | { readonly what: 'acceptLoss'; readonly broker: BrokerId }
   | { readonly what: 'snapshot'; readonly group: GroupId }
   | { readonly what: 'forget'; readonly group: GroupId; readonly host: HostId };
 

@@ -30,6 +30,7 @@ for (const release of RELEASES) {
   async function assertWhole(broker: stage.Broker): Promise<void> {
     const documents = await stage.documentsOf(broker, contents.token);
     assertHas(documents, contents.documents);
+    assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
     assert.deepEqual(Object.keys(documents['hosts'] as object).sort(), Object.keys(contents.samples).sort());
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
     for (const [host, answers] of Object.entries(contents.samples))

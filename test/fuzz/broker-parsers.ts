@@ -155,6 +155,7 @@ export const brokerParsers: readonly Parser[] = [
       'PUT /api/v1/cluster/config {"version":0,"config":{"agents.heartbeatMs":2000}}',
       'POST /api/v1/cluster/nodes {"id":"b2","grpc":"b2:1","http":"b2:2","zone":"a"}',
       'DELETE /api/v1/cluster/nodes/b2',
+      'POST /api/v1/cluster/accept-loss {"broker":"broker-1"}',
       'POST /api/v1/cluster/snapshot {"group":"shard-0"}',
       'POST /api/v1/cluster/transfer {"group":"control","to":"broker-1"}',
       'DELETE /api/v1/hosts/web-2',

@@ -8,6 +8,7 @@ import { parseDescriptions, parseSeriesName } from '../../src/actors/redis/serie
 import { openLog } from '../../src/actors/stores/create-log-store.ts';
 import { openIdentity, readIdentity } from '../../src/actors/stores/identity.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
+import { parseFileList } from '../../src/actors/history/file-list.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { readDocuments } from '../../src/cli/alerts/yaml-documents.ts';
@@ -185,6 +186,9 @@ export const diskParsers: readonly Parser[] = [
     for (const { path } of parseManifest(found, '/d').files)
       if (!join('/d', path).startsWith('/d/')) throw new Error('a path leads out of the backup');
   }),
+  ofValues('lists of history files', [{ through: 5, isCopying: false, raw: ['1-5.parquet'], minute: [] }], (found) =>
+    parseFileList(JSON.stringify(found) ?? ''),
+  ),
   ofBytes('recordings as files', [recording], (bytes) => decodeRecording(bytes, 'file')),
   ofValues('recordings', [JSON.parse(gunzipSync(recording).toString())], (stored) =>
     decodeRecording(gzipSync(JSON.stringify(stored) ?? '', { level: 0 }), 'file'),

@@ -74,6 +74,7 @@ function fakeBroker(grpc: string) {
       if (leaver === undefined) throw invalidArgument('id', `there is no broker ${id}`);
       known.set(id, { ...leaver, membership: 'leaving' });
     },
+    acceptLoss: async () => 0,
     forgetHost: async () => {},
     snapshot: async () => 42,
     transfer: async () => {},

@@ -62,6 +62,7 @@ const admin: AdminService = {
   setConfig: nobody,
   addBroker: nobody,
   removeBroker: nobody,
+  acceptLoss: nobody,
   forgetHost: nobody,
   snapshot: nobody,
   transfer: nobody,

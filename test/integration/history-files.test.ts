@@ -586,7 +586,7 @@ test('files that were lost while the broker was stopped are reported, not merged
     store.files(0, 'minute').map(({ first, last }) => `${first}-${last}`),
     ['1-1', '3-10'],
   );
-  assert.is((await store.reduce(queryFor('count'))).missingThroughMs, START + 2 * HOUR);
+  assert.is((await store.reduce(queryFor('count'))).missingThroughMs, START + 2 * HOUR - 10_000);
   await pair(store, open(intact)).first.copyMissing(0, 0);
   assert.equal([await count(store), damagedIn(store)], [10 * ROWS, 0]);
 

@@ -105,6 +105,7 @@ async function manageCluster({ call }: Client): Promise<void> {
   await call('GET /api/v1/cluster/nodes/{id}', { params: { id: 'broker-1' } });
   await call('PUT /api/v1/cluster/config', { body: await call('GET /api/v1/cluster/config') });
   await call('POST /api/v1/cluster/snapshot', { body: { group: 'control' } });
+  await call('POST /api/v1/cluster/accept-loss', { body: { broker: 'broker-1' } });
   await call('POST /api/v1/cluster/transfer', { body: { group: 'control', to: 'broker-1' } });
   const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });
   await broker.call('GET /api/v1/tokens');

@@ -290,7 +290,10 @@ test('the only replica of a shard is removed when the new one has all rows, incl
 
 test('a broker that was cut off, and then received a snapshot, never reports a partial result as complete', async () => {
   Object.assign(limits.history, { partValuesMin: 4_000, partValuesMax: 4_000 });
+  let allowCopies = () => {};
+  const allowed = new Promise<void>((resolve) => (allowCopies = resolve));
   const cluster = createWorld({
+    aroundHistory: (store) => ({ ...store, adopt: (...copy) => allowed.then(() => store.adopt(...copy)) }),
     brokers: 3,
     shards: 1,
     replicas: 3,
@@ -325,7 +328,15 @@ test('a broker that was cut off, and then received a snapshot, never reports a p
     const { complete, series } = await settled(cluster, cluster.broker(away).service.aggregate(query));
     return complete === true ? series?.[0]?.values?.[0] : null;
   };
+  const lacking = () =>
+    cluster
+      .broker(others[0] ?? away)
+      .view.status()
+      .missingHistory?.map(({ broker, copyingShards }) => [broker, copyingShards]);
   assert.is(await count(), null, 'it says that rows are missing');
+  await cluster.until('the others know it', () => lacking() !== undefined);
+  assert.equal(lacking(), [[away, 1]]);
+  allowCopies();
   let counted: number | null | undefined = null;
   for (let seconds = 0; counted === null; seconds++) {
     assert.ok(seconds < 180, 'the result is still incomplete after three minutes');
@@ -333,6 +344,7 @@ test('a broker that was cut off, and then received a snapshot, never reports a p
     counted = await count();
   }
   assert.is(counted, sent.length / 2);
+  await cluster.until('the others know that it has everything', () => lacking() === undefined, 180_000);
 });
 
 test('writes are refused when unwritten history has filled the log, and accepted again when it is written', async () => {

@@ -139,6 +139,13 @@ const identityWith = (members: Readonly<Record<string, string>>) =>
     memberList: { members },
   }) as unknown as Identity;
 
+test('only a new server gets a limit on its history', () => {
+  const limitOf = (...given: Parameters<typeof server>) => server(...given).flags.broker['retention-bytes'];
+  assert.equal([limitOf({}), limitOf({ 'retention-bytes': '20G' })], ['50%', '20G']);
+  assert.is(limitOf({}, { installed: { broker: flagsOf({ certs: '/etc/vedette/certs' }) } }), undefined);
+  assert.is(limitOf({}, { identity: identityWith({ mon: '10.0.0.1:7411' }) }), undefined);
+});
+
 test('a server needs no flags: it listens everywhere, and names its address', () => {
   const { flags, url, names } = server({});
   assert.equal([url, names], ['https://10.0.0.1:8080/', ['10.0.0.1', 'mon']]);

@@ -30,6 +30,12 @@ export const simulation = record({
   startMs: field('start', orNull(instant), null as number | null, 'The time at which the brokers start'),
   heartbeatMs: field('heartbeat', duration, 50, 'The heartbeat of Raft. An election begins after five to ten'),
   retentionMs: field('retention', orNull(duration), null as number | null, 'Of the history; default: for ever'),
+  freeBytes: field(
+    'free-bytes',
+    orNull(whole(0, 2 ** 40)),
+    null as number | null,
+    'The free space on the disk of each broker',
+  ),
   logBytes: field(
     'log-bytes',
     orNull(whole(100, 2 ** 30)),

@@ -48,7 +48,7 @@ export function createWorld(options: WorldOptions): World {
   const left: BrokerId[] = [];
   const { networkMs, syncMs } = options.latency ?? { networkMs: 0, syncMs: 0 };
   const { retentionMs, aroundHistory = (store) => store } = options;
-  const newDisk = () => createMemoryDisk(clock, syncMs);
+  const newDisk = () => createMemoryDisk(clock, syncMs, options.freeBytes);
   const machines = new Map(all.map((id, at) => [id, createMachine(id, options.zones?.[at] ?? '', newDisk())]));
   const members = Object.fromEntries(ids.map((id) => [id, `mem-${id}:1`]));
   const links = createLinkFaults(clock, random.fork('links'));
@@ -97,7 +97,9 @@ export function createWorld(options: WorldOptions): World {
       random: life,
       memoryBytes: options.memoryBytes ?? MEMORY_BYTES,
       sendMessage: options.sendMessage ?? (() => Promise.resolve()),
-      ...(options.history === true ? { history: aroundHistory(createMemoryHistory(node.parts, retentionMs)) } : {}),
+      ...(options.history === true
+        ? { history: aroundHistory(createMemoryHistory(node.parts, retentionMs, () => node.disk.freeBytes)) }
+        : {}),
       heartbeatMs: options.heartbeatMs ?? 50,
       skewMs: change.skewMs ?? 0,
       formats: { holdsFormats: change.holdsFormats === true, readsFormats: change.readsFormats },

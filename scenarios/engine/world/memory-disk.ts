@@ -53,7 +53,7 @@ function syncFile(file: Stored): void {
 }
 
 /** @param syncMs how long a sync takes. */
-export function createMemoryDisk(clock: Clock, syncMs: Millis = 0): MemoryDisk {
+export function createMemoryDisk(clock: Clock, syncMs: Millis = 0, freeBytes = 2 ** 40): MemoryDisk {
   const files = new Map<string, Stored>();
   let life = 0;
 
@@ -119,7 +119,7 @@ export function createMemoryDisk(clock: Clock, syncMs: Millis = 0): MemoryDisk {
   }
 
   const disk: MemoryDisk = {
-    freeBytes: 2 ** 40,
+    freeBytes,
     failSync: false,
     noSpace: false,
     makeDirectory() {},

@@ -6,6 +6,7 @@ import type {
   HistorySamples,
   HistorySeries,
   HistoryStore,
+  ShardProgress,
   StoredHost,
 } from '../../../src/actors/history/history-store.ts';
 import { placeSteps } from '../../../src/actors/reader/reduce-files.ts';
@@ -21,7 +22,7 @@ import { reduce } from '../../../src/core/compute/reduce.ts';
 import { stepsOf } from '../../../src/core/compute/request.ts';
 import { type HistoryFile, historyFile, parseHistoryFile } from '../../../src/core/history/files.ts';
 import type { HostRecord, HostRows, SampleRecord } from '../../../src/core/frame.ts';
-import { type Block, isRecord, temporarySchema, timesOf } from '../../../src/core/history/blocks.ts';
+import { type Block, isRecord, temporarySchema, timesOf, valueCountOf } from '../../../src/core/history/blocks.ts';
 import { SampleCollector } from '../../../src/core/history/collect-samples.ts';
 import { touches } from '../../../src/core/history/detail.ts';
 import {
@@ -41,7 +42,10 @@ import {
 } from '../../../src/core/history/series-runs.ts';
 import { isMeasured, timeAt } from '../../../src/core/series/sample-record.ts';
 import { pack } from '../../../src/core/series-codec.ts';
-import type { HostId, Millis, ShardId } from '../../../src/core/ids.ts';
+import { timeUntilFull } from '../../../src/core/history/growth.ts';
+import type { SizedFile } from '../../../src/core/history/merge-plan.ts';
+import type { HostId, LogIndex, Millis, ShardId } from '../../../src/core/ids.ts';
+import { limits } from '../../../src/core/limits.ts';
 import { matchSeries } from '../../../src/core/names.ts';
 
 export interface StoredPart {
@@ -86,8 +90,38 @@ function samplesOf(
   return collector.finish();
 }
 
+/** Parts are never lost, so a restart may forget how far they follow the log: the broker then asks the others. */
+function createProgress(storedThrough: () => LogIndex): ShardProgress {
+  let settled = 0;
+  return {
+    get settledThrough() {
+      return Math.max(settled, storedThrough());
+    },
+    settle: (through) => void (settled = Math.max(settled, through)),
+    beginCopy() {},
+    abandonCopy() {},
+    rewind() {},
+  };
+}
+
+/** A part counts as a file of eight bytes for each value. */
+function sizedFileOf(part: StoredPart): SizedFile[] {
+  const blocks = blocksOf(part);
+  const times = blocks.map(timesOf);
+  if (blocks.length === 0) return [];
+  const fromMs = times.reduce((least, own) => Math.min(least, own[0] ?? least), Number.POSITIVE_INFINITY);
+  const toMs = times.reduce((most, own) => Math.max(most, own[own.length - 1] ?? 0), 0);
+  const bytes = 8 * blocks.reduce((sum, block) => sum + valueCountOf(block), 0);
+  return [{ name: '', first: part.first, last: part.last, checksum: 0, fromMs, toMs, bytes }];
+}
+
 /** @param parts the stored parts. They outlive the store. An expired part stays, without its rows. */
-export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Number.POSITIVE_INFINITY): HistoryStore {
+export function createMemoryHistory(
+  parts: StoredPart[] = [],
+  retentionMs = Number.POSITIVE_INFINITY,
+  freeBytes = () => Number.POSITIVE_INFINITY,
+): HistoryStore {
+  const progress = new Map<ShardId, ShardProgress>();
   const budget = createWindowBudget(() => Number.MAX_SAFE_INTEGER);
   const memory = { budget, pool: createInlinePool(reduce) };
   const series = new SeriesStore(new SeriesMemory(() => 0));
@@ -140,6 +174,7 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
   return {
     retention: null,
     storedThrough,
+    progress: (shard) => cached(progress, shard, () => createProgress(() => storedThrough(shard))),
     async store(shard, part, next) {
       if (part.last <= storedThrough(shard)) return;
       const blocks: Block[] = [];
@@ -179,6 +214,7 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
     drop(shard) {
       const others = parts.filter((part) => part.shard !== shard);
       parts.splice(0, parts.length, ...others);
+      progress.delete(shard);
     },
     files: filesOf,
     lacks: (shard, level, { first, last }) =>
@@ -193,7 +229,13 @@ export function createMemoryHistory(parts: StoredPart[] = [], retentionMs = Numb
       const { rows, samples = [] } = decodeProposal(await read(0), createSchemaCache());
       parts.push({ shard, first, last, rows, samples });
     },
-    missing: () => ({ damaged: [], expired: null }),
+    missing: () => ({ damaged: [], accepted: [], expired: null }),
+    acceptLoss: async () => 0,
+    timeUntilFull(now) {
+      const retention = { rawMs: retentionMs, minuteMs: retentionMs, bytesMax: Number.POSITIVE_INFINITY };
+      const roomBytes = freeBytes() - limits.log.reserveBytes;
+      return timeUntilFull({ raw: parts.flatMap(sizedFileOf), minute: [] }, retention, roomBytes, now);
+    },
     markMissing: () => {},
     async tidy(now) {
       for (const [at, part] of parts.entries()) {

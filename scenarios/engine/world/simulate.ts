@@ -29,7 +29,7 @@ export async function simulate(
   options: RunOptions & Pick<WorldOptions, 'aroundHistory'> & { readonly recorder?: Recorder | undefined } = {},
 ): Promise<Report> {
   const { cluster, seed, steps, expect } = scenario;
-  const { startMs, heartbeatMs, retentionMs, logBytes } = scenario.simulation;
+  const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes } = scenario.simulation;
   const added = steps.filter((step) => step.fault === 'membership' && step.kind === 'add');
   const webhooks: Webhooks = new Map();
   const world = createWorld({
@@ -44,6 +44,7 @@ export async function simulate(
     heartbeatMs,
     ...(startMs === null ? {} : { startMs }),
     ...(retentionMs === null ? {} : { retentionMs }),
+    ...(freeBytes === null ? {} : { freeBytes }),
     ...(logBytes === null ? {} : { snapshots: { everyBytes: logBytes, tailBytesMin: 0, tailBytesMax: logBytes } }),
     redis: cluster.storage === 'redis',
     // Some alerts are about the brokers' own metrics.

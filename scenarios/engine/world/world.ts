@@ -49,6 +49,8 @@ export interface WorldOptions {
   readonly history?: boolean;
   /** The time for which the history keeps rows; default: for ever. */
   readonly retentionMs?: Millis;
+  /** The free space of each broker's disk. It does not change. */
+  readonly freeBytes?: number;
   /** Changes the history of each process that starts. */
   readonly aroundHistory?: ((store: HistoryStore) => HistoryStore) | undefined;
   /** The heartbeat interval of Raft; default: 50. Election timeouts are five to ten times as long. */

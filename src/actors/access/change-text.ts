@@ -26,6 +26,7 @@ export const changeTexts = {
   brokerAdded: (id: string) => `added the broker ${id}`,
   brokerRemoved: (id: string) => `removed the broker ${id}`,
   leaderChanged: (group: string, to: string) => `made ${to} the leader of ${group}`,
+  lossAccepted: (broker: string) => `accepted the loss of history at ${broker}`,
   snapshotTaken: (group: string) => `took a snapshot of ${group}`,
   /** `before` and `after` both have the values of all keys. */
   configChanged(before: Readonly<Record<string, number>>, after: Readonly<Record<string, number>>): string {

@@ -43,6 +43,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.AdminService/RemoveBroker': 'admin',
   '/vedette.v1.AdminService/TransferLeadership': 'admin',
   '/vedette.v1.AdminService/ForgetHost': 'admin',
+  '/vedette.v1.AdminService/AcceptLoss': 'admin',
   '/vedette.v1.AdminService/TakeSnapshot': 'admin',
 };
 

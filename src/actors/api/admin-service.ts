@@ -59,6 +59,8 @@ export interface AdminService {
   forgetHost(host: string): Promise<void>;
   /** Takes a snapshot on the leader of the group. @returns the last entry in it. */
   snapshot(group: string): Promise<number>;
+  /** Accepts the loss of the history files that a broker lacks. @returns their number. */
+  acceptLoss(broker: string): Promise<number>;
   /** Transfers leadership. Resolves when the broker leads the group. */
   transfer(group: string, to: string): Promise<void>;
 }

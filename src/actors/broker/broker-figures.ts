@@ -5,7 +5,7 @@ import type { ControlState } from '../../core/control/control-state.ts';
 import type { Aggregates } from '../queries/aggregates.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { BrokerId } from '../../core/ids.ts';
-import type { BrokerHistory } from '../history/broker-history.ts';
+import { type BrokerHistory, NO_HISTORY } from '../history/broker-history.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
 import type { RaftGroups } from '../peers/raft-groups.ts';
@@ -61,7 +61,7 @@ export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }:
     peersUp: peers.views.filter((view) => view.state === 'up').length,
     /** Brokers that the leader reaches, but this one does not. */
     peersLost: peers.views.filter(({ id }) => !isLinked(peers.views, id) && isUp(state, id)).length,
-    history: ports.history?.figures() ?? { isFailing: false, waitingParts: 0, damagedFiles: 0 },
+    history: ports.history?.figures() ?? NO_HISTORY,
     queriesFailed: ports.queries.failed,
     /** Raft messages that were dropped because the send queue was full. They are sent again. */
     raftDropped: peers.dropped,

@@ -9,6 +9,7 @@ import {
   type ProcessFigures,
   processMetrics,
 } from '../api/metrics-text.ts';
+import type { HistoryFigures } from '../history/broker-history.ts';
 import { storageMetrics } from './storage-metrics.ts';
 import { failingRules } from '../promql/rule-runs.ts';
 import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
@@ -60,24 +61,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       'Samples that this broker refused because of a limit on series.',
       figures.refusedSamples,
     ],
-    [
-      'vedette_history_failing',
-      'gauge',
-      '1 while history files cannot be written, merged or removed.',
-      figures.history.isFailing ? 1 : 0,
-    ],
-    [
-      'vedette_history_unwritten_files',
-      'gauge',
-      'History files that are due, but not written yet.',
-      figures.history.waitingParts,
-    ],
-    [
-      'vedette_history_damaged_files',
-      'gauge',
-      'History files that are damaged, and not replaced by a copy yet.',
-      figures.history.damagedFiles,
-    ],
+    ...historyMetrics(figures.history),
     ['vedette_compute_threads', 'gauge', 'Threads that compute aggregates.', figures.compute.threads],
     [
       'vedette_compute_running',
@@ -174,6 +158,44 @@ function ruleMetrics({ alerts, recordingRules }: Broker): Metric[] {
       'counter',
       'Evaluations of rules that failed. Label: kind.',
       kinds.map(([kind, runs]) => [{ kind }, runs.failures()] as const),
+    ],
+  ];
+}
+
+function historyMetrics(figures: HistoryFigures): readonly Metric[] {
+  const { isFailing, waitingParts, damagedFiles, acceptedFiles, copyingShards, daysUntilFull } = figures;
+  return [
+    [
+      'vedette_history_failing',
+      'gauge',
+      '1 while history files cannot be written, merged or removed.',
+      Number(isFailing),
+    ],
+    ['vedette_history_unwritten_files', 'gauge', 'History files that are due, but not written yet.', waitingParts],
+    [
+      'vedette_history_complete',
+      'gauge',
+      '1 if this broker has all history of its shards, except for accepted losses.',
+      Number(damagedFiles + copyingShards === 0),
+    ],
+    [
+      'vedette_history_damaged_files',
+      'gauge',
+      'History files that are damaged or lost, and neither replaced by a copy nor accepted as lost.',
+      damagedFiles,
+    ],
+    ['vedette_history_accepted_files', 'gauge', 'History files whose loss an admin has accepted.', acceptedFiles],
+    [
+      'vedette_history_copying_shards',
+      'gauge',
+      'Shards whose history has not all been copied here yet.',
+      copyingShards,
+    ],
+    [
+      'vedette_history_days_until_full',
+      'gauge',
+      'Days until the history fills its disk, if it grows as in the last day. At most 30.',
+      daysUntilFull,
     ],
   ];
 }

@@ -98,6 +98,9 @@ function groupRoutes(admin: AdminService): Route[] {
     route('POST /api/v1/cluster/snapshot', async ({ body: { group } }) => {
       return changed({ group, index: await admin.snapshot(group) }, changeTexts.snapshotTaken(group));
     }),
+    route('POST /api/v1/cluster/accept-loss', async ({ body: { broker } }) => {
+      return changed({ broker, files: await admin.acceptLoss(broker) }, changeTexts.lossAccepted(broker));
+    }),
     route('POST /api/v1/cluster/transfer', async ({ body: { group, to } }) => {
       await admin.transfer(group, to);
       return changed({ group, leader: to }, changeTexts.leaderChanged(group, to));

@@ -10,7 +10,7 @@ import { createReader } from '../reader/create-reader.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import { createExplain } from '../explain/explain.ts';
-import { createBrokerHistory } from '../history/broker-history.ts';
+import { type BrokerHistoryPorts, createBrokerHistory } from '../history/broker-history.ts';
 import { createIngest } from '../ingest/ingest.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import { createPrometheusApi } from '../promql/prometheus-api.ts';
@@ -36,6 +36,7 @@ export interface BrokerServicePorts {
   readonly config: () => ClusterConfig;
   /** True once all brokers can read records of samples. */
   readonly takesRecords: () => boolean;
+  readonly isPlanned: BrokerHistoryPorts['isPlanned'];
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;
   readonly queue: RowQueue;
@@ -87,7 +88,13 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const history =
     broker.history === undefined
       ? null
-      : createBrokerHistory({ ...common, readers, store: broker.history, random: random.fork('history') });
+      : createBrokerHistory({
+          ...common,
+          readers,
+          store: broker.history,
+          isPlanned: ports.isPlanned,
+          random: random.fork('history'),
+        });
   stops.add(history);
   const storage = stops.add(createBrokerStorage({ ...broker, redis: broker.redis ?? null, directory, readers }));
   const reader = createReader({

@@ -3,6 +3,7 @@
 //   agents ─▶ ingest ─▶ shards on this broker, or rpc to another     peers ◀─▶ one stream each: Raft of all groups, requests, heartbeats
 //   clients ─▶ queries, subscriptions ─▶ shards, or other brokers    control group: the cluster's id and its members
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
+import { NO_GAPS } from '../../core/history/gaps.ts';
 import { type BrokerId, type ClusterId, type GroupId, groupNumber, shardGroup } from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
 import { Channel, consume, routeBy } from '../../streams/channel.ts';
@@ -213,7 +214,15 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     clock,
     leaderOf,
     roundTripMs: raft.roundTripMs,
-    handle: createRequestHandler({ self: id, control, groups: raft.groups, shards: serving, schemas, queue: rowQueue }),
+    handle: createRequestHandler({
+      self: id,
+      control,
+      groups: raft.groups,
+      shards: serving,
+      schemas,
+      queue: rowQueue,
+      acceptLoss: async () => history?.acceptLoss() ?? 0,
+    }),
   });
   stops.add(rpc);
   const clusterEvents = createClusterEvents(control);
@@ -230,6 +239,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     refusal: lifecycle.refusal,
     config: () => control.config,
     takesRecords: () => control.features.has('samples'),
+    isPlanned: (shard) => layouts.current.replicas[shard]?.includes(id) === true,
     rules: () => clients,
     checks: () => clients.checks,
     alerts: () => control.state.alerts,
@@ -253,6 +263,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     sessions: () => ingest.trouble,
     isAnnouncing: () => clients.alerts.isAnnouncingOverload(),
     doubtsClock: () => clock.hasWarned(),
+    historyGaps: () => history?.gaps() ?? NO_GAPS,
     storageProblem: () => storage.status().reason,
     heartbeatMs: () => control.config['agents.heartbeatMs'],
     clock,
@@ -295,6 +306,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     links: links.status,
     overloaded: () => overload.trouble().overloaded,
     doubtedClocks: () => overload.trouble().doubtedClocks,
+    missingHistory: overload.missingHistory,
   });
   const admin = createAdminService({
     control,

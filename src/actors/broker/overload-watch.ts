@@ -8,6 +8,7 @@
 //   2. Lost time is brought up to date when it is read, because after a pause the timer of a host may fire before the probe's.
 //   3. A broker that stays silent costs only the time that its agents need to leave it.
 import { CoveredTime } from '../../core/covered-time.ts';
+import { type HistoryGaps, isComplete } from '../../core/history/gaps.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { LostTime } from '../../machines/host-session.ts';
@@ -28,6 +29,8 @@ export interface OverloadWatch {
   trouble(): ClusterTrouble;
   /** For each broker that was heard lately, why its storage is degraded; '' if it is ready. */
   storageProblems(): ReadonlyMap<BrokerId, string>;
+  /** The brokers that were heard lately, and lack history. */
+  missingHistory(): (HistoryGaps & { readonly broker: BrokerId })[];
   /** The longest time that a request which is handled now may have waited for this broker. */
   recentWaitMs(): Millis;
   stop(): void;
@@ -43,6 +46,7 @@ export interface OverloadWatchPorts {
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
   readonly doubtsClock: () => boolean;
   readonly storageProblem: () => string;
+  readonly historyGaps: () => HistoryGaps;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
   readonly clock: Clock;
@@ -69,6 +73,16 @@ const NEVER: Millis = Number.NEGATIVE_INFINITY;
 const catchUpMs = (waitedMs: Millis): Millis => Math.min(2 * waitedMs, reconnectMs);
 const isOverloaded = ({ state }: LoadReport): boolean => state === 'overloaded' || state === 'recovering';
 const isBehind = ({ state }: LoadReport): boolean => state === 'lagging' || state === 'overloaded';
+
+/** Gaps are added only where they are needed, because a broker makes its own report every few milliseconds. */
+const withGaps = (report: LoadReport, historyGaps: HistoryGaps): LoadReport =>
+  isComplete(historyGaps) && historyGaps.acceptedFiles === 0 ? report : { ...report, historyGaps };
+
+const gapsIn = (reports: ReadonlyMap<BrokerId, LoadReport | null>) =>
+  [...reports.keys()].sort().flatMap((broker) => {
+    const gaps = reports.get(broker)?.historyGaps;
+    return gaps === undefined ? [] : [{ broker, ...gaps }];
+  });
 
 export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   const { self, peers, clock, warn } = ports;
@@ -175,7 +189,8 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
   }
 
   function sendReport(to: BrokerId): void {
-    peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load: ownReport(clock.monotonic()) });
+    const load = withGaps(ownReport(clock.monotonic()), ports.historyGaps());
+    peers.send(to, { kind: 'hostHeartbeats', hosts: [], relay: false, load });
   }
 
   function noteMembers(): void {
@@ -240,6 +255,8 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     },
     storageProblems: () =>
       new Map([...reports(clock.monotonic())].map(([id, report]) => [id, report?.storageProblem ?? ''])),
+    missingHistory: () =>
+      gapsIn(reports(clock.monotonic()).set(self, withGaps(ownReport(clock.monotonic()), ports.historyGaps()))),
     recentWaitMs,
     stop() {
       probeTimer.cancel();

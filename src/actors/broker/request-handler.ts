@@ -1,4 +1,4 @@
-// Handles the requests of rpc.ts. All but `ping` and `snapshot` need the leader of a group. If this broker is a member that does not lead,
+// Handles the requests of rpc.ts. All but `ping`, `snapshot` and `acceptLoss` need the leader of a group. If this broker is a member that does not lead,
 // its refusal names the leader, if it knows one.
 import { unreachable } from '../../core/assert.ts';
 import { doneResult } from '../../core/control/control-sessions.ts';
@@ -23,11 +23,15 @@ export interface RequestHandlerPorts {
   readonly shards: ReadonlyMap<ShardId, Shard>;
   readonly schemas: SchemaCache;
   readonly queue: Pick<RowQueue, 'add'>;
+  /** See `BrokerHistory.acceptLoss`. */
+  readonly acceptLoss: () => Promise<number>;
 }
 
 const DONE: RpcOutcome = { outcome: 'done', value: doneResult() };
 
-export function createRequestHandler({ self, control, groups, shards, schemas, queue }: RequestHandlerPorts): Handler {
+export function createRequestHandler(ports: RequestHandlerPorts): Handler {
+  const { self, control, groups, shards, schemas, queue } = ports;
+
   function propose(id: ShardId, proposal: Uint8Array, done: Done): void {
     const shard = shards.get(id);
     if (shard === undefined) return done(notDone('FAILED_PRECONDITION', `${self} holds no replica of shard ${id}`));
@@ -68,6 +72,16 @@ export function createRequestHandler({ self, control, groups, shards, schemas, q
     member.transfer(to, (error) => done(error === null ? DONE : failed(error, 'INTERNAL', member.status.leader)));
   }
 
+  async function acceptLoss(broker: BrokerId, done: Done): Promise<void> {
+    // A request for a broker that cannot be reached is relayed to another one.
+    if (broker !== self) return done(notDone('UNAVAILABLE', `${broker} cannot be reached`));
+    const outcome = await ports.acceptLoss().then(
+      (files): RpcOutcome => ({ outcome: 'done', value: doneResult(files) }),
+      (error: unknown) => failed(error, 'INTERNAL', null),
+    );
+    done(outcome);
+  }
+
   return (request, timeoutMs, done) => {
     switch (request.what) {
       case 'rows': {
@@ -82,6 +96,8 @@ export function createRequestHandler({ self, control, groups, shards, schemas, q
         return done(DONE);
       case 'read':
         return control.confirm(done);
+      case 'acceptLoss':
+        return void acceptLoss(request.broker, done);
       case 'forget': {
         const shard = shards.get(groupNumber(request.group) - 1);
         if (shard === undefined) return done(notDone('UNAVAILABLE', `${self} holds no replica of ${request.group}`));

@@ -39,6 +39,7 @@ export interface ClusterViewPorts {
   readonly links: () => LinkStatus[];
   readonly overloaded: () => readonly BrokerId[];
   readonly doubtedClocks: () => readonly BrokerId[];
+  readonly missingHistory: () => NonNullable<ClusterStatus['missingHistory']>;
 }
 
 const EVENTS_SHOWN = 20;
@@ -59,6 +60,7 @@ export function createClusterView({
   links,
   overloaded,
   doubtedClocks,
+  missingHistory,
 }: ClusterViewPorts): ClusterView {
   /** The role of a broker in the control group, as far as this broker knows. */
   function roleOf(id: BrokerId): string {
@@ -117,6 +119,7 @@ export function createClusterView({
       const { term, leader } = control.raft.status;
       const overloadedIds = [...overloaded()];
       const doubtedIds = [...doubtedClocks()];
+      const gaps = missingHistory();
       const expires = certificateExpiresMs();
       const fullDisks = directory.brokers.map(({ id }) => id).filter(isDiskFull);
       return {
@@ -145,6 +148,7 @@ export function createClusterView({
           .slice(-EVENTS_SHOWN)
           .map(({ atMs, subject, state, message }) => ({ atMs, subject, state, message })),
         ...(fullDisks.length === 0 ? {} : { fullDisks }),
+        ...(gaps.length === 0 ? {} : { missingHistory: gaps }),
         ringVersion: layouts.current.version,
         formats: formats(),
         ...(retention === null

@@ -168,6 +168,11 @@ export function createAdminService(ports: AdminServicePorts): AdminService & Con
       const deadline = clock.monotonic() + snapshotDeadlineMs;
       return askLeader({ what: 'snapshot', group }, () => leaderOf(group), deadline, snapshotDeadlineMs);
     },
+    async acceptLoss(name) {
+      const broker = parseMember(name, control.state.brokers, 'broker');
+      const request = { what: 'acceptLoss', broker } as const;
+      return askLeader(request, () => broker, clock.monotonic() + deadlineMs(), deadlineMs());
+    },
     async transfer(name, to) {
       const group = parseGroup(name, view.status().shards.length);
       const successor = parseMember(to, control.state.brokers, 'to');

@@ -1,34 +1,23 @@
 // The history of a broker: one writer for each shard that it serves, and queries over memory and disk.
-import type { PartialResult } from '../../core/compute/partial.ts';
-import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import type { Block } from '../../core/history/blocks.ts';
-import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
+import { describeError } from '../../core/errors.ts';
+import { type HistoryGaps, NO_GAPS, timesOfFiles } from '../../core/history/gaps.ts';
+import { HORIZON_MS } from '../../core/history/growth.ts';
 import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
-import { matchSeries } from '../../core/names.ts';
-import { labelsOf, selectSeries } from '../../core/prometheus/selector.ts';
+import { DAY_MS } from '../../core/units.ts';
 import { consume } from '../../streams/channel.ts';
-import { createQueryQueue } from '../../streams/concurrency.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
 import { repeat } from '../../streams/repeat.ts';
-import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
-import type { Shard, WindowRead } from '../shard/shard.ts';
+import type { Shard } from '../shard/shard.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';
-import {
-  HISTORY_LEVELS,
-  type HistoryRead,
-  type HistoryReduce,
-  type HistorySamples,
-  type HistorySeries,
-  type HistoryStore,
-} from './history-store.ts';
+import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
+import { HISTORY_LEVELS, type HistoryStore } from './history-store.ts';
 import { createReadyReplicas } from './ready-replicas.ts';
-import { rowsSinceStored, type Unstored } from './rows-in-memory.ts';
 import { createShardHistory, type ShardHistory } from './shard-history.ts';
 
 export interface HistoryFigures {
@@ -36,24 +25,30 @@ export interface HistoryFigures {
   readonly isFailing: boolean;
   /** The number of parts (see core/history/part-cutter.ts) that have ended, and are not in files yet. */
   readonly waitingParts: number;
-  /** The number of files whose rows are missing until another broker has sent a copy. */
+  /** The number of files whose rows are missing until another broker has sent a copy. Accepted losses do not count. */
   readonly damagedFiles: number;
+  readonly acceptedFiles: number;
+  readonly copyingShards: number;
+  /** The time until the files will have filled their disk, as of the last tidying (core/history/growth.ts). */
+  readonly daysUntilFull: number;
 }
 
-export interface BrokerHistory {
+export const NO_HISTORY: HistoryFigures = {
+  isFailing: false,
+  waitingParts: 0,
+  ...gapFigures(NO_GAPS),
+  daysUntilFull: HORIZON_MS / DAY_MS,
+};
+
+function gapFigures({ missingFiles, acceptedFiles, copyingShards }: HistoryGaps) {
+  return { damagedFiles: missingFiles, acceptedFiles, copyingShards };
+}
+
+export interface BrokerHistory extends HistoryQueries {
   figures(): HistoryFigures;
-  /**
-   * Reduces the rows in files, and those in the log that are not in files yet.
-   * @throws VedetteError UNAVAILABLE if the files cannot be read now; RESOURCE_EXHAUSTED if too many queries are waiting; INVALID_ARGUMENT
-   * like `HistoryStore.reduce`.
-   */
-  reduce(query: Omit<HistoryReduce, 'recent'>): Promise<PartialResult>;
-  /** Reads the rows of one host from the same sources. @throws VedetteError UNAVAILABLE or RESOURCE_EXHAUSTED, like `reduce`. */
-  read(query: Omit<HistoryRead, 'recent'>): Promise<WindowRead>;
-  /** `HistoryStore.samples` over the same sources. @throws like `read`, and the reason of `signal` once that is aborted. */
-  samples(query: Omit<HistorySamples, 'recent'>, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
-  /** `HistoryStore.series` over the same sources. @throws like `samples`. */
-  series(query: Omit<HistorySeries, 'recent'>, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
+  gaps(): HistoryGaps;
+  /** See `HistoryStore.acceptLoss`. The search for copies goes on. */
+  acceptLoss(): Promise<number>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
   storedThroughMs(shard: ShardId): Millis;
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
@@ -66,17 +61,19 @@ export interface BrokerHistory {
 export interface BrokerHistoryPorts {
   readonly directory: Pick<
     Directory,
-    'self' | 'shards' | 'shardCount' | 'changes' | 'brokers' | 'client' | 'replicasOf'
+    'self' | 'shards' | 'shardCount' | 'changes' | 'brokers' | 'client' | 'replicasOf' | 'leaderOf'
   >;
   readonly readers: ShardReaders;
   readonly store: HistoryStore;
+  /** True if the layout gives this broker a replica of the shard. */
+  readonly isPlanned: (shard: ShardId) => boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
   readonly warn: (message: string) => void;
 }
 
-const { retryBaseMs: baseMs, retryMaxMs: maxMs, waitMs } = limits.history;
+const { retryBaseMs: baseMs, retryMaxMs: maxMs } = limits.history;
 
 export function createBrokerHistory({ directory, readers, store, ...ports }: BrokerHistoryPorts): BrokerHistory {
   const histories = new Map<ShardId, ShardHistory>();
@@ -104,20 +101,10 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   const compared = new Set<ShardId>();
   /** The reason why the last attempt to merge or remove files failed; '' if it did not. */
   let tidyProblem = '';
+  let fullInMs = HORIZON_MS;
   let isTidying = false;
   let stopped = false;
   let lastWrite: Promise<unknown> = Promise.resolve();
-  const queries = createQueryQueue(limits.history.queries);
-
-  /** A query reads the log only when its turn comes, so waiting queries take no time from ingest. */
-  function queueQuery<T>(query: (pace: Pace) => Promise<T>, signal?: AbortSignal): Promise<T> {
-    const queuedAt = ports.clock.monotonic();
-    return queries(async () => {
-      if (ports.clock.monotonic() - queuedAt <= waitMs) return query(createPace(ports.clock, signal));
-      const message = `too many queries: this one has waited for more than ${waitMs / 1000} s; try again later`;
-      throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
-    }, signal);
-  }
 
   /** One write at a time, so that the memory for it does not depend on the number of shards. */
   function queueWrite<T>(write: () => Promise<T>): Promise<T> {
@@ -139,12 +126,14 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     }
     for (const [id, shard] of directory.shards) {
       if (histories.has(id) || copying.has(id)) continue;
-      if (shard.firstReadable <= store.storedThrough(id) + 1) startHistory(shard);
-      else void copyFiles(shard);
+      store.progress(id).rewind({ first: shard.firstReadable, last: shard.raft.status.lastIndex });
+      if (needsCopy(store, shard)) void copyFiles(shard);
+      else startHistory(shard);
     }
   }
 
   function startHistory(shard: Shard): void {
+    store.progress(shard.id).settle(shard.firstReadable - 1);
     const name = `${directory.self}/history/shard-${shard.id}`;
     const random = ports.random.fork(name);
     histories.set(
@@ -160,11 +149,15 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   async function copyFiles(shard: Shard): Promise<void> {
     const { id } = shard;
     const through = shard.firstReadable - 1;
+    const isAlone = shard.raft.members.join() === directory.self;
+    if (!isAlone) store.progress(id).beginCopy();
     const isComplete = await copyMissing(id, through);
     const { attempts = 0, timer } = retries.get(id) ?? {};
     timer?.cancel();
     retries.delete(id);
     if (stopped || directory.shards.get(id) !== shard) return;
+    // A restore or a recovery has left this broker without those that had the files.
+    if (isComplete && isAlone) store.progress(id).abandonCopy(through, shard.stampMs);
     // Another snapshot may have arrived meanwhile.
     if (isComplete && shard.firstReadable <= through + 1) return startHistory(shard);
     const delay = backoffDelay(attempts + 1, { baseMs, maxMs }, ports.random);
@@ -205,6 +198,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     if (problem !== '' && problem !== tidyProblem && !stopped)
       ports.warn(`could not merge or remove history files: ${problem}`);
     tidyProblem = problem;
+    fullInMs = store.timeUntilFull(ports.clock.now());
     // Tidying may have found more damage.
     await repair();
     await dropMoved();
@@ -215,27 +209,6 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     for (const id of store.shards())
       if (!directory.shards.has(id) && (await exchange.replicasHaveFiles(id)) && !directory.shards.has(id))
         store.drop(id);
-  }
-
-  /** The selected blocks that are not stored yet. */
-  async function recentRows(shards: readonly ShardId[], selection: Unstored, pace: Pace): Promise<Block[]> {
-    const ofShard = async (shard: ShardId) => {
-      const history = histories.get(shard);
-      if (history !== undefined) return history.recent(selection, pace);
-      const replica = directory.shards.get(shard);
-      const storedMs = store.files(shard, 'raw').at(-1)?.toMs ?? 0;
-      const rows = replica === undefined ? null : await runPaced(rowsSinceStored(replica, selection, storedMs), pace);
-      if (rows === null) throw unavailable(`the history of shard ${shard} is not complete here yet`);
-      return rows;
-    };
-    return (await Promise.all(shards.map(ofShard))).flat();
-  }
-
-  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(query: Query, pace: Pace) {
-    const selector = await runPaced(selectSeries(query.matchers), pace);
-    const hosts = new Set(query.hosts.map(({ host }) => host));
-    const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
-    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace) };
   }
 
   const changes = consume(directory.changes, followShards);
@@ -263,23 +236,12 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     figures: () => ({
       isFailing: tidyProblem !== '' || [...histories.values()].some(({ problem }) => problem !== ''),
       waitingParts: [...histories.values()].reduce((sum, { waitingParts }) => sum + waitingParts, 0),
-      damagedFiles: [...directory.shards.keys()].flatMap(damagedIn).length,
+      ...gapFigures(gapsOf(store, directory, ports.isPlanned)),
+      daysUntilFull: Math.round((10 * fullInMs) / DAY_MS) / 10,
     }),
-    reduce: (query) =>
-      queueQuery(async (pace) => {
-        const { startMs, metrics } = query.request;
-        const hosts = new Set(query.hosts.map(({ host }) => host));
-        const selection = { hosts, startMs, endMs: query.beforeMs - 1, isWanted: matchSeries(metrics) };
-        return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) });
-      }),
-    read: (query) =>
-      queueQuery(async (pace) => {
-        const selection = { ...query, hosts: new Set([query.host]), isWanted: matchSeries(query.metrics) };
-        return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) });
-      }),
-    samples: (query, signal) =>
-      queueQuery(async (pace) => store.samples(await withRecent(query, pace), signal), signal),
-    series: (query, signal) => queueQuery(async (pace) => store.series(await withRecent(query, pace), signal), signal),
+    gaps: () => gapsOf(store, directory, ports.isPlanned),
+    acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
+    ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
     answer: exchange.answer,
@@ -292,5 +254,29 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       for (const history of histories.values()) history.stop();
       store.stop();
     },
+  };
+}
+
+/** True if the log begins after entries whose rows may not be in the files here. */
+const needsCopy = (store: HistoryStore, { id, firstReadable }: Shard): boolean =>
+  firstReadable > store.progress(id).settledThrough + 1;
+
+function gapsOf(
+  store: HistoryStore,
+  directory: BrokerHistoryPorts['directory'],
+  isPlanned: BrokerHistoryPorts['isPlanned'],
+): HistoryGaps {
+  const { shards, shardCount } = directory;
+  // A new replica is not served until it has the log. Its files are copied after that.
+  const isCopying = (id: ShardId, shard = shards.get(id)) =>
+    shard === undefined ? isPlanned(id) && directory.leaderOf(id) !== null : needsCopy(store, shard);
+  const markers = [...shards.keys()].flatMap((id) => HISTORY_LEVELS.map((level) => store.missing(id, level)));
+  const missing = markers.flatMap(({ damaged, accepted }) => damaged.filter((file) => !accepted.includes(file)));
+  const accepted = markers.flatMap((each) => each.accepted);
+  return {
+    missingFiles: missing.length,
+    acceptedFiles: accepted.length,
+    copyingShards: Array.from({ length: shardCount }, (_, id) => id).filter((id) => isCopying(id)).length,
+    ...timesOfFiles(missing.length > 0 ? missing : accepted),
   };
 }

@@ -59,9 +59,10 @@ export function createFileExchange(
     const parse = (names: readonly string[]) => names.flatMap((name) => parseHistoryFile(name) ?? []);
     const listings = await Promise.all(
       HISTORY_LEVELS.map(async (level): Promise<Listing> => {
-        const { names, damaged, expired, next } =
+        const { names, damaged, accepted, expired, next } =
           broker === self ? ownListing(shard, level) : await ask(broker, { shard, level });
-        return { level, files: parse(names), damaged: parse(damaged), expired: parseHistoryFile(expired), next };
+        const missing = { damaged: parse(damaged), accepted: parse(accepted), expired: parseHistoryFile(expired) };
+        return { level, files: parse(names), ...missing, next };
       }),
     );
     // If the broker stored a part between the two requests, one level could have a part that the other one lacks.
@@ -69,15 +70,10 @@ export function createFileExchange(
     return listings;
   }
 
-  function ownListing(shard: ShardId, level: HistoryLevel) {
-    const { damaged, expired } = store.missing(shard, level);
-    return {
-      names: store.files(shard, level).map(({ name }) => name),
-      damaged: damaged.map(({ name }) => name),
-      expired: expired?.name ?? '',
-      next: nextOf(shard),
-    };
-  }
+  const ownListing = (shard: ShardId, level: HistoryLevel) => ({
+    ...namesIn(store, shard, level),
+    next: nextOf(shard),
+  });
 
   /** A broker that writes the shard's history does not copy what it is going to write itself. */
   function shouldCopy(shard: ShardId, level: HistoryLevel, file: HistoryFile): boolean {
@@ -126,6 +122,8 @@ export function createFileExchange(
       // This comes last, because a broker with a longer retention may still have had these files.
       for (const { level, expired } of listings)
         if (expired !== null && shouldCopy(shard, level, expired)) store.markMissing(shard, level, expired, 'expired');
+      for (const { level, accepted } of listings)
+        for (const file of accepted) store.markMissing(shard, level, file, 'accepted');
       // A replica that is still copying does not know whether it has all files.
       const hasAll =
         listings.some(({ next }) => next > through) || replicasOf(shard).every((id) => id === self || copied.has(id));
@@ -154,5 +152,16 @@ export function createFileExchange(
         name === '' ? ownListing(shard, level) : { data: await store.readFile(shard, level, name, offset) };
       return HistoryResponse.encode(response).finish();
     },
+  };
+}
+
+function namesIn(store: HistoryStore, shard: ShardId, level: HistoryLevel) {
+  const { damaged, accepted, expired } = store.missing(shard, level);
+  const namesOf = (files: readonly HistoryFile[]) => files.map(({ name }) => name);
+  return {
+    names: namesOf(store.files(shard, level)),
+    damaged: namesOf(damaged),
+    accepted: namesOf(accepted),
+    expired: expired?.name ?? '',
   };
 }

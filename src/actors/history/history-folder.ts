@@ -13,9 +13,11 @@ import {
   parseHistoryFile,
   sortFiles,
 } from '../../core/history/files.ts';
+import { gapBetween, gapsIn } from '../../core/history/gaps.ts';
 import type { SizedFile } from '../../core/history/merge-plan.ts';
+import type { LogIndex, Millis } from '../../core/ids.ts';
 import type { Disk } from '../stores/disk.ts';
-import { MissingFileMarkers } from './missing-files.ts';
+import { markedIn, MissingFileMarkers } from './missing-files.ts';
 
 export interface StoredFile extends SizedFile {
   readonly path: string;
@@ -47,23 +49,60 @@ export class HistoryFolder {
     this.missing.forgetReplaced(current);
   }
 
-  /** Removes the drafts of interrupted writes, and marks the gaps between files as lost. */
-  finishOpening(): void {
+  /** Marks the files that were here before, and are lost. @param names the earlier contents of this folder. */
+  compareWith(names: readonly string[]): void {
+    for (const file of markedIn(names, 'expired')) this.missing.addExpired(file);
+    const present = new Set(this.files.map(({ name }) => name));
+    const gone = names.flatMap((name) => (present.has(name) ? [] : (parseHistoryFile(name) ?? [])));
+    for (const file of [...gone, ...markedIn(names, 'damaged')]) this.markLost(file);
+    this.missing.accept(markedIn(names, 'accepted'));
+  }
+
+  /**
+   * Marks the entries that these files of the other level have, and that are lost here.
+   * @param needsMarker true if entries before the oldest file are lost unless a marker says that files have expired.
+   */
+  markLostAmong(others: readonly HistoryFile[], needsMarker: boolean): void {
+    const [oldest] = this.#known();
+    // The marker of an older version does not always have the last entry that has expired.
+    const isStartUnknown = this.missing.expired === null ? !needsMarker : oldest !== undefined;
+    const from = isStartUnknown ? (oldest?.first ?? Number.POSITIVE_INFINITY) : 1;
+    for (const file of others) this.markLost(file, from);
+  }
+
+  /** Removes the drafts of interrupted writes, and marks the gaps before and between files as lost. */
+  finishOpening(needsMarker: boolean): void {
     for (const name of this.#disk.list(this.path))
       if (name.endsWith('.part')) this.#disk.remove(`${this.path}/${name}`);
+    const [oldest] = this.#known();
+    if (oldest !== undefined && oldest.first > 1 && this.missing.expired === null && needsMarker)
+      this.markLost(gapBetween({ ...oldest, last: 0, toMs: 0 }, oldest));
     for (const [at, after] of this.files.entries()) {
       const before = this.files[at - 1];
-      if (before === undefined || after.first === before.last + 1) continue;
-      const [fromMs, toMs] = [Math.min(before.toMs, after.fromMs), Math.max(before.toMs, after.fromMs)];
-      this.markLost(historyFile({ first: before.last + 1, last: after.first - 1, fromMs, toMs, checksum: 0 }));
+      if (before !== undefined && after.first > before.last + 1) this.markLost(gapBetween(before, after));
     }
   }
 
-  /** Marks a file as damaged, unless its entries are here, marked already, or expired. */
-  markLost(file: HistoryFile): void {
-    const { damaged, expired } = this.missing;
-    const accountedFor = [...this.files, ...damaged, { first: 1, last: expired?.last ?? 0 }];
-    if (!covers(accountedFor, file)) this.missing.addDamaged(file);
+  /** Marks the entries of a file as lost, unless they are here, marked already, expired, or before `from`. */
+  markLost(file: HistoryFile, from: LogIndex = 1): void {
+    for (const gap of gapsIn(file, [...this.files, ...this.missing.damaged], this.missing.expired))
+      if (gap.first >= from) this.missing.addDamaged(gap);
+  }
+
+  /** Marks all entries up to `last` that are not here. @param toMs the time of their newest row. */
+  markLostThrough(last: LogIndex, toMs: Millis): void {
+    this.markLost(historyFile({ first: 1, last, fromMs: 0, toMs, checksum: 0 }), this.lastEntry() + 1);
+  }
+
+  /** Marks the files that are no longer in the directory. */
+  setAsideGone(): void {
+    const present = new Set(this.#disk.list(this.path));
+    for (const file of this.files) if (!present.has(file.name)) this.setAside(file);
+  }
+
+  /** The intact and the damaged files, in the order of their entries. */
+  #known(): HistoryFile[] {
+    return [...this.files, ...this.missing.damaged].sort((a, b) => a.first - b.first);
   }
 
   hasDraftOf({ first, last }: Part): boolean {

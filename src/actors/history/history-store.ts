@@ -76,8 +76,23 @@ export type HistoryLevel = (typeof HISTORY_LEVELS)[number];
 export interface MissingFiles {
   /** Files of which there is no intact copy here. `adopt` can replace them with copies from other brokers. */
   readonly damaged: readonly HistoryFile[];
+  /** The damaged files whose loss an admin has accepted. */
+  readonly accepted: readonly HistoryFile[];
   /** The newest file that retention has removed. */
   readonly expired: HistoryFile | null;
+}
+
+/** How far the files of a shard follow its log. This outlasts a restart, and a backup reads it. */
+export interface ShardProgress {
+  /** The entries up to this one are stored, or have no new rows. If the log begins later, files must be copied from other brokers. */
+  readonly settledThrough: LogIndex;
+  /** Raises `settledThrough`, and ends a copy. */
+  settle(through: LogIndex): void;
+  beginCopy(): void;
+  /** If a copy has begun, marks the entries up to `through` that it has not brought as lost. @param toMs the time of their newest row. */
+  abandonCopy(through: LogIndex, toMs: Millis): void;
+  /** Forgets the loss of the newest parts if the log still has their entries, so that they are stored again. */
+  rewind(log: Part): void;
 }
 
 export interface HistoryStore {
@@ -85,6 +100,7 @@ export interface HistoryStore {
   readonly retention: Retention | null;
   /** The last log entry of the shard whose rows are stored; 0 if there is none. */
   storedThrough(shard: ShardId): LogIndex;
+  progress(shard: ShardId): ShardProgress;
   store(shard: ShardId, part: Part, rows: RowSource): Promise<void>;
   /**
    * If rows in the range have expired or are in damaged files, the result says so in `missingThroughMs`.
@@ -113,6 +129,10 @@ export interface HistoryStore {
   missing(shard: ShardId, level: HistoryLevel): MissingFiles;
   /** Notes that a file of another broker cannot be copied, so that answers say that its rows are missing. */
   markMissing(shard: ShardId, level: HistoryLevel, file: HistoryFile, reason: keyof MissingFiles): void;
+  /** Looks for damage, and accepts the loss of all damaged files of these shards. Returns the number of those that were not accepted before. */
+  acceptLoss(shards: readonly ShardId[]): Promise<number>;
+  /** The time until the files will have filled their disk (core/history/growth.ts). */
+  timeUntilFull(now: Millis): Millis;
   /**
    * True if another broker's file has entries that are missing here, and have not expired. No row may be in two files, so the file must not
    * overlap with files here, unless it has all their entries and replaces them. That happens when other brokers have merged a file that is

@@ -1,4 +1,4 @@
-// History in Parquet files. A child process writes and reads them. This side keeps the lists of files (history-folder.ts).
+// History in Parquet files. A child process writes and reads them. This side keeps the lists of files (shard-files.ts).
 //
 //   history/raw/shard-7/1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.parquet       every sample
 //   history/minute/shard-7/…                                                            a rollup of each minute
@@ -12,8 +12,10 @@
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
 import { covers, historyFile, overlaps, type Part, type HistoryFile } from '../../core/history/files.ts';
 import type { FoundSeries, TooMany } from '../../core/history/found-series.ts';
+import { timeUntilFull } from '../../core/history/growth.ts';
 import { planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
 import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
+import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -23,7 +25,7 @@ import { isImpossible } from '../../core/trusted-time.ts';
 import { createActiveReads } from '../shard/active-reads.ts';
 import type { Disk } from '../stores/disk.ts';
 import type { HistoryEngine, KeptFiles, WrittenFile } from './history-engine.ts';
-import { HistoryFolder, type StoredFile } from './history-folder.ts';
+import type { HistoryFolder, StoredFile } from './history-folder.ts';
 import {
   HISTORY_LEVELS as LEVELS,
   type HistoryLevel as Level,
@@ -32,10 +34,13 @@ import {
 } from './history-store.ts';
 import { chunksOf } from './part-chunks.ts';
 import { createScrubber } from './scrubber.ts';
+import { ShardFiles } from './shard-files.ts';
 
 export interface ParquetStorePorts {
   readonly disk: Disk;
   readonly directory: string;
+  /** The directory for the lists of files (file-list.ts). By default, it is inside `directory`. */
+  readonly lists?: string;
   readonly engine: HistoryEngine & { stop(): void };
   readonly retention: Retention;
   readonly crc32c: Crc32c;
@@ -46,35 +51,19 @@ export interface ParquetStorePorts {
 const SPANS = { raw: DAY_MS, minute: 30 * DAY_MS };
 
 export function createParquetStore({ disk, directory, engine, retention, ...ports }: ParquetStorePorts): HistoryStore {
-  const shards = new Map<ShardId, Record<Level, HistoryFolder>>();
+  const shards = new Map<ShardId, ShardFiles>();
   const readers = createActiveReads();
   const scrub = createScrubber(disk, ports.crc32c);
   let sizeWarnedAt = Number.NEGATIVE_INFINITY;
   const allFolders = () => [...shards.values()].flatMap(({ raw, minute }) => [raw, minute]);
-  const storedThrough = (shard: ShardId) => foldersOf(shard).minute.lastEntry();
-
-  function foldersOf(shard: ShardId): Record<Level, HistoryFolder> {
-    const opened = shards.get(shard);
-    if (opened !== undefined) return opened;
-    const open = (level: Level) =>
-      new HistoryFolder(disk, `${directory}/${level}/shard-${shard}`, (act) => readers.afterCurrentReads(act));
-    const [raw, minute] = [open('raw'), open('minute')];
-    const interrupted = raw.files.filter((file) => file.last > minute.lastEntry() && minute.hasDraftOf(file));
-    for (const { path } of interrupted) disk.remove(path);
-    raw.files = raw.files.filter((file) => !interrupted.includes(file));
-    // If any other raw file has no minute file, that file was lost or not copied yet. The raw file stays, because the log may no longer
-    // have its rows.
-    for (const file of raw.files) minute.markLost(file);
-    for (const folder of [raw, minute]) folder.finishOpening();
-    shards.set(shard, { raw, minute });
-    return { raw, minute };
-  }
-
-  /** The files of the parts that are stored. */
-  function filesOf(shard: ShardId, level: Level): readonly StoredFile[] {
-    const through = storedThrough(shard);
-    return foldersOf(shard)[level].files.filter(({ last }) => last <= through);
-  }
+  const opening = {
+    ...{ disk, directory, lists: ports.lists ?? `${directory}/lists`, warn: ports.warn },
+    hasSizeLimit: Number.isFinite(retention.bytesMax),
+    afterReads: (act: () => void) => readers.afterCurrentReads(act),
+  };
+  const foldersOf = (shard: ShardId) => cached(shards, shard, () => new ShardFiles(shard, opening));
+  const storedThrough = (shard: ShardId) => foldersOf(shard).storedThrough;
+  const filesOf = (shard: ShardId, level: Level) => foldersOf(shard).filesOf(level);
 
   const pathsIn = (level: Level, shardIds: readonly ShardId[], fromMs: Millis, beforeMs: Millis): string[] =>
     shardIds
@@ -82,18 +71,8 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       .filter((file) => file.toMs >= fromMs && file.fromMs < beforeMs)
       .map(({ path }) => path);
 
-  /** The time from which retention has removed nothing; 0 if it has not removed any file. */
-  function keptFrom(level: Level, shardIds: readonly ShardId[]): Millis {
-    const times = shardIds.map((shard) => {
-      const { files, missing } = foldersOf(shard)[level];
-      if (missing.expired !== null) return Math.ceil((missing.expired.toMs + 1) / MINUTE_MS) * MINUTE_MS;
-      // The oldest files may have been lost, or removed when the disk had no room for a marker.
-      const [oldest] = [...files, ...missing.damaged].sort((a, b) => a.first - b.first);
-      if (oldest === undefined) return filesOf(shard, 'minute').at(-1)?.toMs ?? 0;
-      return oldest.first > 1 ? oldest.fromMs : 0;
-    });
-    return Math.max(0, ...times);
-  }
+  const keptFrom = (level: Level, shardIds: readonly ShardId[]): Millis =>
+    Math.max(0, ...shardIds.map((shard) => foldersOf(shard).keptFrom(level)));
 
   /** The last moment of the range whose rows are in a damaged file; null if there is none. */
   function damagedThrough(shardIds: readonly ShardId[], fromMs: Millis, beforeMs: Millis): Millis | null {
@@ -193,16 +172,12 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
         const mayRemove = ({ last }: Part) => level === 'raw' || last < folder.lastEntry();
         const removed = folder.files.filter((file) => expired.has(file.path) && mayRemove(file));
         const isOld = ({ toMs }: { toMs: Millis }) => toMs < now - retention[`${level}Ms`];
-        const damaged = folder.missing.damaged.filter(isOld);
         const markers = removed.map(markerOf);
         isEarly ||= !markers.every(isOld);
-        try {
-          folder.missing.forgetFuture(latestMs);
-          for (const file of [...markers, ...damaged.filter(mayRemove)]) folder.missing.addExpired(file);
-        } finally {
-          // A full disk may have no room for the marker.
-          folder.remove(removed);
-        }
+        folder.missing.forgetFuture(latestMs);
+        for (const file of markers) folder.missing.addExpired(file);
+        folder.remove(removed);
+        for (const file of expiredLosses(folder, isOld).filter(mayRemove)) folder.missing.addExpired(file);
       }
     }
     if (isEarly) warnOfSize(now);
@@ -241,6 +216,12 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     }
   }
 
+  async function findDamage(): Promise<void> {
+    for (const files of shards.values()) files.findLost();
+    const allFiles = () => new Map(allFolders().flatMap(({ files }) => files.map((file) => [file.path, file])));
+    await readIntactFiles(() => scrub(allFiles()));
+  }
+
   const lacks: HistoryStore['lacks'] = (shard, level, file) => {
     const folder = foldersOf(shard)[level];
     const { expired } = folder.missing;
@@ -250,6 +231,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
   return {
     retention,
     storedThrough,
+    progress: foldersOf,
     async store(shard, part, rows) {
       if (part.last <= storedThrough(shard)) return;
       const folders = foldersOf(shard);
@@ -274,24 +256,33 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       if (written === null) return;
       const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs };
       for (const level of LEVELS) await folders[level].publish(drafts[level], fileOf(stored, written[level]));
+      await folders.trySave();
     },
     shards: () =>
       disk
         .list(`${directory}/minute`)
         .map((name) => Number(name.replace('shard-', '')))
         .filter((shard) => Number.isInteger(shard) && storedThrough(shard) > 0),
-    drop(shard) {
-      for (const folder of Object.values(foldersOf(shard))) {
-        folder.remove(folder.files);
-        folder.missing.clear();
-      }
-    },
+    drop: (shard) => foldersOf(shard).drop(),
     files: filesOf,
     missing: (shard, level) => foldersOf(shard)[level].missing,
     markMissing(shard, level, file, reason) {
       const folder = foldersOf(shard)[level];
       if (reason === 'expired') folder.missing.addExpired(file);
+      else if (reason === 'accepted') folder.missing.accept([file]);
       else folder.markLost(file);
+    },
+    async acceptLoss(shardIds) {
+      await findDamage();
+      const counts = await Promise.all(shardIds.map((shard) => foldersOf(shard).acceptLoss()));
+      return counts.reduce((sum, count) => sum + count, 0);
+    },
+    timeUntilFull(now) {
+      const all = (level: Level) => [...shards.values()].flatMap((files) => files[level].files);
+      const roomBytes = disk.exists(directory)
+        ? disk.free(directory) - limits.log.reserveBytes
+        : Number.POSITIVE_INFINITY;
+      return timeUntilFull({ raw: all('raw'), minute: all('minute') }, retention, roomBytes, now);
     },
     lacks,
     readFile: (shard, level, name, offset) => foldersOf(shard)[level].read(name, offset, limits.history.copyBytes),
@@ -308,15 +299,16 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       const folder = foldersOf(shard)[level];
       const { damaged } = folder.missing;
       await folder.adopt({ ...file, bytes }, Buffer.concat(chunks));
+      void foldersOf(shard).trySave();
       for (const { name } of damaged.filter((old) => covers(folder.files, old)))
         ports.warn(`the damaged or lost file ${folder.path}/${name} was replaced by another broker's copy`);
     },
     async tidy(now, latestMs = now) {
-      const allFiles = () => new Map(allFolders().flatMap(({ files }) => files.map((file) => [file.path, file])));
       const jobs = [
         async () => expire(now, latestMs),
         ...[...shards.keys()].flatMap((shard) => LEVELS.map((level) => () => mergeSmallFiles(shard, level))),
-        () => readFiles(() => scrub(allFiles())),
+        findDamage,
+        ...[...shards.values()].map((files) => () => files.save()),
       ];
       // One job that keeps failing must not stop the others.
       const errors: unknown[] = [];
@@ -355,6 +347,12 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       select(LEVELS, query, signal, (kept) => engine.series({ ...query, ...kept }, signal)),
     stop: () => engine.stop(),
   };
+}
+
+/** The damaged files that retention would remove. Like the others, they go in the order of their entries. */
+function expiredLosses({ files, missing }: HistoryFolder, isOld: (file: HistoryFile) => boolean): HistoryFile[] {
+  const staying = [...files.slice(0, 1), ...missing.damaged.filter((file) => !isOld(file))];
+  return missing.damaged.filter((file) => isOld(file) && staying.every(({ first }) => file.first < first));
 }
 
 const fileOf = (part: Part & { fromMs: Millis; toMs: Millis }, { checksum, bytes }: WrittenFile): SizedFile => ({

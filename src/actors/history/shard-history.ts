@@ -139,8 +139,9 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   function release(): void {
     const [oldest] = parts;
     const beforeMs = Math.min(oldestMs, ...parts.map((part) => part.oldestMs));
-    if (oldest !== undefined) shard.release(oldest.first - 1, beforeMs);
-    else shard.release(cutter.empty ? (reader?.position ?? 0) : cutter.first - 1, beforeMs);
+    const through = oldest === undefined && cutter.empty ? (reader?.position ?? 0) : (oldest ?? cutter).first - 1;
+    if (firstLost === null && !stopped) store.progress(shard.id).settle(through);
+    shard.release(through, beforeMs);
   }
 
   function write(): void {

@@ -1,20 +1,19 @@
 // `vedette backup`: copies the data directory of a running broker (data-files.ts), checks the copy, and writes backup.json.
 import { readdirSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
-import { checkFile } from '../../actors/history/engine/check-files.ts';
+import { join, resolve } from 'node:path';
 import { type Identity, readIdentity } from '../../actors/stores/identity.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
-import { parseHistoryFile } from '../../core/history/files.ts';
 import type { GroupId } from '../../core/ids.ts';
 import { sizeText } from '../../core/units.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { brokerDataOf } from '../install/installed.ts';
-import { copyDataFile, isLog, type OpenFile, openDataFiles } from './data-files.ts';
+import { copyDataFile, isLog, openDataFiles } from './data-files.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { type Manifest, writeManifest } from './manifest.ts';
+import { damagedFiles, type MissingHistory, missingHistory } from './missing-history.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
 
 export const backupCommand: Command = {
@@ -35,7 +34,8 @@ async function runBackup(values: Values): Promise<number> {
   const [target, extra] = values.words;
   if (target === undefined || extra !== undefined) throw invalidArgument('words', 'use: vedette backup DIR');
   const source = brokerDataOf(values);
-  const { broker } = identityIn(source);
+  const identity = identityIn(source);
+  const { broker } = identity;
   if (`${resolve(target)}/`.startsWith(`${resolve(source)}/`))
     throw invalidArgument('words', `${target} is inside the data directory ${source}. Choose a directory outside it`);
   checkEmpty(target);
@@ -49,27 +49,18 @@ async function runBackup(values: Values): Promise<number> {
   process.stderr.write(`copying ${sizeText(bytes)} …\n`);
   await fillDirectory(target, bytes, async () => {
     for (const file of files) await copyDataFile(file, join(target, file.path));
-    problems.push(...(await checkHistory(target, files)));
-    const { plan, close } = openCopy(target, broker);
-    await close();
-    const manifest = await writeManifest(target, { savedAt, broker, cluster: plan.cluster });
-    const incomplete = incompleteGroups(plan);
-    const json = { ...manifest, incomplete, problems };
-    process.stdout.write(values.switch('json') ? jsonLine(json) : textOf(target, manifest, incomplete));
+    problems.push(...(await damagedFiles(target, files)));
+    const copy = openCopy(target, broker);
+    const history = missingHistory(target, copy, identity);
+    await copy.close();
+    problems.push(...history.problems);
+    const manifest = await writeManifest(target, { savedAt, broker, cluster: copy.plan.cluster });
+    const found = { incomplete: incompleteGroups(copy.plan), problems, accepted: history.accepted };
+    process.stdout.write(values.switch('json') ? jsonLine({ ...manifest, ...found }) : textOf(target, manifest, found));
   });
   // The copy is kept: it is better than none.
   for (const problem of problems) hint(`vedette: ${problem}`);
   return problems.length === 0 ? 0 : 1;
-}
-
-/** Compares the history files with the checksums in their names. @returns a message for each damaged one. */
-async function checkHistory(target: string, files: readonly OpenFile[]): Promise<string[]> {
-  const problems: string[] = [];
-  for (const { path } of files.filter((file) => parseHistoryFile(basename(file.path)) !== null))
-    await checkFile(join(target, path)).catch((error: unknown) =>
-      problems.push(`${describeError(error)}. Back up another broker`),
-    );
-  return problems;
 }
 
 function identityIn(source: string): Identity {
@@ -83,8 +74,14 @@ function identityIn(source: string): Identity {
   return identity;
 }
 
-function textOf(target: string, { broker, cluster, files }: Manifest, missing: readonly GroupId[]): string {
-  const saved = `saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, checked\n`;
-  if (missing.length === 0) return saved;
-  return `${saved}This backup lacks all or part of ${missing.join(', ')}. Back up other brokers, too\n`;
+function textOf(
+  target: string,
+  { broker, cluster, files }: Manifest,
+  { incomplete, problems, accepted }: MissingHistory & { readonly incomplete: readonly GroupId[] },
+): string {
+  const verdict = problems.length === 0 ? 'checked' : 'with problems';
+  const lines = [`saved ${broker} of cluster ${cluster} in ${target}: ${files.length} files, ${verdict}`];
+  if (incomplete.length > 0)
+    lines.push(`This backup lacks all or part of ${incomplete.join(', ')}. Back up other brokers, too`);
+  return `${[...lines, ...accepted].join('\n')}\n`;
 }

@@ -1,6 +1,8 @@
 // `vedette restore`: creates a new cluster of one broker from backups. Other brokers join it with empty directories.
 import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { HISTORY_LEVELS } from '../../actors/history/history-store.ts';
+import { historyDirectories } from '../../actors/history/shard-files.ts';
 import { readIdentity } from '../../actors/stores/identity.ts';
 import type { BrokerLog, LogWrite } from '../../actors/stores/log-store.ts';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
@@ -118,6 +120,10 @@ async function adoptMissing(
   const groups = incompleteGroups(mine.plan).filter((group) => completeGroups.has(group) && !adopted.has(group));
   for (const group of groups) {
     await adoptShard(group, theirs.recovery.log, mine.recovery.log);
+    // The markers and the list of an incomplete history would not fit the other broker's files.
+    const { directory, lists } = historyDirectories(target);
+    for (const folder of [lists, ...HISTORY_LEVELS.map((level) => join(directory, level))])
+      rmSync(join(folder, group), { recursive: true, force: true });
     copyFiles(other, target, (path) => path.startsWith(`snapshots/${group}-`) || path.includes(`/${group}/`));
   }
   await Promise.all([mine.close(), theirs.close()]);

@@ -2,6 +2,7 @@
 import type { ClusterStatus, ConfigAnswer, NodeStatus } from '../../actors/api/admin-service.ts';
 import { configKeys } from '../../actors/control/cluster-config.ts';
 import { expiryText } from '../../actors/transports/certificates.ts';
+import { gapsTexts, isComplete } from '../../core/history/gaps.ts';
 import { limits } from '../../core/limits.ts';
 import { shortList } from '../../core/units.ts';
 import { overloadText } from '../common/overload-text.ts';
@@ -35,7 +36,7 @@ export function statusScreen(status: ClusterStatus): string {
     cell(zone || '–'),
   ]);
   const titles = ['broker', 'link', 'control', 'membership', 'leads', 'replicas', 'gRPC', 'HTTP', 'zone'];
-  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${formatsLine(status)}${expiryLine(status)}`;
+  return `${head}\n\n${table(titles, rows)}\n${shardsLine(shards)}${overloadLine(status)}${clocksLine(status)}${movesLine(shards)}${fullDisksLine(status)}${repairLines(brokers)}${historyLines(status)}${formatsLine(status)}${expiryLine(status)}`;
 }
 
 function clocksLine({ doubtedClocks = [] }: ClusterStatus): string {
@@ -58,6 +59,14 @@ function fullDisksLine({ fullDisks = [] }: ClusterStatus): string {
   if (fullDisks.length === 0) return '';
   const names = fullDisks.join(', ');
   return paint('yellow', `the disk is full (${names}): such a broker hands over what it leads; free some space\n`);
+}
+
+function historyLines({ missingHistory = [] }: ClusterStatus): string {
+  return missingHistory
+    .flatMap((gaps) =>
+      gapsTexts(gaps.broker, gaps).map((text) => paint(isComplete(gaps) ? 'dim' : 'yellow', `${text}\n`)),
+    )
+    .join('');
 }
 
 function expiryLine({ certificateExpiresMs = Number.POSITIVE_INFINITY }: ClusterStatus): string {

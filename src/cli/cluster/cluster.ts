@@ -9,6 +9,7 @@ import {
 import { adminDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { filesText } from '../../core/history/gaps.ts';
 import { limits } from '../../core/limits.ts';
 import { parseAddress } from '../../core/units.ts';
 import { adminClientOf, credentialFlags } from '../common/connect.ts';
@@ -23,7 +24,7 @@ export const clusterCommand: Command = {
   name: 'cluster',
   summary: 'show and manage the cluster',
   words:
-    'status | nodes | add ID --grpc ADDR | remove ID | config get [KEY…] | config set KEY=NUMBER… | rebalance | transfer GROUP BROKER | snapshot GROUP | recover',
+    'status | nodes | add ID --grpc ADDR | remove ID | config get [KEY…] | config set KEY=NUMBER… | rebalance | transfer GROUP BROKER | snapshot GROUP | accept-loss BROKER | recover',
   flags: {
     brokers: {
       value: 'ADDR,…',
@@ -54,7 +55,17 @@ type Action = (admin: AdminClient, words: readonly string[], values: Values) => 
 
 /** The only action that works without a running cluster. */
 const OFFLINE = 'recover';
-const ACTIONS: Readonly<Record<string, Action>> = { status, nodes, add, remove, config, rebalance, transfer, snapshot };
+const ACTIONS: Readonly<Record<string, Action>> = {
+  status,
+  nodes,
+  add,
+  remove,
+  config,
+  rebalance,
+  transfer,
+  snapshot,
+  'accept-loss': acceptLoss,
+};
 
 async function runCluster(values: Values): Promise<number> {
   const [name, ...words] = values.words;
@@ -152,6 +163,18 @@ async function snapshot(admin: AdminClient, [group, ...rest]: readonly string[])
     data: { group, index },
     text: () => `${group}: the newest snapshot includes all entries up to ${index}\n`,
   };
+}
+
+async function acceptLoss(admin: AdminClient, [broker, ...rest]: readonly string[]): Promise<Answer> {
+  refuseExtraWords(rest, 'accept-loss BROKER');
+  if (broker === undefined)
+    throw invalidArgument('words', 'missing BROKER; "vedette cluster status" names those that lack history');
+  const { files } = await admin.ask(adminDefinition.AcceptLoss, { broker });
+  const text =
+    files === 0
+      ? `${broker} knows of no lost history that was not accepted before`
+      : `accepted the loss of ${filesText(files)} at ${broker}. Answers still say that these rows are missing`;
+  return { data: { broker, files }, text: () => `${text}\n` };
 }
 
 function rebalance(admin: AdminClient, words: readonly string[]): Promise<Answer> {

@@ -28,6 +28,9 @@ export const PASSED_ON = {
 
 export const DEFAULT_PORTS = { grpc: 7411, http: 7511, listen: 8080 } as const;
 
+/** The share of the disk for the history of a new server. */
+export const HISTORY_SHARE = '50%';
+
 export interface ServerFacts {
   readonly hostname: string;
   /** The IP address at which other hosts probably reach this one. */
@@ -88,9 +91,11 @@ export function planServer(given: Values, facts: ServerFacts): ServerPlan {
   const publicHost = isLoopback(hostOf(listen)) ? undefined : publicHosts[0];
   const browserHost = publicHost ?? (isAny(hostOf(listen)) ? address : hostOf(listen));
   const basePath = parseBasePath(given.optional('base-path') ?? dashboard?.optional('base-path') ?? '');
+  // A limit would delete history that an existing broker, or its data directory, has been told to keep.
+  const limit = broker === undefined && facts.identity === null ? { 'retention-bytes': HISTORY_SHARE } : {};
   return {
     flags: {
-      broker: { id, ...addresses, certs, ...cluster, ...passed('broker') },
+      broker: { id, ...addresses, certs, ...cluster, ...limit, ...passed('broker') },
       dashboard: { ...seeds(dashboard), listen, certs, ...passed('dashboard') },
       agent: { ...seeds(agent), certs, ...(agent === undefined ? { 'run-checks': 'true' } : {}), ...passed('agent') },
     },

@@ -63,7 +63,13 @@ ${login}
 
 Your browser warns you until you import the authority, ${facts.certificateDirectory}/ca.crt.
 Agents of other hosts report to ${plan.advertised}; "Add a host" in the dashboard shows their command.
-`;
+${historyLimitText(asBroker.optional('retention-bytes'))}`;
+}
+
+function historyLimitText(limit: string | undefined): string {
+  if (limit === undefined) return '';
+  const size = limit.endsWith('%') ? `${limit} of the disk` : limit;
+  return `The history may take ${size}; beyond that, the oldest samples are removed. --retention-bytes changes this.\n`;
 }
 
 /** True if certificates must be created or renewed. @throws VedetteError if they do not fit, and this host cannot make others. */

@@ -258,6 +258,16 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     message: 'The brokers refuse samples of new series',
     why: 'A host or a broker is at its limit of active series. /prometheus/api/v1/status/tsdb shows what has the most. Send fewer, or raise series.perHostMax or series.perBrokerMax.',
   },
+  'history-fills-disk': {
+    metric: 'vedette_history_days_until_full',
+    hosts: OWN,
+    fn: 'max',
+    when: 'below',
+    threshold: 7,
+    recover: 10,
+    message: 'The history of broker {host} will fill its disk in {value} days: set or lower --retention-bytes',
+    why: 'A broker with a full disk refuses rows, and replicas grow alike. Limit the history with --retention-bytes, such as 50%, shorten --retention or --retention-rollups, or add space.',
+  },
   'broker-disk-full': {
     severity: 'critical',
     metric: 'vedette_disk_free_bytes',

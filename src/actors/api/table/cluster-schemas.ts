@@ -52,6 +52,15 @@ const Retention = z.object({
   bytesMax: z.number().describe('The disk space for both; 0 if there is no limit.'),
 });
 
+const MissingHistory = z.object({
+  broker: text,
+  missingFiles: count.describe('History files that are damaged or lost.'),
+  acceptedFiles: count.describe('Further such files, whose loss an admin has accepted.'),
+  copyingShards: count.describe('Shards whose files have not all been copied from other brokers yet.'),
+  fromMs: time.describe('The first row in the missing files, or else in the accepted ones; 0 if there are none.'),
+  toMs: time.describe('Their last row.'),
+});
+
 const ClusterStatus = z.object({
   clusterId: text.nullable(),
   term: count.describe('The term of the control group.'),
@@ -71,6 +80,10 @@ const ClusterStatus = z.object({
     .array(z.object({ atMs: time, subject: text, state: text, message: text }))
     .describe('Recent events of the brokers, oldest first.'),
   fullDisks: z.array(text).exactOptional().describe('The brokers whose disk is full. Missing if there are none.'),
+  missingHistory: z
+    .array(MissingHistory)
+    .exactOptional()
+    .describe('The brokers that lack history. Missing if there are none.'),
   ringVersion: count.describe('The version of the layout: which broker has which shards.'),
   formats: z
     .object({
@@ -125,7 +138,14 @@ const BrokerFigures = z.object({
   groupsLed: count,
   peersUp: count,
   peersLost: count,
-  history: z.object({ isFailing: z.boolean(), waitingParts: count, damagedFiles: count }),
+  history: z.object({
+    isFailing: z.boolean(),
+    waitingParts: count,
+    damagedFiles: count,
+    acceptedFiles: count,
+    copyingShards: count,
+    daysUntilFull: z.number(),
+  }),
   queriesFailed: count,
   raftDropped: count,
 });
@@ -166,6 +186,8 @@ export const clusterSchemas = {
   }),
   SnapshotRequest: z.object({ group }),
   Snapshot: z.object({ group: text, index: count.describe('The last entry in the snapshot.') }),
+  AcceptLossRequest: z.object({ broker: name }),
+  AcceptedLoss: z.object({ broker: text, files: count.describe('The files whose loss this request has accepted.') }),
   TransferRequest: z.object({ group, to: name }),
   Transfer: z.object({ group: text, leader: text }),
 };

@@ -50,6 +50,13 @@ export const cluster = {
     body: 'SnapshotRequest',
     answer: 'Snapshot',
   },
+  'POST /api/v1/cluster/accept-loss': {
+    summary:
+      'Accepts the loss of the history files that a broker lacks. Answers still say that their rows are missing.',
+    ...change,
+    body: 'AcceptLossRequest',
+    answer: 'AcceptedLoss',
+  },
   'POST /api/v1/cluster/transfer': {
     summary: 'Makes a broker the leader of a group, and returns when it leads.',
     ...change,

@@ -1,4 +1,5 @@
 // Converts between AdminService and the messages of proto/vedette/v1/admin.proto.
+import { gapsFrom } from '../../../core/history/gaps.ts';
 import type { vedette } from '../../../core/proto.ts';
 import type {
   AdminService,
@@ -27,12 +28,14 @@ export function adminAnswers(admin: AdminService) {
         overloaded = [],
         doubtedClocks = [],
         fullDisks = [],
+        missingHistory = [],
         formats,
         ...rest
       } = admin.status();
       return {
         ...rest,
         fullDisks: [...fullDisks],
+        missingHistory: [...missingHistory],
         events: [...events],
         overloaded: [...overloaded],
         doubtedClocks: [...doubtedClocks],
@@ -88,6 +91,9 @@ export function adminAnswers(admin: AdminService) {
       await admin.forgetHost(hostId);
       return {};
     },
+    acceptLoss: async ({ broker }: vedette.v1.AcceptLossRequest): Promise<vedette.v1.IAcceptLossResponse> => ({
+      files: await admin.acceptLoss(broker),
+    }),
     takeSnapshot: async ({ group }: vedette.v1.TakeSnapshotRequest): Promise<vedette.v1.ITakeSnapshotResponse> => ({
       index: await admin.snapshot(group),
     }),
@@ -100,9 +106,11 @@ function movingToProto({ to, from, fetching }: ShardMove): vedette.v1.IShardMove
 
 /** Converts gRPC responses to the JSON of the HTTP API. */
 export function statusFromProto(status: vedette.v1.ClusterStatus): ClusterStatus {
+  const missingHistory = status.missingHistory.map((gaps) => ({ broker: gaps.broker ?? '', ...gapsFrom(gaps) }));
   return {
     clusterId: status.clusterId || null,
     ...(status.fullDisks.length === 0 ? {} : { fullDisks: status.fullDisks }),
+    ...(missingHistory.length === 0 ? {} : { missingHistory }),
     term: status.term,
     leader: status.leader || null,
     brokers: status.brokers.map(brokerFromProto),

@@ -99,6 +99,7 @@ export const adminDefinition = {
   RemoveBroker: method(admin('RemoveBroker'), v1.RemoveBrokerRequest, v1.RemoveBrokerResponse),
   TransferLeadership: method(admin('TransferLeadership'), v1.TransferLeadershipRequest, v1.TransferLeadershipResponse),
   ForgetHost: method(admin('ForgetHost'), v1.ForgetHostRequest, v1.ForgetHostResponse),
+  AcceptLoss: method(admin('AcceptLoss'), v1.AcceptLossRequest, v1.AcceptLossResponse),
   TakeSnapshot: method(admin('TakeSnapshot'), v1.TakeSnapshotRequest, v1.TakeSnapshotResponse),
 };
 

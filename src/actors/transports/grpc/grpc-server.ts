@@ -265,6 +265,7 @@ function adminHandlers(admin: AdminService, audit: Audit): UntypedServiceImpleme
     RemoveBroker: change(answers.removeBroker, ({ id }) => changeTexts.brokerRemoved(id)),
     TransferLeadership: change(answers.transferLeadership, ({ group, to }) => changeTexts.leaderChanged(group, to)),
     ForgetHost: change(answers.forgetHost, ({ hostId }) => `deleted the host ${hostId}`),
+    AcceptLoss: change(answers.acceptLoss, ({ broker }) => changeTexts.lossAccepted(broker)),
     TakeSnapshot: change(answers.takeSnapshot, ({ group }) => changeTexts.snapshotTaken(group)),
   };
 }

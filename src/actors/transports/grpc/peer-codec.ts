@@ -1,4 +1,5 @@
 // Encodes the messages between brokers as frames of proto/vedette/v1/peer.proto.
+import { gapsFrom } from '../../../core/history/gaps.ts';
 import { assert, unreachable } from '../../../core/assert.ts';
 import type { ErrorCode } from '../../../core/errors.ts';
 import { agentsFromProto, agentsToProto } from '../../../core/host-codec.ts';
@@ -148,6 +149,7 @@ export function decodePeerMessage(
           isAnnouncing: load.isAnnouncing === true,
           doubtsClock: load.doubtsClock === true,
           storageProblem: load.storageProblem ?? '',
+          ...(load.historyGaps && { historyGaps: gapsFrom(load.historyGaps) }),
         },
       }),
     };

@@ -43,6 +43,8 @@ function encodeBody(request: RpcRequest): vedette.v1.IPeerRequest {
       return { group: groupNumber(request.group), transferTo: request.to };
     case 'snapshot':
       return { group: groupNumber(request.group), snapshot: {} };
+    case 'acceptLoss':
+      return { acceptLossOf: request.broker };
     case 'forget':
       return { group: groupNumber(request.group), forgetHost: request.host };
     default:
@@ -59,12 +61,13 @@ function decodeRequest(message: vedette.v1.IPeerRequest): RequestMessage | undef
 }
 
 function decodeBody(message: vedette.v1.IPeerRequest): RpcRequest | undefined {
-  const { rows, controlEntry, readIndex, snapshot, transferTo, forgetHost, ping } = message;
+  const { rows, controlEntry, readIndex, snapshot, transferTo, forgetHost, ping, acceptLossOf } = message;
   const group = groupFromNumber(message.group ?? 0);
   if (rows) return { what: 'rows', shard: (message.group ?? 0) - 1, proposal: rows };
   if (controlEntry) return { what: 'propose', entry: controlEntry };
   if (readIndex) return { what: 'read' };
   if (ping) return { what: 'ping' };
+  if (acceptLossOf) return { what: 'acceptLoss', broker: acceptLossOf as BrokerId };
   if (snapshot) return { what: 'snapshot', group };
   if (forgetHost) return { what: 'forget', group, host: forgetHost as HostId };
   return transferTo ? { what: 'transfer', group, to: transferTo as BrokerId } : undefined;

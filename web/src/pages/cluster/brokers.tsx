@@ -1,6 +1,7 @@
 import { For, Show } from 'solid-js';
 import { hostPath, link } from '../../frame/address.ts';
 import type { Broker, ClusterData } from './cluster-data.ts';
+import { lacksHistory } from './missing-history.tsx';
 
 const STATES: Readonly<Record<string, readonly [words: string, tone: string]>> = {
   up: ['up', 'ok'],
@@ -8,14 +9,19 @@ const STATES: Readonly<Record<string, readonly [words: string, tone: string]>> =
   down: ['down', 'bad'],
 };
 
-function stateOf({ state, membership, storageUncertain }: Broker): readonly [words: string, tone: string] {
+function stateOf(
+  { state, membership, storageUncertain }: Broker,
+  hasGaps: boolean,
+): readonly [words: string, tone: string] {
   if (state !== 'up') return STATES[state] ?? [state, 'warn'];
   if (membership !== 'member') return [membership, 'warn'];
-  return storageUncertain.length > 0 ? ['up, storage uncertain', 'warn'] : ['up', 'ok'];
+  if (storageUncertain.length > 0) return ['up, storage uncertain', 'warn'];
+  return hasGaps ? ['up, lacks history', 'warn'] : ['up', 'ok'];
 }
 
 export function Brokers(props: { data: ClusterData }) {
   const shards = () => props.data.status?.shards.length ?? 0;
+  const pill = (broker: Broker) => stateOf(broker, lacksHistory(props.data, broker.id));
   /** The connections of a broker to the others, as it reports them. */
   const links = (id: string) => {
     const own = props.data.links.filter(({ from }) => from === id);
@@ -64,8 +70,8 @@ export function Brokers(props: { data: ClusterData }) {
                     </a>
                   </th>
                   <td>
-                    <span class="pill" data-tone={stateOf(broker)[1]}>
-                      {stateOf(broker)[0]}
+                    <span class="pill" data-tone={pill(broker)[1]}>
+                      {pill(broker)[0]}
                     </span>
                   </td>
                   <td>

@@ -9,6 +9,7 @@ import { Brokers } from './brokers.tsx';
 import { createClusterData } from './cluster-data.ts';
 import { pollControlMembers } from './control-group.ts';
 import { Events } from './events.tsx';
+import { MissingHistory } from './missing-history.tsx';
 import { Shards } from './shards.tsx';
 
 const POLL_MS = 1_000;
@@ -49,6 +50,7 @@ function Cluster() {
           </p>
         )}
       </Show>
+      <MissingHistory data={data} />
       <div class="cluster">
         <Brokers data={data} />
         <Shards data={data} />

@@ -1,0 +1,93 @@
+// Queries of a broker's history. They read the files, and the rows in the log that are not in files yet.
+import type { PartialResult } from '../../core/compute/partial.ts';
+import { unavailable, VedetteError } from '../../core/errors.ts';
+import type { Block } from '../../core/history/blocks.ts';
+import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
+import type { ShardId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { matchSeries } from '../../core/names.ts';
+import { labelsOf, selectSeries } from '../../core/prometheus/selector.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { createQueryQueue } from '../../streams/concurrency.ts';
+import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
+import type { Shard, WindowRead } from '../shard/shard.ts';
+import type { HistoryRead, HistoryReduce, HistorySamples, HistorySeries, HistoryStore } from './history-store.ts';
+import { rowsSinceStored, type Unstored } from './rows-in-memory.ts';
+import type { ShardHistory } from './shard-history.ts';
+
+export interface HistoryQueries {
+  /**
+   * Reduces the rows in files, and those in the log that are not in files yet.
+   * @throws VedetteError UNAVAILABLE if the files cannot be read now; RESOURCE_EXHAUSTED if too many queries are waiting; INVALID_ARGUMENT
+   * like `HistoryStore.reduce`.
+   */
+  reduce(query: Omit<HistoryReduce, 'recent'>): Promise<PartialResult>;
+  /** Reads the rows of one host from the same sources. @throws VedetteError UNAVAILABLE or RESOURCE_EXHAUSTED, like `reduce`. */
+  read(query: Omit<HistoryRead, 'recent'>): Promise<WindowRead>;
+  /** `HistoryStore.samples` over the same sources. @throws like `read`, and the reason of `signal` once that is aborted. */
+  samples(query: Omit<HistorySamples, 'recent'>, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
+  /** `HistoryStore.series` over the same sources. @throws like `samples`. */
+  series(query: Omit<HistorySeries, 'recent'>, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
+}
+
+export interface HistoryQueriesPorts {
+  readonly store: HistoryStore;
+  readonly histories: ReadonlyMap<ShardId, ShardHistory>;
+  readonly shards: () => ReadonlyMap<ShardId, Shard>;
+  readonly clock: Clock;
+}
+
+const { waitMs } = limits.history;
+
+export function createHistoryQueries({ store, histories, ...ports }: HistoryQueriesPorts): HistoryQueries {
+  const queries = createQueryQueue(limits.history.queries);
+
+  /** A query reads the log only when its turn comes, so waiting queries take no time from ingest. */
+  function queueQuery<T>(query: (pace: Pace) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const queuedAt = ports.clock.monotonic();
+    return queries(async () => {
+      if (ports.clock.monotonic() - queuedAt <= waitMs) return query(createPace(ports.clock, signal));
+      const message = `too many queries: this one has waited for more than ${waitMs / 1000} s; try again later`;
+      throw new VedetteError('RESOURCE_EXHAUSTED', message, { retryAfterMs: 1_000 });
+    }, signal);
+  }
+
+  /** The selected blocks that are not stored yet. */
+  async function recentRows(shards: readonly ShardId[], selection: Unstored, pace: Pace): Promise<Block[]> {
+    const ofShard = async (shard: ShardId) => {
+      const history = histories.get(shard);
+      if (history !== undefined) return history.recent(selection, pace);
+      const replica = ports.shards().get(shard);
+      const storedMs = store.files(shard, 'raw').at(-1)?.toMs ?? 0;
+      const rows = replica === undefined ? null : await runPaced(rowsSinceStored(replica, selection, storedMs), pace);
+      if (rows === null) throw unavailable(`the history of shard ${shard} is not complete here yet`);
+      return rows;
+    };
+    return (await Promise.all(shards.map(ofShard))).flat();
+  }
+
+  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(query: Query, pace: Pace) {
+    const selector = await runPaced(selectSeries(query.matchers), pace);
+    const hosts = new Set(query.hosts.map(({ host }) => host));
+    const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
+    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace) };
+  }
+
+  return {
+    reduce: (query) =>
+      queueQuery(async (pace) => {
+        const { startMs, metrics } = query.request;
+        const hosts = new Set(query.hosts.map(({ host }) => host));
+        const selection = { hosts, startMs, endMs: query.beforeMs - 1, isWanted: matchSeries(metrics) };
+        return store.reduce({ ...query, recent: await recentRows(query.shards, selection, pace) });
+      }),
+    read: (query) =>
+      queueQuery(async (pace) => {
+        const selection = { ...query, hosts: new Set([query.host]), isWanted: matchSeries(query.metrics) };
+        return store.read({ ...query, recent: await recentRows([query.shard], selection, pace) });
+      }),
+    samples: (query, signal) =>
+      queueQuery(async (pace) => store.samples(await withRecent(query, pace), signal), signal),
+    series: (query, signal) => queueQuery(async (pace) => store.series(await withRecent(query, pace), signal), signal),
+  };
+}
