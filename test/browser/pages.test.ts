@@ -435,6 +435,8 @@ test('an alert is acknowledged on its card, and a host is silenced on its page',
   await page.getByRole('button', { name: 'Silence', exact: true }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click();
   await page.getByText(/^silenced until .*\d\d:\d\d/).waitFor();
+  // If any alert is active, the dialog stays open to say which it matches.
+  await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'End silence' }).click();
   await page.getByText(/^silenced until/).waitFor({ state: 'detached' });
 });

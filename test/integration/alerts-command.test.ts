@@ -258,6 +258,7 @@ test('a failing rule is named, and a silence says what it matches, or why it mat
   assert.match(weekly.output, /every mon, tue, wed, thu, fri 02:00-03:00.*it looks like a regular expression/s);
   assert.match((await run('silence', '--label', 'a=1', '--label', 'a=2')).output, 'has a twice');
   const printed = (await run('rules')).output;
+  assert.match(printed, 'the rule broken fails: ');
   assert.not.match(printed, /[^\P{Cc}\n]|\u202e/u);
   assert.match((await checks('add', 'far', '127.0.0.1:3', '--from', 'zone=eu|us')).output, 'values are names or globs');
   await Promise.all([run('delete', 'broken'), run('delete', 'hostile'), checks('delete', 'far')]);

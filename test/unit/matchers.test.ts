@@ -5,7 +5,7 @@ import { builtInRules } from '../../src/core/alerts/built-in.ts';
 import { isRoutedTo, parseRouting } from '../../src/core/alerts/routing.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { ofCluster } from '../../src/core/alerts/selection.ts';
-import { selectorWarnings } from '../../src/core/alerts/selection-warnings.ts';
+import { formWarnings, selectorWarnings } from '../../src/core/alerts/selection-warnings.ts';
 import { parseSilence, selectionOf } from '../../src/core/alerts/silence.ts';
 import { hostWarnings, ruleWarnings } from '../../src/core/alerts/warnings.ts';
 import { VedetteError } from '../../src/core/errors.ts';
@@ -92,6 +92,7 @@ test('a regular expression, a negation, quotes or a list in the place of a glob 
         warningsOf({ labels: { instance: pattern } }, known),
         warningsOf({ labels: { role: pattern } }, known),
         warningsOf({ labels: { severity: pattern } }, known),
+        ...[{ severity: [pattern] }, { hosts: [pattern] }, { labels: { team: pattern } }].map(formWarnings),
         rule({ hosts: pattern }),
         rule({ labels: { role: pattern } }),
         rule({ metric: 'load{role!=db}' }),

@@ -10,6 +10,7 @@ import { BUILT_IN_METRICS, withBuiltIn } from '../../core/alerts/built-in.ts';
 import { receiverKind, ruleKind } from '../../core/alerts/kinds.ts';
 import { warningsAboutReceiver } from '../../core/alerts/receiver.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
+import { formWarnings } from '../../core/alerts/selection-warnings.ts';
 import { receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import { contentOf } from '../../core/control/document-kind.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
@@ -68,7 +69,10 @@ function reporterFor(file: RuleFile, shownPath: string, { lineOf }: YamlDocument
 function checkEntry(file: RuleFile, section: Section, name: string, body: unknown): readonly string[] {
   if (file[section].has(name))
     throw invalidArgument('name', 'an earlier file or document has this name, too; rename one of them');
-  if (section === 'receivers') return warningsAboutReceiver(checkWritten(receiverKind, name, body).value);
+  if (section === 'receivers') {
+    const receiver = checkWritten(receiverKind, name, body).value;
+    return [...warningsAboutReceiver(receiver), ...formWarnings(receiver.match ?? {})];
+  }
   if (section === 'recording') {
     checkWritten(recordingRuleKind, name, body);
     return [];

@@ -22,6 +22,8 @@ import {
   warnAbout,
 } from '../common/stored-documents.ts';
 import { periodOf } from '../common/time-range.ts';
+import { warnOfFailingRules } from './active.ts';
+import { matchingText } from './matching.ts';
 import { print, timeText } from './output.ts';
 import { KINDS, type RuleFile, type Section } from './rule-file.ts';
 import { readRuleFiles } from './rule-files.ts';
@@ -53,6 +55,7 @@ async function printSections(values: Values, sections: readonly Section[]): Prom
     if (own.size > 0 || section === 'rules') file[section] = own;
   }
   printExport(values, file);
+  await warnOfFailingRules(ask);
   return 0;
 }
 
@@ -104,8 +107,10 @@ type StoredSection = Awaited<ReturnType<typeof readSection>>;
 
 async function store(ask: AskBrokers, stored: StoredSection, name: string, body: RuleJson): Promise<void> {
   const before = stored.contents.get(name);
-  const { outcome, warnings } = await storeDocument(ask, KINDS[stored.section], stored, { name, body, before });
+  const { outcome, warnings, answer } = await storeDocument(ask, KINDS[stored.section], stored, { name, body, before });
   print(`${name} is ${outcome}\n`);
+  const matching = answer?.['matching'] as Json<'Matching'> | undefined;
+  if (matching !== undefined && matching.of > 0) hint(matchingText(name, matching));
   const watched = (rule: RuleJson) => rule['promql'] ?? rule['metric'];
   // The name alone decides what a rule in vedette's own form replaces.
   if (before !== undefined && body['prometheus'] === undefined && watched(before) !== watched(body))

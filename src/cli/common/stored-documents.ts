@@ -47,6 +47,8 @@ export const NOT_EXPORTED = 'nothing is exported';
 export interface Outcome {
   readonly outcome: 'stored' | 'stored already';
   readonly warnings: readonly string[];
+  /** The answer of the brokers, if the document was sent. */
+  readonly answer?: Fields;
 }
 
 /** @param before the stored document, as a file has it. It counts only if the list is known to be current. */
@@ -58,13 +60,14 @@ export async function storeDocument(
 ): Promise<Outcome> {
   if (list.answer.complete === true && isDeepStrictEqual(body, before))
     return { outcome: 'stored already', warnings: [] };
-  const { version, warnings = [] } = await askAbout(ask, kind, 'PUT', name, body).catch((error: unknown) => {
+  const answer = await askAbout(ask, kind, 'PUT', name, body).catch((error: unknown) => {
     if (!(error instanceof VedetteError)) throw error;
     throw new VedetteError(error.code, `${name} is not stored: ${error.message}`, { cause: error });
   });
+  const { version, warnings = [] } = answer;
   // Answers hide secrets, so only the brokers can tell that those have not changed. Some kinds keep their version then.
   const isSame = version !== undefined && version === list.items.get(name)?.['version'];
-  return { outcome: isSame ? 'stored already' : 'stored', warnings: warnings as readonly string[] };
+  return { outcome: isSame ? 'stored already' : 'stored', warnings: warnings as readonly string[], answer };
 }
 
 export function warnAbout(name: string, warnings: readonly string[]): void {

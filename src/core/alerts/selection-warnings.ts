@@ -8,19 +8,22 @@ import { promqlLabel } from '../prometheus/names.ts';
 import { shownName } from '../own-hosts.ts';
 import { builtInAlerts } from './built-in.ts';
 import { type LabelMatcher, matcherText, parseMatchers } from './matchers.ts';
+import type { Match } from './routing.ts';
 import type { Rule } from './rule.ts';
 import type { Labels, Selectable } from './selection.ts';
-import { type KnownNames, USE_MATCHERS, WARNINGS_MAX } from './warnings.ts';
+import { foreignNameWarnings, type KnownNames, USE_MATCHERS, WARNINGS_MAX } from './warnings.ts';
 
 export interface LabelSources {
   /** Null if the brokers cannot be asked. */
   readonly names: KnownNames | null;
-  readonly rules: readonly Rule[];
+  /** Null without a cluster. */
+  readonly rules: readonly Rule[] | null;
   readonly alerts: readonly Selectable[];
 }
 
 /** The values that alerts have, or may get, in a label. Null if a template can give it any value, or if the hosts are not known. */
 function valuesOf({ names, rules, alerts }: LabelSources, isLabel: (name: string) => boolean): string[] | null {
+  if (rules === null) return null;
   const within = (labels: Labels) => Object.entries(labels).flatMap(([name, value]) => (isLabel(name) ? value : []));
   const ofRules = rules.flatMap(({ name, severity, prometheus }) =>
     within({ alertname: prometheus?.name ?? name, severity, ...prometheus?.labels }),
@@ -95,3 +98,10 @@ export function selectorWarnings(
     ...matchers.flatMap((matcher) => matcherWarning(matcher, sources)),
   ].slice(0, WARNINGS_MAX);
 }
+
+/** The warnings about a receiver's `match` that need no cluster. */
+export const formWarnings = (match: Match): string[] => [
+  ...foreignNameWarnings('severity', match.severity ?? [], USE_MATCHERS),
+  ...foreignNameWarnings('hosts', match.hosts ?? [], USE_MATCHERS),
+  ...selectorWarnings(match, { names: null, rules: null, alerts: [] }),
+];
