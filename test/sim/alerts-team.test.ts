@@ -108,10 +108,10 @@ test('rules and queries understand a metric as PromQL spells it', async () => {
   for (const path of ['topk?metric=', 'aggregate?by=host&metric=', 'hosts/web/metrics?metrics=']) {
     const ask = async (name: string) =>
       (await done(cluster.fetchJson(`http-${BROKER}:1`, `/api/v1/${path}${name}`))).body;
-    assert.match(JSON.stringify(await ask('test_counter')), /^(?!.*warnings).*"web"/, path);
+    assert.match(JSON.stringify(await ask('test_gauge_ratio')), /^(?!.*warnings).*"web"/, path);
     assert.match(JSON.stringify(await ask('test_count')), 'warnings', path);
   }
-  assert.is((await putRule('reports', { ...REPORTS, metric: 'test_counter' })).rule.metric, 'test.counter');
+  assert.is((await putRule('reports', { ...REPORTS, metric: 'test_gauge_ratio' })).rule.metric, 'test.gauge');
   await cluster.until('it fires', () => active('reports') !== undefined);
 });
 

@@ -121,7 +121,8 @@ async function recentSeries(
     metric: selectors,
     hostIds: [...hosts],
     groupBy: [by],
-    function: 'count',
+    // A count would hide the unit, which is part of a metric's name in PromQL.
+    function: 'max',
     startTime: toTimestamp(Math.floor((clock.now() - RECENT_MS) / 1000) * 1000),
     consistency: vedette.v1.Consistency.EVENTUAL,
   };

@@ -13,9 +13,9 @@ interface Saved {
 
 const MATCHES_SHOWN = 8;
 
-function Matching(props: { matching: Json<'Matching'> }) {
+export function Matching(props: { matching: Json<'Matching'> }) {
   return (
-    <div role="status">
+    <div class="matching" role="status">
       <p>
         It matches {props.matching.count || 'none'} of {count(props.matching.of, 'active alert')}
         {props.matching.count === 0 ? '.' : ':'}

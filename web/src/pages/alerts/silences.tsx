@@ -1,6 +1,7 @@
 // The list of silences, and the form for a new one.
 import { createSignal, For, Show } from 'solid-js';
-import { namesIn } from '../../parts/form-dialog.tsx';
+import type { Json } from '../../parts/api.ts';
+import { Matching, namesIn } from '../../parts/form-dialog.tsx';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { onlyAdmin } from '../../store/session.ts';
@@ -10,14 +11,14 @@ import { selectionText, timesText } from './silence-text.ts';
 export function Silences(props: { data: AlertsData }) {
   const [hostsText, setHostsText] = createSignal('');
   const [span, setSpan] = createSignal('1h');
-  const [warnings, setWarnings] = createSignal<readonly string[]>([]);
+  const [saved, setSaved] = createSignal<Json<'SavedSilence'> | null>(null);
   const [isOpen, setOpen] = createSignal(false);
 
   async function add(event: SubmitEvent): Promise<void> {
     event.preventDefault();
     const body = { hosts: namesIn(hostsText()), for: span() };
     const answer = await props.data.change('POST /api/v1/silences', { body });
-    setWarnings(answer?.warnings ?? []);
+    setSaved(answer);
     if (answer !== null) setHostsText('');
   }
 
@@ -63,7 +64,8 @@ export function Silences(props: { data: AlertsData }) {
           Silence
         </button>
       </form>
-      <For each={warnings()}>{(warning) => <p class="small warning">{warning}</p>}</For>
+      <For each={saved()?.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
+      <Show when={saved()?.matching}>{(matching) => <Matching matching={matching()} />}</Show>
       <Show when={isOpen()}>
         <SilenceDialog
           hosts={hostsText()}
