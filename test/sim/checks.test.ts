@@ -422,7 +422,7 @@ test('a probe that throws gives no vote, and its report says why', async () => {
   runs.assign([{ name: 'db', version: 1, definition: JSON.stringify({ url: 'tcp://db.test:1' }) }]);
   clock.advance(1);
   await new Promise(setImmediate);
-  assert.is(runs.reports()[0]?.reason, 'the agent failed to run it: broken');
+  assert.equal(runs.reports()[0]?.reason, 'the agent failed to run it: broken');
   runs.stop();
 });
 

@@ -212,9 +212,14 @@ test('NaN is an alert, and a failed template or a limit costs only its own rule'
     rules: [{ alert: 'Odd', expr: 'vector(0) / 0', annotations }, { alert: 'Many', expr: USED }, same],
   });
   assert.equal(await news(), ['firing: Odd of cluster: NaN']);
-  assert.equal(alerts().list().alerts[0]?.annotations, {
-    summary: '<error expanding template: first() called on vector with no elements>',
-  });
+  assert.equal(
+    alerts()
+      .list()
+      .alerts.find(({ rule }) => rule === 'r0')?.annotations,
+    {
+      summary: '<error expanding template: first() called on vector with no elements>',
+    },
+  );
   assert.is(alerts().runs.get('r1')?.error, 'exceeded limit of 2 with 3 alerts');
   assert.match(alerts().runs.get('r2')?.error ?? '', 'same labelset');
 });
