@@ -24,14 +24,14 @@ export interface Ping {
 const storedJson = ({ check, createdMs }: Omit<StoredCheck, 'version'>) => ({ ...checkJson(check), createdMs });
 
 /** @throws VedetteError INVALID_ARGUMENT */
-export function parseStoredCheck(document: unknown, version: number): StoredCheck {
+function parseStoredCheck(document: unknown, version: number): StoredCheck {
   const { createdMs, ...written } = (isObject(document) ? document : {}) as Record<string, unknown>;
   if (typeof createdMs !== 'number') throw invalidArgument('createdMs', 'createdMs is missing');
   return { check: parseCheck(written), version, createdMs };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
-export function parsePing(document: unknown): Ping {
+function parsePing(document: unknown): Ping {
   const { atMs, createdMs } = (isObject(document) ? document : {}) as Record<string, unknown>;
   if (typeof atMs === 'number' && typeof createdMs === 'number') return { atMs, createdMs };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');

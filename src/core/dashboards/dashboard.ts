@@ -74,7 +74,7 @@ function checkDashboardName(name: string): string {
 }
 
 /** Reads the fields, but does not parse the queries. @throws VedetteError INVALID_ARGUMENT naming the field. */
-export function parseDashboard(written: unknown): Dashboard {
+function parseDashboard(written: unknown): Dashboard {
   const { panelsMax, descriptionLengthMax, windowMinMs, windowMaxMs } = limits.dashboards;
   const json = checkFields(written, FIELDS, 'dashboard');
   const windowMs = Math.round(spanOf(json, 'window', HOUR_MS));
