@@ -58,6 +58,8 @@ export function* aggregate(
   const { op } = grouping;
   if (SELECTING.has(op) && numbers.some(Number.isNaN)) throw invalidArgument('query', 'Parameter value is NaN');
   if (op === 'count_values') {
+    if (text === '')
+      throw invalidArgument('query', 'invalid label name "" in count_values(): name the label for the values');
     // The label for the values replaces one with the same name, so that one must not separate groups.
     const unlabelled = yield* mapped(series, labelUnits, (one) => ({ ...one, labels: setLabel(one.labels, text, '') }));
     return yield* countValues(yield* groupsOf(unlabelled, grouping), steps, text);
