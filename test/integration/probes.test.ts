@@ -125,6 +125,24 @@ test('only the origin of the URL gets the password and the headers', async () =>
   assert.equal(await verdict(`${login}/moved?${other}/echo`, sees('undefined undefined')), 'up');
 });
 
+test('a redirect to the name in the header Host stays at the server that was asked', async () => {
+  // The name leads to 127.0.0.12, where no site listens.
+  const asking = (Host: string, more = {}) => ({ headers: { Host, 'X-Key': 'k1' }, ...more });
+  assert.equal(await verdict(`${site}/moved?http://twelve.test/status?500`, asking('twelve.test')), 'status 500');
+  for (const [host, to] of [
+    ['Twelve.test:81', 'twelve.test:81'],
+    ['twelve.test', `twelve.test:${port}`],
+  ] as const)
+    assert.equal(await verdict(`${site}/moved?http://${to}/moved?/echo`, asking(host, text(`k1 ${to}.`))), 'up');
+  const otherPort = `twelve.test:${new URL(other).port}`;
+  const withoutKey = asking('twelve.test', text(`undefined ${otherPort}.`));
+  assert.equal(await verdict(`${site}/moved?http://${otherPort}/echo`, withoutKey), 'up');
+  const overTls = asking('shop.test', { ca: root.cert });
+  assert.equal(await verdict(`${site}/moved?https://shop.test:${securePort}/`, overTls), 'up');
+  assert.equal(seenOverTls.names.at(-1), 'shop.test');
+  assert.match(await verdict(`${site}/moved?http://missing.test/`, asking('twelve.test')), /^name not found/);
+});
+
 test('the timeout covers every phase, and names it', async () => {
   const silent = await startRaw();
   const reasons = await Promise.all(

@@ -44,31 +44,46 @@ async function judge(run: Run, response: IncomingMessage, expect: ProbeInput['ex
     throw new Down(`expected text not found${isCut ? ` in the first ${sizeText(limits.checks.bodyBytesMax)}` : ''}`);
 }
 
+/**
+ * With a header Host, a check asks one server of a site by its address. A redirect to the site's name must not leave for another server.
+ * @returns the URL to connect to.
+ */
+function serverOf(url: URL, first: URL, hostHeader = ''): URL {
+  const text = `${first.protocol}//${hostHeader}`;
+  const site = URL.canParse(text) ? new URL(text) : null;
+  if (site === null || canonicalHost(hostOf(site)) !== canonicalHost(hostOf(url))) return url;
+  const server = new URL(url);
+  server.hostname = first.hostname;
+  if (url.protocol === site.protocol && url.port === site.port) server.port = first.port;
+  return server;
+}
+
 export async function probeHttp(run: Run, network: Network, tls: TlsSettings, input: ProbeInput): Promise<void> {
   const { url: first, headers: login } = splitCredentials(input.url);
-  const secrets = lowerCaseNames({ ...login, ...input.headers });
+  const { host: site, ...secrets } = lowerCaseNames({ ...login, ...input.headers });
   const cookies = createCookies();
   let url = first;
   for (let redirects = 0; ; redirects++) {
-    const isHome = url.origin === first.origin;
-    run.elsewhere = isHome ? '' : url.origin;
+    const server = serverOf(url, first, site);
+    const isHome = server.origin === first.origin;
+    run.elsewhere = isHome ? '' : server.origin;
     const own = isHome ? secrets : {};
-    const host = own['host'] ?? url.host;
-    const plain = await openTcp(run, network, { host: hostOf(url), port: portOf(url) });
-    // With a header Host, a check asks one server of a site by its address. The certificate is then that of the site.
+    const host = url.origin === first.origin ? (site ?? url.host) : url.host;
+    const plain = await openTcp(run, network, { host: hostOf(server), port: portOf(server) });
+    // The certificate is that of the site, whichever server is asked.
     const name = canonicalHost(host.replace(/:\d+$/, '')) ?? hostOf(url);
     const socket = url.protocol === 'https:' ? await openTls(run, plain, name, tls) : plain;
     run.enter('wait');
     const { response } = await exchange(socket, {
       ...{ method: 'GET', path: url.pathname + url.search, headBytesMax: limits.checks.headerBytesMax },
-      headers: cookies.addTo({ host, ...HEADERS, ...own }, url),
+      headers: cookies.addTo({ host, ...HEADERS, ...own }, server),
     });
     const { statusCode: status = 0, headers } = response;
     if (!REDIRECTS.has(status) || headers.location === undefined || input.expect.status.includes(status))
       return judge(run, response, input.expect);
     socket.destroy();
     if (redirects === limits.checks.redirectsMax) throw new Down(`more than ${redirects} redirects`);
-    cookies.keep(url, response);
+    cookies.keep(server, response);
     const next = redirectOf(headers.location, url);
     if (next === null) throw new Down('redirect to something other than HTTP');
     url = next;
