@@ -215,12 +215,11 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
     readPrometheusRules(rules);
     await readings.refresh();
     const due = [...rules.values()].filter(isDue);
-    for (let from = 0; from < due.length; from += readConcurrency) {
-      // In parallel, so that the timeouts of a dead broker do not add up.
-      await Promise.all(due.slice(from, from + readConcurrency).map(evaluateRule));
-      if (!isLeading()) return;
-    }
-    await finishRound(rules, () => true);
+    // In parallel, so that neither the timeouts of a dead broker nor the round trips of a slow link add up.
+    await forEachConcurrently(due, readConcurrency, async (rule) => {
+      if (isLeading()) await evaluateRule(rule);
+    });
+    if (isLeading()) await finishRound(rules, () => true);
   }
 
   async function finishRound(
