@@ -4,7 +4,7 @@ import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
-import { needsNewFormats } from '../../core/control/features.ts';
+import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { AlertJson, Alerts } from './alerts.ts';
 
@@ -73,7 +73,7 @@ export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list
     },
     async acknowledge(id, by) {
       await ports.caughtUp();
-      if (!ports.hasNewFormats()) throw needsNewFormats('id', 'acknowledging an alert');
+      if (!ports.hasNewFormats()) throw needsFormat('alerts', 'id', 'acknowledging an alert');
       const before = firedAlert(ports.dispatch(), id);
       if (before.acknowledged === null) {
         await ports.change({ alertAcknowledged: { id, by } });

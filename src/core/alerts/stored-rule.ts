@@ -1,5 +1,5 @@
 // The form in which an alert rule is stored. Release 0.1.0 ignores a rule that has a field or a placeholder that it does not know.
-import { needsNewFormats } from '../control/features.ts';
+import { needsFormat } from '../control/features.ts';
 import { builtInRules } from './built-in.ts';
 import { DEFAULT_SEVERITY, isFormerName, type Rule, type RuleJson, ruleJson } from './rule.ts';
 
@@ -19,8 +19,8 @@ function withoutDefaults(rule: Rule): RuleJson {
 export function storedRule(rule: Rule, hasNewFormats: boolean): RuleJson {
   const json = withoutDefaults(rule);
   if (hasNewFormats) return json;
-  if (rule.prometheus !== null) throw needsNewFormats('prometheus', 'a rule of Prometheus');
-  if (!isFormerName(rule.name)) throw needsNewFormats('name', `the name ${JSON.stringify(rule.name)}`);
+  if (rule.prometheus !== null) throw needsFormat('alerts', 'prometheus', 'a rule of Prometheus');
+  if (!isFormerName(rule.name)) throw needsFormat('alerts', 'name', `the name ${JSON.stringify(rule.name)}`);
   const builtIn = builtInRules.get(rule.name);
   const inherited = builtIn === undefined ? {} : withoutDefaults(builtIn);
   const isNew = (field: string) =>
@@ -28,6 +28,6 @@ export function storedRule(rule: Rule, hasNewFormats: boolean): RuleJson {
   const needed = Object.keys(json).find(
     (field) => isNew(field) && JSON.stringify(json[field]) !== JSON.stringify(inherited[field]),
   );
-  if (needed !== undefined) throw needsNewFormats(needed);
+  if (needed !== undefined) throw needsFormat('alerts', needed);
   return Object.fromEntries(Object.entries(json).filter(([field]) => !isNew(field)));
 }

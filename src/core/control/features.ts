@@ -33,6 +33,3 @@ export const needsFormat = (feature: Feature, field: string, what = field): Vede
     `${what} needs the new formats, because older brokers cannot read it: the format "${feature}" is off. Upgrade every broker, and start none with --hold-formats; "vedette cluster status" names those that are in the way`,
     { field },
   );
-
-/** The same for the feature `alerts`, and only for it. */
-export const needsNewFormats = (field: string, what = field): VedetteError => needsFormat('alerts', field, what);
