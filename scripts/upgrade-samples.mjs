@@ -40,11 +40,13 @@ export function startSending(addresses) {
   const sent = [];
   const refusals = [];
   let turn = 0;
+  let isAbandoned = false;
   const stopped = new AbortController();
 
   async function send(samples) {
     const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
     for (let attempt = 0; attempt < 300; attempt++) {
+      if (isAbandoned) return 0;
       const url = `http://${addresses[turn++ % addresses.length]}/prometheus/api/v1/write`;
       const request = { method: 'POST', headers, body: encode(samples), signal: AbortSignal.timeout(30_000) };
       const response = await fetch(url, request).catch(() => null);
@@ -65,6 +67,11 @@ export function startSending(addresses) {
   })();
 
   return {
+    /** Stops at once, without the retries of the last request. */
+    stop() {
+      isAbandoned = true;
+      stopped.abort();
+    },
     /** Stops sending, and compares what PromQL returns at this address with what was sent. */
     async check(address) {
       stopped.abort();

@@ -1,0 +1,43 @@
+// The processes of `npm run test:upgrade`. Each has a name, and a program: the directory of a built checkout.
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+
+export const THIS_VERSION = fileURLToPath(new URL('..', import.meta.url));
+const running = new Map();
+
+/** @returns a function that gives the output so far. */
+export function start(name, program, ...args) {
+  const child = spawn(process.execPath, [join(program, 'bin/vedette.mjs'), ...args], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
+  const closed = new Promise((done) => child.once('close', done)).then((code) => {
+    running.delete(name);
+    if (code !== 0 && code !== null) console.log(`  ${name} ended with ${code}: ${output.trim()}`);
+  });
+  running.set(name, { child, closed });
+  return () => output;
+}
+
+export async function stop(name, signal = 'SIGTERM') {
+  const { child, closed } = running.get(name) ?? {};
+  child?.kill(signal);
+  await closed;
+}
+
+export const isRunning = (name) => running.has(name);
+export const killAll = () => Promise.all([...running.keys()].map((name) => stop(name, 'SIGKILL')));
+
+/** Resolves to false if the condition is not met within a minute. */
+export async function becomes(isDone) {
+  for (const deadline = Date.now() + 60_000; Date.now() < deadline; await sleep(200))
+    if (await (async () => isDone())().catch(() => false)) return true;
+  return false;
+}
+
+export async function until(problem, isDone) {
+  if (!(await becomes(isDone))) throw new Error(`after a minute, ${problem}`);
+}
