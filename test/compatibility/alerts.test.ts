@@ -1,4 +1,6 @@
-// Upgrades a broker while its alerts fire. Release 0.1.0 wrote its files (record-alerts.ts).
+// Upgrades a broker while its alerts fire. Each release wrote its files (record-alerts.ts).
+// level: full
+// watchdog: 120s
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -9,13 +11,13 @@ import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { allReady } from '../support/scenes.ts';
-import { HERE } from './program.ts';
+import { HERE, RELEASES } from './program.ts';
 import { type FiringState, listed, startHost } from './stored/firing-hosts.ts';
 
 const test = suite('alerts in an upgrade');
 
-test('alerts keep their ids and silences, are not sent again, and tell of a further disk', async () => {
-  const before = JSON.parse(gunzipSync(readFileSync(join(HERE, '0.1.0/firing.json.gz'))).toString()) as FiringState;
+async function upgradeFrom(release: string): Promise<void> {
+  const before = JSON.parse(gunzipSync(readFileSync(join(HERE, release, 'firing.json.gz'))).toString()) as FiringState;
   const rules = new Set(before.alerts.map((alert) => alert.replace(/\/.*/, '')));
   assert.equal([...rules], ['disk-full-soon', 'own-metric', 'own-query', 'unit-failed']);
   const sent: { id: string; text: string }[] = [];
@@ -57,6 +59,10 @@ test('alerts keep their ids and silences, are not sent again, and tell of a furt
     before.alerts.filter((alert) => /^own-.*db-1/.test(alert)),
   );
   for (const { text } of sent) assert.match(text, /db-1.*\/data/);
-});
+}
+
+for (const release of RELEASES)
+  test(`alerts of ${release} keep their ids and silences, are not sent again, and tell of a further disk`, () =>
+    upgradeFrom(release));
 
 test.run();

@@ -1,5 +1,6 @@
 // What a release has stored opens whole: this version reads from its fixtures what the release itself read (docs/compatibility.md).
-// watchdog: 180s
+// level: full
+// watchdog: 300s
 import { strict as assert } from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { test } from 'uvu';
 import { HERE, RELEASES, run, THIS_CHECKOUT } from './program.ts';
 import { report } from './report.ts';
 import { framesFrom } from './stored/rows.ts';
+import { pointsOf } from './stored/series.ts';
 import * as stage from './stored/stage.ts';
 import { fieldsOf, Names } from './survey/names.ts';
 
@@ -22,20 +24,29 @@ function limitedTo(expected: unknown, actual: unknown): unknown {
 }
 
 const assertHas = (actual: unknown, expected: unknown) => assert.deepEqual(limitedTo(expected, actual), expected);
+const hostsIn = (documents: stage.Contents['documents']) => Object.keys(documents['hosts'] as object).sort();
 
 for (const release of RELEASES) {
   const file = (name: string) => join(HERE, release, name);
   const contents = JSON.parse(readFileSync(file('contents.json'), 'utf8')) as stage.Contents;
 
+  /** Scrapes that have their own queue may arrive after the rows, so they have their own test. */
+  const rowsIn = (samples: object) =>
+    Object.entries(samples)
+      .filter(([name]) => contents.scraped === undefined || !name.includes('["job","app"]'))
+      .sort();
+
   async function assertWhole(broker: stage.Broker): Promise<void> {
     const documents = await stage.documentsOf(broker, contents.token);
     assertHas(documents, contents.documents);
     assert.match(await (await fetch(new URL('/metrics', broker.api))).text(), /^vedette_history_complete 1$/m);
-    assert.deepEqual(Object.keys(documents['hosts'] as object).sort(), Object.keys(contents.samples).sort());
+    assert.deepEqual(hostsIn(documents), hostsIn(contents.documents));
     assert.equal(await stage.pathOfReceiver(broker), new URL(stage.RECEIVER).pathname);
     for (const [host, answers] of Object.entries(contents.samples))
       for (const [query, samples] of Object.entries(answers))
         assert.deepEqual({ host, query, ...(await stage.samplesOf(broker, host, query)) }, { host, query, ...samples });
+    for (const [query, points] of Object.entries(contents.series ?? {}))
+      assert.deepEqual({ query, ...(await pointsOf(broker.origin, query, NOW)) }, { query, ...points });
   }
 
   test(`a broker opens the directory of ${release}, and continues its series`, async () => {
@@ -72,11 +83,25 @@ for (const release of RELEASES) {
     try {
       await assertWhole(broker);
       const { query, samples } = contents.queued;
-      assert.deepEqual(await stage.sendQueue(program, broker, stage.unpack(file('agent.tar.gz')), query), samples);
+      const sent = await stage.sendQueue(program, broker, stage.unpack(file('agent.tar.gz')), query);
+      assert.deepEqual(rowsIn(sent), rowsIn(samples));
     } finally {
       await broker.stop();
     }
   });
+
+  const { scraped, checked } = contents;
+  if (scraped !== undefined && checked !== undefined)
+    test(`an agent sends the scrapes that ${release} has queued, and another runs its checks with their secrets`, async () => {
+      const program = stage.at(THIS_CHECKOUT, NOW);
+      const broker = await stage.startBroker(program, stage.unpack(file('broker.tar.gz')));
+      try {
+        assert.deepEqual(await stage.sendScrapes(program, broker, stage.unpack(file('agent.tar.gz'))), scraped);
+        assert.deepEqual(await stage.requestsOfChecks(program, broker, checked.length), checked);
+      } finally {
+        await broker.stop();
+      }
+    });
 
   test(`a recording of ${release} opens`, async () => {
     const recording = await stage.openRecording({ checkout: THIS_CHECKOUT }, file('scenario.recording'));

@@ -31,6 +31,8 @@ const changes = [
 for (const change of changes) await answerOf<unknown>(world, 'a change', change());
 for (const host of ['db-1', 'db-2']) await startHost(checkout, world, host);
 await world.advance(65 * 60_000);
+// An alert that is still pending would change its state in the test.
+while (alerts.list().alerts.some(({ state }) => state === 'pending')) await world.advance(2 * 60_000);
 
 const active = listed(alerts.list().alerts);
 world.crash(id);

@@ -1,6 +1,6 @@
 // Lets a release write its fixtures: `node --import tsx test/compatibility/record-data.ts CHECKOUT`, with a built checkout of it. Needs GNU tar.
 //
-// One broker runs at four times, so that its directory has rows in every place: only in rollups, in files of samples, in a snapshot, and only
+// One broker runs at four times, so that its directory has rows and series in every place: only in rollups, in files of samples, in a snapshot, and only
 // in the log. Half of its documents are in a snapshot, and half in the log. It is then killed, as by a loss of power.
 import { strict as assert } from 'node:assert';
 import { execFileSync } from 'node:child_process';
@@ -12,7 +12,9 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { json, releaseIn, request, run, start } from './program.ts';
 import { type Frame, report } from './report.ts';
+import { fire, putDocuments, toldIn } from './stored/documents.ts';
 import { framesFrom, HOSTS } from './stored/rows.ts';
+import * as series from './stored/series.ts';
 import * as stage from './stored/stage.ts';
 import { fieldsOf } from './survey/names.ts';
 
@@ -21,6 +23,8 @@ const { checkout, folder } = releaseIn(process.argv[2]);
 const work = tempDirectory('fixtures');
 const data = join(work, 'broker');
 const written: Frame[] = [];
+const writtenSeries: series.Sent[] = [];
+const starts: number[] = [];
 mkdirSync(folder, { recursive: true });
 
 function pack(name: string): string {
@@ -42,7 +46,17 @@ async function write(broker: stage.Broker, startMs: number): Promise<void> {
   const frames = framesFrom(startMs, 6);
   await report(broker.grpc, frames, { region: 'eu', note: 'a,b="c"\\' });
   written.push(...frames);
+  starts.push(startMs);
+  await writeSeries(broker, series.seriesFrom(startMs));
 }
+
+async function writeSeries({ origin }: stage.Broker, sent: readonly series.Sent[]): Promise<void> {
+  await series.remoteWrite(origin, sent);
+  writtenSeries.push(...sent);
+}
+
+const acknowledge = ({ api }: stage.Broker, id: string, by: string) =>
+  json(`${api}/alerts/acknowledge`, 'POST', { id, by });
 
 async function snapshot({ api }: stage.Broker): Promise<void> {
   for (const group of ['control', 'shard-0', 'shard-1']) await json(`${api}/cluster/snapshot`, 'POST', { group });
@@ -56,30 +70,6 @@ const hasFiles = (kind: string, timeMs: number) =>
     }),
   );
 
-async function putDocuments({ api }: stage.Broker, name: string): Promise<string> {
-  await json(`${api}/alerts/receivers/${name}`, 'PUT', { url: stage.RECEIVER, dashboard: 'http://dashboard.invalid' });
-  await json(`${api}/alerts/rules/own-${name}`, 'PUT', {
-    ...{ metric: 'odd.labels{zone=z}', hosts: ['db-*'], labels: { region: 'eu' }, fn: 'max', window: '5m' },
-    ...{
-      threshold: '4 GiB',
-      recover: '3 GiB',
-      for: '10m',
-      message: '{host} has "{value}"',
-      why: 'a reason',
-      to: [name],
-    },
-  });
-  await json(`${api}/alerts/rules/own-${name}-promql`, 'PUT', { promql: 'odd_labels{path="a,b"} < 0', for: '5m' });
-  await json(`${api}/silences`, 'POST', { hosts: [`${name}-*`], rules: ['cpu-high'], for: '7d', why: 'new disks' });
-  await json(`${api}/recording-rules/${name}:absent`, 'PUT', {
-    promql: 'sum(unknown)',
-    every: '1h',
-    labels: { team: name },
-  });
-  await json(`${api}/tokens`, 'POST', { role: 'agent', name, hosts: ['web-*'] });
-  return (await json<{ token: string }>(`${api}/tokens`, 'POST', { role: 'admin', name })).token;
-}
-
 async function setSetting({ api }: stage.Broker, key: string, value: number): Promise<void> {
   const { version, config } = await json<{ version: number; config: object }>(`${api}/cluster/config`);
   await json(`${api}/cluster/config`, 'PUT', { version, config: { ...config, [key]: value } });
@@ -90,6 +80,9 @@ async function writeBroker(): Promise<string> {
   let token = '';
   for (const [index, timeMs] of times.entries()) {
     const program = at(checkout, timeMs);
+    // The broker must believe that it has run since the last time. Otherwise it doubts the clock, and lets nothing expire.
+    const counted = JSON.stringify({ countedMs: timeMs, leadMs: 0, waitedMs: 0 });
+    if (index > 0) writeFileSync(join(data, 'clock.json'), counted);
     const founding = index === 0 ? ['--peers', `b1=${ADVERTISED}`, '--shards', '2', '--replicas', '1'] : [];
     const broker = await stage.startBroker(program, data, ...founding);
     const { api } = broker;
@@ -98,10 +91,13 @@ async function writeBroker(): Promise<string> {
     if (before !== undefined) await broker.until('the hour before is in files', () => hasFiles('minute', before));
     if (index === 1) await broker.until('old samples have expired', () => !hasFiles('raw', times[0] ?? 0));
     if (index === 2) {
+      // The first value is in a file by now, so this one becomes a mark in the next file.
+      await writeSeries(broker, series.replacementAt(starts[1] ?? 0));
       token = await putDocuments(broker, 'ops');
       await json(`${api}/alerts/rules/cpu-high`, 'PUT', { threshold: '97 %' });
       await setSetting(broker, 'frames.futureMaxMs', 123_000);
     }
+    if (index === 3) await acknowledge(broker, await fire(broker, 'own-acknowledged'), 'the day shift');
     await snapshot(broker);
     if (index === 3) {
       await write(broker, timeMs - 2 * MINUTE);
@@ -114,14 +110,10 @@ async function writeBroker(): Promise<string> {
           .map((frame) => ({ ...frame, hostId: 'gone' })),
       );
       await json(`${api}/hosts/gone`, 'DELETE');
-      const firing = { metric: 'queue.length', hosts: ['db-1'], threshold: 1, window: '1h', to: ['ops'] };
-      for (const name of ['own-firing', 'own-ended']) await json(`${api}/alerts/rules/${name}`, 'PUT', firing);
-      const alerts = () => json<Record<'alerts' | 'past', { rule: string; notified: string[] }[]>>(`${api}/alerts`);
-      const isTold = ({ rule, notified }: { rule: string; notified: string[] }) =>
-        rule.startsWith('own-') && notified.length > 0;
-      await broker.until('two alerts are sent', async () => (await alerts()).alerts.filter(isTold).length === 2);
+      await acknowledge(broker, await fire(broker, 'own-firing'), 'the night shift');
+      await fire(broker, 'own-ended');
       await json(`${api}/alerts/rules/own-ended`, 'DELETE');
-      await broker.until('one has ended', async () => (await alerts()).past.some(isTold));
+      await broker.until('one has ended', async () => (await toldIn(broker, 'past', 'own-ended')) !== undefined);
       // A backup compares the times of files with the clock, so it runs with the real one.
       await run({ checkout }, 'backup', join(work, 'backup'), '--data', data);
     }
@@ -141,6 +133,8 @@ async function writeQueue(): Promise<void> {
     at(checkout, NOW - 20 * MINUTE, { FIXTURE_PROC: '1' }),
     ...['agent', '--host-id', 'queued', '--data', join(work, 'agent'), '--brokers', address(2), '--http', address(3)],
     ...['--scrape', `app=http://${address(1)}/metrics`, '--scrape-interval', '1s'],
+    // The names of this machine's programs must get into no fixture.
+    ...['--programs', 'off'],
   );
   await agent.until('it has queued rows', async () =>
     /^vedette_agent_queued_rows [5-9]/m.test(await (await request(`http://${address(3)}/metrics`)).text()),
@@ -192,11 +186,22 @@ for (const host of HOSTS) {
     Object.fromEntries(Object.entries(sent).map(([name, all]) => [name, all.join()])),
   );
 }
+// A range shows all samples but stale markers. Those show as the end of a series in steps.
+const ALL = `query?query=${series.SELECTOR}[1d]&time=${NOW / 1000}`;
+const stepsFrom = (ms: number) =>
+  `query_range?query=${series.SELECTOR}&start=${ms / 1000}&end=${ms / 1000 + 100}&step=${series.STEP_MS / 1000}`;
+const points: Record<string, series.Points> = {};
+for (const path of [ALL, ...starts.slice(1).map(stepsFrom)])
+  points[path] = await series.pointsOf(broker.origin, path, NOW);
+assert.deepEqual(points[ALL], series.expectedPoints(writtenSeries, NOW - DAY, NOW));
+const checked = await stage.requestsOfChecks(program, broker, 2);
 await broker.stop();
 
 const restored = await stage.restoreBroker(program, stage.unpack(pack('backup')));
 const query = `start=${NOW - HOUR}&end=${NOW - 1}`;
 const queued = { query, samples: await stage.sendQueue(program, restored, stage.unpack(pack('agent')), query) };
+const scraped = await stage.sendScrapes(program, restored, stage.unpack(join(folder, 'agent.tar.gz')));
+assert.match(Object.keys(scraped).join(), /jobs_total/);
 await restored.stop();
 
 const recording = stage.digestOf(await stage.openRecording(program, recordingFile));
@@ -208,6 +213,9 @@ const contents: stage.Contents = {
   samples,
   sql,
   queued,
+  series: points,
+  scraped,
+  checked,
   recording,
   verdict: verdictFields,
 };

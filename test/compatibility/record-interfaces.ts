@@ -15,6 +15,7 @@ for (let run = 1; run < RUNS; run++) {
   for (const line of names.missingIn(again)) console.error(`left out, because in another run ${line}`);
   names.keepCommon(again);
 }
+names.forgetChance();
 mkdirSync(folder, { recursive: true });
 const head = `# The interfaces of vedette ${version}, written by record-interfaces.ts. Never remove a line.`;
 writeFileSync(join(folder, 'interfaces.txt'), `${head}\n${names.toString()}\n`);

@@ -9,6 +9,7 @@ import { pathToFileURL } from 'node:url';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from '../../support/temp.ts';
 import { HERE, json, type Program, request, run, type Server, start } from '../program.ts';
+import { type Points, pointsOf } from './series.ts';
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
@@ -18,11 +19,16 @@ export const NOW = Date.parse('2026-12-01T12:30:00Z');
 /** A stored address must belong to nobody. A broker without peers never connects to it. */
 export const ADVERTISED = 'broker.invalid:7411';
 export const RECEIVER = 'http://receiver.invalid/hooks/not-a-secret';
+/** Checks ask name servers themselves, so they get an address. surroundings.mjs replaces the port. */
+export const CHECK = 'http://127.0.0.1:1/checks/not-a-secret';
 
 /** The paths that the receiver was sent messages at. */
 const received: string[] = [];
-const webhook = createServer((message, response) => {
-  received.push(message.url ?? '');
+/** The path and the secret header of each request of a check. */
+const checked = new Set<string>();
+const webhook = createServer(({ url = '', headers }, response) => {
+  if (url.startsWith('/checks/')) checked.add(`${url} ${String(headers['x-key'])}`);
+  else received.push(url);
   response.writeHead(200, { Connection: 'close' }).end();
 });
 await once(webhook.listen(0, '127.0.0.1').unref(), 'listening');
@@ -46,6 +52,7 @@ export function unpack(archive: string): string {
 
 export interface Broker extends Server {
   readonly grpc: string;
+  readonly origin: string;
   readonly api: string;
 }
 
@@ -69,7 +76,7 @@ async function listen(program: Program, base: number, ...flags: string[]): Promi
     'it is ready',
     async () => (await request(`http://${http}/readyz`)).ok && (await isComplete('hosts')) && isComplete('alerts'),
   );
-  return { ...server, grpc, api };
+  return { ...server, grpc, origin: `http://${http}`, api };
 }
 
 export interface Rows {
@@ -99,12 +106,16 @@ type Item = Record<string, unknown>;
 const pick = (item: unknown, ...keys: string[]): Item =>
   Object.fromEntries(keys.map((key) => [key, (item as Item)[key]]));
 
+const ALERT_FIELDS = ['id', 'rule', 'hostId', 'beganMs', 'firedMs', 'endedMs', 'notified', 'severity', 'acknowledged'];
+const CHECK_FIELDS = 'name version url every timeout from expect headers insecure heartbeat lastPingMs'.split(' ');
+
 /** Everything but samples. It leaves out what a later version may word differently, or has built in. */
 export async function documentsOf({ api }: Broker, token: string): Promise<Item> {
   const list = async (path: string, field: string) =>
     (await json<Record<string, Item[]>>(`${api}/${path}`))[field] ?? [];
   const byName = (items: Item[], key: string) => Object.fromEntries(items.map((item) => [String(item[key]), item]));
-  const alert = (each: Item) => pick(each, 'id', 'rule', 'hostId', 'beganMs', 'firedMs', 'endedMs', 'notified');
+  const alert = (each: Item) => pick(each, ...ALERT_FIELDS);
+  const dashboards = await list('dashboards', 'dashboards');
   const isOwn = ({ rule }: Item) => String(rule).startsWith('own-');
   const rules = byName(await list('alerts/rules', 'rules'), 'name');
   const withToken = (text: string) => fetch(`${api}/tokens`, { headers: { Authorization: `Bearer ${text}` } });
@@ -119,9 +130,15 @@ export async function documentsOf({ api }: Broker, token: string): Promise<Item>
     changedBuiltInRule: pick(rules['cpu-high']?.['rule'], 'threshold', 'metric'),
     alerts: (await list('alerts', 'alerts')).filter(isOwn).map(alert),
     pastAlerts: (await list('alerts', 'past')).filter(isOwn).map(alert),
-    silences: await list('silences', 'silences'),
+    // The window begins at the time of the request.
+    silences: (await list('silences', 'silences')).map((silence) => ({ ...silence, window: undefined })),
     receivers: await list('alerts/receivers', 'receivers'),
     recordingRules: await list('recording-rules', 'rules'),
+    checks: (await list('checks', 'checks')).map((check) => pick(check, ...CHECK_FIELDS)),
+    dashboards: await Promise.all(
+      dashboards.map(({ name }) => json(`${api}/dashboards/${encodeURIComponent(String(name))}`)),
+    ),
+    annotations: await list('annotations', 'annotations'),
     tokens: byName(await list('tokens', 'tokens'), 'id'),
     statusWithToken: (await withToken(token)).status,
     settings: await json(`${api}/cluster/config`),
@@ -135,6 +152,15 @@ export async function pathOfReceiver({ api }: Broker): Promise<string | undefine
   received.length = 0;
   await json(`${api}/alerts/receivers/ops/test`, 'POST', {});
   return received.at(-1);
+}
+
+/** Answers hide the secrets of a check. An agent that runs it shows them. */
+export async function requestsOfChecks(program: Program, { grpc }: Broker, count: number): Promise<string[]> {
+  checked.clear();
+  const flags = ['--host-id', 'checker', '--label', 'runs=checks', '--run-checks', '--brokers', grpc];
+  const agent = start(program, 'agent', ...flags, '--data', tempDirectory('checker'));
+  await agent.until('it has run the checks', () => checked.size >= count).finally(() => agent.stop());
+  return [...checked].sort();
 }
 
 export async function sqlRows(program: Program, data: string): Promise<unknown[]> {
@@ -166,6 +192,10 @@ export interface Contents {
   readonly samples: Record<string, Record<string, Record<string, string>>>;
   readonly sql: unknown[];
   readonly queued: { readonly query: string; readonly samples: Record<string, string> };
+  /** The answers of PromQL by request. Release 0.1.0 lacks this and the next two. */
+  readonly series?: Record<string, Points>;
+  readonly scraped?: Points;
+  readonly checked?: string[];
   readonly recording: Item;
   /** The fields of `vedette scenario run --json`. */
   readonly verdict: string[];
@@ -185,6 +215,18 @@ export async function sendQueue(
   await agent.until('it sends a new row', hasNewRow).finally(() => agent.stop());
   const samples = Object.entries(await samplesOf(broker, 'queued', query));
   return Object.fromEntries(samples.filter(([, values]) => values !== ''));
+}
+
+/** Starts an agent on a queue of scrapes, and returns the samples that reach the broker. */
+export async function sendScrapes(program: Program, { grpc, origin }: Broker, data: string): Promise<Points> {
+  const scrape = ['--scrape', 'app=http://127.0.0.1:1/metrics', '--scrape-interval', '1s'];
+  const agent = start(program, 'agent', '--host-id', 'queued', '--data', data, '--brokers', grpc, ...scrape);
+  const hourUntil = (timeMs: number) =>
+    pointsOf(origin, `query?query={instance="queued",job="app"}[1h]&time=${timeMs / 1000}`, NOW);
+  // Scrapes are sent in order, so a new one comes after the whole queue.
+  const hasNewScrape = async () => Object.keys(await hourUntil(NOW + HOUR)).length > 0;
+  await agent.until('it sends a new scrape', hasNewScrape).finally(() => agent.stop());
+  return hourUntil(NOW - 1);
 }
 
 const RECORDED_FIELDS = {

@@ -1,8 +1,9 @@
 // Loaded into the program, so that stored data meets the same world on every machine and in every year.
 //
 //   FIXTURE_OFFSET_MS   is added to the clock
-//   FIXTURE_WEBHOOK     the port on the loopback that stands for receiver.invalid
+//   FIXTURE_WEBHOOK     the port on the loopback that stands for receiver.invalid, and for the port of the checks
 //   FIXTURE_PROC        hides mounts, devices, sensors and containers from an agent, so that their names get into no fixture
+import dns from 'node:dns/promises';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
@@ -12,10 +13,15 @@ const { now } = Date;
 const offset = Number(process.env.FIXTURE_OFFSET_MS);
 Date.now = () => now() + offset;
 
+// The releases connect to the name. Later versions look it up first.
+const STAND_IN = '127.0.0.99';
+const { lookup } = dns;
+dns.lookup = (name, options) => lookup(name === 'receiver.invalid' ? STAND_IN : name, options);
+
 const { connect } = Socket.prototype;
 Socket.prototype.connect = function (...args) {
   const [options] = args.flat();
-  if (options?.host === 'receiver.invalid')
+  if (['receiver.invalid', STAND_IN].includes(options?.host) || Number(options?.port) === 1)
     Object.assign(options, { host: '127.0.0.1', port: Number(process.env.FIXTURE_WEBHOOK) });
   return connect.apply(this, args);
 };

@@ -1,9 +1,9 @@
-// The interfaces that a checkout declares without a cluster: in --help, in its protos, and in the schema of scenario files.
+// The interfaces that a checkout declares without a cluster: in --help, in its protos, and in the schema of scenario files. Also its OpenAPI document.
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import protobuf from 'protobufjs';
-import { type Program, runAll } from '../program.ts';
+import { json, type Program, runAll } from '../program.ts';
 import type { Names } from './names.ts';
 
 const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, name = '']) => name);
@@ -13,7 +13,7 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
   if (version?.code === 0) names.add('vedette', ['--version']);
   const commands = matches(overview?.stdout ?? '', /^ {2}([a-z-]+) /gm);
   names.add('vedette', commands);
-  const all = [...commands, 'install agent', 'install broker', 'install dashboard'];
+  const all = [...commands, 'install agent', 'install broker', 'install dashboard', 'install server'];
   const helps = await runAll(
     program,
     all.map((command) => [...command.split(' '), '--help']),
@@ -26,7 +26,7 @@ export async function surveyCommands(program: Program, names: Names): Promise<vo
       ...flags.map(([, flag, value]) => `${flag}: ${value === undefined ? 'switch' : 'value'}`),
       ...matches(stdout, /the variable is (VEDETTE_\w+)/g),
       // The names of the benchmarks.
-      ...matches(stdout, /^ {2}([a-z][a-z-]*) /gm),
+      ...matches(stdout, /^ {2}(?!vedette )([a-z][a-z-]*) /gm),
     ]);
   });
 }
@@ -67,6 +67,7 @@ export function surveyProtos({ checkout }: Program, names: Names): void {
 }
 
 interface Schema {
+  readonly $ref?: string;
   readonly properties?: Record<string, Schema>;
   readonly additionalProperties?: Schema | boolean;
   readonly items?: Schema;
@@ -77,19 +78,60 @@ interface Schema {
   readonly type?: string | string[];
 }
 
-export function surveyScenarioFields({ checkout }: Program, names: Names): void {
-  const fields = (schema: Schema, path: string): string[] => [
+/** Returns the path of each field with its types, and with the values of a choice. */
+function fieldsIn(schema: Schema, path: string, named: Readonly<Record<string, Schema>> = {}): string[] {
+  const fields = (inner: Schema, at: string) => fieldsIn(inner, at, named);
+  if (schema.$ref !== undefined) {
+    // A schema may contain itself, so each is expanded only once on a path.
+    const { [basename(schema.$ref)]: target = {}, ...others } = named;
+    return fieldsIn(target, path, others);
+  }
+  return [
     ...[schema.type ?? []].flat().map((type) => `${path}: ${type}`),
-    ...(schema.enum ?? ('const' in schema ? [schema.const] : [])).map((value) => `${path} = ${value}`),
+    ...(schema.enum ?? (schema.const === undefined ? [] : [schema.const])).map((value) => `${path} = ${value}`),
     ...Object.entries(schema.properties ?? {}).flatMap(([key, inner]) => fields(inner, path ? `${path}.${key}` : key)),
     ...(typeof schema.additionalProperties === 'object' ? fields(schema.additionalProperties, `${path}.*`) : []),
     ...(schema.items === undefined ? [] : fields(schema.items, `${path}[]`)),
     ...[...(schema.anyOf ?? []), ...(schema.oneOf ?? [])].flatMap((choice) => fields(choice, path)),
   ];
+}
+
+interface Message {
+  readonly content?: Record<string, { readonly schema?: Schema }>;
+}
+
+interface Operation {
+  readonly parameters?: { readonly name: string; readonly schema: Schema }[];
+  readonly requestBody?: Message;
+  readonly responses: Record<string, Message>;
+}
+
+/** The document also has what no call shows: every parameter, the fields of bodies, and those of an answer in trouble. */
+export async function surveyOpenApi(url: string, names: Names): Promise<void> {
+  type Document = { paths: Record<string, Record<string, Operation>>; components: { schemas: Record<string, Schema> } };
+  const { paths, components } = await json<Document>(`${url}/api/v1/openapi.json`);
+  const fields = ({ content = {} }: Message, path: string) =>
+    Object.values(content).flatMap(({ schema = {} }) => fieldsIn(schema, path, components.schemas));
+  // Users of the client name them: Json<'Host'>.
+  names.add('schemas', Object.keys(components.schemas));
+  for (const [path, operations] of Object.entries(paths))
+    for (const [method, { parameters = [], requestBody = {}, responses }] of Object.entries(operations)) {
+      const all = [
+        ...parameters.flatMap(({ name, schema }) => fieldsIn(schema, `?${name}`)),
+        ...fields(requestBody, 'body'),
+        ...Object.entries(responses).flatMap(([status, answer]) => (status < '300' ? fields(answer, status) : [])),
+      ];
+      // The paths of its fields show that something is an object or a list.
+      const needed = all.filter((name) => !/: (?:object|array|null)$/.test(name));
+      names.add(`declared ${method.toUpperCase()} ${path}`, needed);
+    }
+}
+
+export function surveyScenarioFields({ checkout }: Program, names: Names): void {
   const schema = JSON.parse(readFileSync(join(checkout, 'scenarios/schema.json'), 'utf8')) as Schema;
   names.add(
     'scenario file',
-    fields(schema, '').filter((name) => !name.startsWith(':')),
+    fieldsIn(schema, '').filter((name) => !name.startsWith(':')),
   );
 }
 
@@ -101,7 +143,7 @@ export async function surveyDeclaredMetrics({ checkout }: Program, names: Names)
   };
   names.add(
     'metrics of hosts',
-    Object.entries(hostMetrics).map(([name, { unit, kind }]) => `${name}: ${kind} in ${unit}`),
+    Object.entries(hostMetrics).map(([name, { unit, kind }]) => `${name}: ${kind} in ${unit}`.trim()),
   );
   for (const file of readdirSync(code, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.js')))
     names.add(

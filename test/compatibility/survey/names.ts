@@ -1,5 +1,12 @@
 // The list of interfaces, and its file: a line for each subject, such as a command or a route, and below it an indented line for each name.
 
+/** Pairs of subjects and fields. */
+const BY_CHANCE: readonly (readonly [RegExp, RegExp])[] = [
+  [/alerts|explain|why|webhook/, /^((?:.*\.)?(?:changes|explanation))[.:[]/],
+  [/availability/, /^(checks\[\]\.(?:up|steps))[:[]/],
+  [/webhook/, /^(.*\.acknowledged)[.:]/],
+];
+
 export class Names {
   readonly #subjects = new Map<string, Set<string>>();
   /** What went wrong while a subject was looked at. It explains why its names are missing. */
@@ -41,6 +48,18 @@ export class Names {
         const path = name.replace(/: .*/, '');
         if (other.has(subject, path)) names.add(path);
       }
+  }
+
+  /** Keeps only the paths of the fields whose contents depend on what the host happens to do. The OpenAPI document has their types. */
+  forgetChance(): void {
+    for (const [subject, names] of this.#subjects)
+      for (const [, field] of BY_CHANCE.filter(
+        ([subjects]) => subjects.test(subject) && !subject.startsWith('declared'),
+      ))
+        for (const name of [...names]) {
+          const [, path] = field.exec(name) ?? [];
+          if (path !== undefined && names.delete(name)) names.add(path);
+        }
   }
 
   addAll(other: Names): void {

@@ -69,9 +69,19 @@ export async function surveyQueries(call: Call): Promise<void> {
     ),
     ...['machines?kind=raft&state=leader&q=shard', 'machines/{id=broker-1%2Fbroker}', 'charts/{machine=broker}'],
     ...['transitions?within=60s', 'faults', 'version', 'session', 'install', 'webtransport', 'alerts'],
+    ...[`programs?by=memory&${RANGE}&hosts=web-*&labels=region=eu&k=3`, `programs?total=true&${RANGE}#total`],
+    ...[`explain?${RANGE}&hosts=${HOST}&k=3&onset=find`, 'availability?over=day', 'checks', 'checks/{name=site}'],
   ])
     await call(`GET /api/v1/${path}`);
-  for (const path of ['/metrics', '/healthz', '/readyz']) await call(`GET ${path}`);
+  for (const path of ['/metrics', '/healthz', '/readyz', '/federate?match[]=up', '/prometheus/federate?match[]=up'])
+    await call(`GET ${path}`);
+  await call('POST /api/v1/pull', {
+    op: 'subscribe',
+    id: 'rows',
+    hosts: [HOST],
+    metrics: [METRIC],
+    backfillMs: 60_000,
+  });
 
   const name = 'system_memory_utilization_ratio';
   const now = Math.ceil(Date.now() / 1000);
@@ -88,7 +98,8 @@ export async function surveyQueries(call: Call): Promise<void> {
     await call(`POST /prometheus/api/v1/${path}`, new URLSearchParams(query));
   }
   const others = ['label/{name=instance}/values', `metadata?metric=${name}`, 'status/buildinfo', 'rules', 'alerts'];
-  for (const path of [...others, 'query?query=(#error']) await call(`GET /prometheus/api/v1/${path}`);
+  for (const path of [...others, 'status/tsdb?limit=3', 'query?query=(#error'])
+    await call(`GET /prometheus/api/v1/${path}`);
 }
 
 /** Everything that it creates has the name `own`, and is deleted again. */
@@ -131,8 +142,50 @@ export async function surveyChanges(call: Call, own: string, webhook: string): P
   await call('GET /api/v1/audit');
 }
 
+export const DASHBOARD = {
+  ...{ description: 'a text', hosts: ['web-*'], window: '6h' },
+  panels: [{ title: 'Up', kind: 'chart', unit: '1', queries: [{ promql: 'up', name: '{{instance}}' }] }],
+};
+
+/** Like `surveyChanges`, for checks, dashboards, annotations, and the fields of alerting that need the format `alerts`. */
+export async function surveyDocuments(call: Call, own: string, webhook: string): Promise<void> {
+  const check = `/api/v1/checks/{name=${own}}`;
+  await call(`PUT ${check}`, {
+    ...{ url: `${webhook}/check`, every: '1h', timeout: '5s', from: { region: 'none' }, insecure: true },
+    ...{ expect: { status: [200], text: 'ok' }, headers: { Accept: 'text/plain' } },
+  });
+  await call(`DELETE ${check}`);
+  await call(`PUT ${check}#job`, { heartbeat: '1h' });
+  await call(`POST ${check}/ping`, {});
+  await call(`GET ${check}#job`);
+  await call(`DELETE ${check}`);
+
+  const dashboard = `/api/v1/dashboards/{name=${own}}`;
+  await call(`PUT ${dashboard}`, { ...DASHBOARD, version: 0 });
+  await call(`GET ${dashboard}`);
+  await call('GET /api/v1/dashboards');
+  await call(`DELETE ${dashboard}`);
+
+  const annotation = await call('POST /api/v1/annotations', { text: own, hosts: [HOST], atMs: Date.now() - 1000 });
+  await call(`GET /api/v1/annotations?start=-1h&end=-0s&hosts=${HOST}&limit=10`);
+  await call(`DELETE /api/v1/annotations/{id=${annotation['id']}}`);
+
+  const receiver = `/api/v1/alerts/receivers/{name=${own}}`;
+  const match = { severity: ['never'], hosts: ['web-*'], labels: { region: 'eu' } };
+  await call(`PUT ${receiver}#routed`, { url: `${webhook}/test`, match, after: '5m', repeat: '1h', proxy: webhook });
+  await call(`DELETE ${receiver}`);
+  const rule = `/api/v1/alerts/rules/{name=${own}}`;
+  await call(`PUT ${rule}#series`, { ...RULE, severity: 'critical', each: 'series', related: { up: 'system.uptime' } });
+  await call(`DELETE ${rule}`);
+  const weekly = { days: ['sun'], from: '02:00', to: '04:00', zone: 'Europe/Berlin' };
+  const { id } = await call('POST /api/v1/silences#weekly', { labels: { region: 'us' }, from: '1h', weekly });
+  await call(`DELETE /api/v1/silences/{id=${id}}`);
+}
+
 export async function surveyPages(call: Call): Promise<void> {
   for (const page of ['', 'hosts', `hosts/{id=${HOST}}`, 'top', 'alerts', 'cluster', 'inspector', 'login'])
+    await call(`GET /${page}`);
+  for (const page of ['compare', 'explore', 'checks', 'dashboards', 'dashboards/{name=filed}'])
     await call(`GET /${page}`);
   await call('POST /logout', new URLSearchParams());
   await call('GET /download/{processor=none}#error');
@@ -146,6 +199,7 @@ export async function surveyMembers(call: Call, id: string, grpc: string, http: 
 export async function surveyTokens(call: Call): Promise<void> {
   const { id } = await call('POST /api/v1/tokens', { role: 'agent', name: 'web', hosts: ['web-*'] });
   await call('GET /api/v1/tokens');
+  await call('GET /api/v1/tokens/known');
   await call(`DELETE /api/v1/tokens/{id=${id}}`);
 }
 

@@ -7,9 +7,16 @@ import { text } from 'node:stream/consumers';
 import { freePortBase } from '../../../scenarios/engine/live/ports.ts';
 import { startRedis } from '../../../scenarios/engine/live/redis-server.ts';
 import { tempDirectory } from '../../support/temp.ts';
-import { json, type Program, runAll, start } from '../program.ts';
+import { json, type Program, runAll, type Server, start } from '../program.ts';
 import { report } from '../report.ts';
-import { surveyCommands, surveyDeclaredMetrics, surveyProtos, surveyScenarioFields } from './declared.ts';
+import { surveyClient } from './client.ts';
+import {
+  surveyCommands,
+  surveyDeclaredMetrics,
+  surveyOpenApi,
+  surveyProtos,
+  surveyScenarioFields,
+} from './declared.ts';
 import { fieldsOf, Names } from './names.ts';
 import * as routes from './routes.ts';
 import { surveyWebSocket } from './websocket.ts';
@@ -46,8 +53,6 @@ export async function survey(checkout: string): Promise<Names> {
     dashboard: routes.caller('dashboard', dashboard, names),
   };
   const client: Program = { checkout, env: { VEDETTE_BROKERS: address(1) } };
-  const alerts = () =>
-    json<{ alerts: { notified: string[] }[]; past: { notifiedOfEnd: string[] }[] }>(`${broker}/api/v1/alerts`);
   try {
     await surveyCommands(program, names);
     surveyProtos(program, names);
@@ -59,6 +64,7 @@ export async function survey(checkout: string): Promise<Names> {
     const endWebSocket = await surveyWebSocket(dashboard, names);
     await json(`${broker}/api/v1/alerts/receivers/ops`, 'PUT', { url: `${webhook}/alerts`, dashboard });
     for (const name of ['stays', 'ends']) await json(`${broker}/api/v1/alerts/rules/${name}`, 'PUT', FIRING);
+    await json(`${broker}/api/v1/checks/site`, 'PUT', { url: `${webhook}/site`, every: '1s' });
     // These hosts send no heartbeat, so they can be deleted.
     const row = { timestampsMs: [Date.now()], columns: [{ metric: 'jobs', values: [1] }] };
     await report(
@@ -66,19 +72,16 @@ export async function survey(checkout: string): Promise<Names> {
       ['old-broker', 'old-dashboard', 'old'].map((hostId) => ({ hostId, ...row })),
     );
     for (const [server, call] of Object.entries(calls)) await routes.surveyChanges(call, server, webhook);
-    await up.until(
-      'two alerts are sent',
-      async () => (await alerts()).alerts.filter(({ notified }) => notified.length > 0).length >= 2,
-    );
-    await json(`${broker}/api/v1/alerts/rules/ends`, 'DELETE');
-    await up.until('the end of an alert is sent', async () =>
-      (await alerts()).past.some(({ notifiedOfEnd }) => notifiedOfEnd.length > 0),
-    );
+    for (const [server, call] of Object.entries(calls)) await routes.surveyDocuments(call, server, webhook);
+    const alertId = await awaitResults(up, broker);
+    for (const call of Object.values(calls)) await call('POST /api/v1/alerts/acknowledge', { id: alertId, by: 'ops' });
 
     // This request starts the recording of messages, and the change after it causes some.
     await json(`${dashboard}/api/v1/messages`);
     await json(`${broker}/api/v1/recording-rules/total`, 'PUT', { promql: 'sum(up)' });
     for (const call of Object.values(calls)) await routes.surveyQueries(call);
+    for (const url of [broker, dashboard]) await surveyOpenApi(url, names);
+    await surveyClient(checkout, dashboard, names);
     await routes.surveyPages(calls.dashboard);
     for (const path of ['/metrics', '/healthz']) await routes.caller('agent', agent, names)(`GET ${path}`);
     names.add('series of an agent', await routes.seriesNames(broker, HOST, EVERYWHERE));
@@ -86,6 +89,7 @@ export async function survey(checkout: string): Promise<Names> {
       names.add('series of a broker', await routes.seriesNames(broker, 'vedette/broker-1', '*'));
       return true;
     });
+    await surveyJsonOutput(client, names, await documentCommands(broker, alertId));
     await surveyJsonOutput(client, names, await clientCommands(work, broker));
     endWebSocket();
 
@@ -112,8 +116,52 @@ export async function survey(checkout: string): Promise<Names> {
   return names;
 }
 
-/** The arguments of each command. */
+/** Waits until alerts have fired and ended, a check has run, and programs are measured. Returns the id of an alert that fires. */
+async function awaitResults(up: Server, broker: string): Promise<string> {
+  type Alert = { id: string; rule: string; notified: string[]; notifiedOfEnd: string[] };
+  const alerts = () => json<{ alerts: Alert[]; past: Alert[] }>(`${broker}/api/v1/alerts`);
+  await up.until('two alerts are sent', async () => {
+    const sent = (await alerts()).alerts.filter(({ notified }) => notified.length > 0);
+    return ['stays', 'ends'].every((name) => sent.some(({ rule }) => rule === name));
+  });
+  await json(`${broker}/api/v1/alerts/rules/ends`, 'DELETE');
+  await up.until('the end of an alert is sent', async () =>
+    (await alerts()).past.some(({ notifiedOfEnd }) => notifiedOfEnd.length > 0),
+  );
+  await up.until(
+    'the check is up',
+    async () => (await json<{ state: string }>(`${broker}/api/v1/checks/site`)).state === 'up',
+  );
+  await up.until(
+    'the agent has measured its programs',
+    async () => (await json<{ programs: unknown[] }>(`${broker}/api/v1/programs?start=-5m`)).programs.length > 0,
+  );
+  return (await alerts()).alerts.find(({ rule }) => rule === 'stays')?.id ?? '';
+}
+
+/** The arguments of each command. `#` adds a word that tells two uses of one command apart. */
 type Commands = Record<string, string[]>;
+
+async function documentCommands(broker: string, alertId: string): Promise<Commands> {
+  await json(`${broker}/api/v1/dashboards/filed`, 'PUT', routes.DASHBOARD);
+  const annotation = await json<{ id: string }>(`${broker}/api/v1/annotations`, 'POST', { text: 'deployed' });
+  return {
+    'alerts acknowledge': [alertId],
+    'checks add': ['job', '--heartbeat', '1h'],
+    'checks list': [],
+    'checks delete': ['job'],
+    'dashboards list': [],
+    'dashboards export': [],
+    'dashboards delete': ['filed'],
+    annotate: ['restarted', '--hosts', HOST, '--at', '-1m'],
+    'annotations list': [],
+    'annotations delete': [annotation.id],
+    why: [HOST],
+    'top #programs': ['memory', '--programs'],
+    'query #promql': ['system_memory_utilization_ratio'],
+    'query #range': ['system_memory_utilization_ratio', '--since', '1m', '--step', '1s'],
+  };
+}
 
 async function clientCommands(work: string, broker: string): Promise<Commands> {
   writeFileSync(join(work, 'rules.yaml'), JSON.stringify({ rules: { filed: FIRING } }));
@@ -154,7 +202,7 @@ async function clientCommands(work: string, broker: string): Promise<Commands> {
 async function surveyJsonOutput(program: Program, names: Names, commands: Commands): Promise<void> {
   const outcomes = await runAll(
     program,
-    Object.entries(commands).map(([command, args]) => [...command.split(' '), ...args, '--json']),
+    Object.entries(commands).map(([command, args]) => [...command.replace(/ #.*/, '').split(' '), ...args, '--json']),
   );
   Object.keys(commands).forEach((command, at) => {
     const { stdout = '', stderr = '' } = outcomes[at] ?? {};
