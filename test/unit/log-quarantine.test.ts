@@ -223,6 +223,18 @@ test('if the last segment is gone, all groups are uncertain, also on a disk that
   assert.match(found.join(), /^intact 1…\d,uncertain 1…1$/);
 });
 
+test('a repaired log stays intact if a loss of power brings back the mark from before it lost its end', () => {
+  const { disk, clock, count } = severalSegments();
+  for (const writes of [5, 1]) {
+    disk.open('/log/end', 'readWrite').syncSync();
+    disk.remove(segmentPath(count));
+    const { log } = openLogOn(disk, clock);
+    for (let write = 0; write < writes; write++) put(log, clock, { group: 'control', intact: true });
+  }
+  disk.crash();
+  assert.ok(openLogOn(disk, clock).log.recovered('control').intact);
+});
+
 test('after damage at the end of the log all groups are uncertain', () => {
   const { clock, disk, log, end } = scene();
   put(log, clock, { group: 'shard-0', entries: [entryOf(1, 'one')] });

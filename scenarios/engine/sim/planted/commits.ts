@@ -39,7 +39,7 @@ export function countedReplicas(members: number): NonNullable<Planted['outgoing'
     // Followers that are a majority without the leader, whose own disk does not count here.
     const counted = [...matches.values()].sort((a, b) => b - a)[Math.floor(members / 2)] ?? 0;
     const commit = Math.max(message.commit, Math.min(counted, matches.get(message.to) ?? 0));
-    return { ...envelope, message: { ...message, commit } };
+    return { ...envelope, message: { ...message, commit, commitTerm: undefined } };
   };
 }
 

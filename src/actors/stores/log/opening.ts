@@ -1,6 +1,6 @@
 // Opens the files of a log and prepares them for writing. An empty directory gets its first segment. If recovery found that groups may have
 // lost records, a new segment notes that before anything else is written. On a full disk, the batch writer creates that segment later.
-import { encodeBatch, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
+import { batchesAhead, encodeBatch, SEGMENT_HEADER_BYTES } from '../../../core/log/log-format.ts';
 import { type Disk, isNoSpace } from '../disk.ts';
 import { type BatchWriterStart, type GroupStates, stateRecords } from './batch-writer.ts';
 import { type EndMark, openEndMark } from './end-mark.ts';
@@ -37,7 +37,9 @@ export function openFiles(disk: Disk, directory: string, newId: () => Uint8Array
     const states: GroupStates = new Map([...ports.groups].map(([group, index]) => [group, stateOf(index)]));
     let segment = found.at(-1) ?? add(1);
     let { last, end, foundUncertain: needsSegment } = recovered;
-    if (needsSegment) last = { number: (last.number + SKIPPED_NUMBERS - 1) >>> 0, crc: last.crc };
+    // The numbers also skip the mark, because a loss of power may bring that mark back.
+    const lostBatches = Math.max(0, batchesAhead(endMark.found ?? last.number, last.number));
+    if (needsSegment) last = { number: (last.number + lostBatches + SKIPPED_NUMBERS - 1) >>> 0, crc: last.crc };
     try {
       if (needsSegment) {
         segment = add(segment.number + 1);
