@@ -44,6 +44,8 @@ export default ({ production = false }) => ({
     'ip',
     'journalctl',
     'mkfifo',
+    'nsenter',
+    'unshare',
     'systemd-analyze',
     'timedatectl',
     'etcd',
