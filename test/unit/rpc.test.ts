@@ -186,6 +186,7 @@ test('received rows are proposed to the local replica; unreadable ones are refus
     shards: new Map([[0 as ShardId, { raft, propose } as unknown as Shard]]),
     schemas: createSchemaCache(),
     queue: createRowQueue(clock),
+    acceptLoss: async () => 0,
   });
   const ask = (shard: number, proposal: Uint8Array) => {
     const outcomes: RpcOutcome[] = [];

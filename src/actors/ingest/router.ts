@@ -37,18 +37,20 @@ const { batchDeadlineMs, retryBaseMs, retryMaxMs, forwardTimeoutMs, fullDiskMs }
 /** After this many attempts in which the replica on this broker knew no leader, other brokers are asked. They may know one. */
 const ELECTION_ATTEMPTS = 4;
 
-export function createRouter(directory: Directory, clock: Clock, random: Random): Router {
-  /** The brokers that were sent the series of a schema. A broker that has forgotten them refuses the rows, and gets the series again. */
-  const brokersWithSchema = new WeakMap<Schema, Set<BrokerId>>();
+/** The brokers that were sent the series of a schema. A broker that has forgotten them refuses the rows, and gets the series again. */
+type SentSchemas = WeakMap<Schema, Set<BrokerId>>;
 
-  /** Notes that the broker knows the schema from now on. @returns true if it was sent the series before. */
-  function noteSchemaSent(broker: BrokerId, schema: Schema): boolean {
-    const brokers = brokersWithSchema.get(schema) ?? new Set();
-    brokersWithSchema.set(schema, brokers);
-    const wasSent = brokers.has(broker);
-    brokers.add(broker);
-    return wasSent;
-  }
+/** Notes that the broker knows the schema from now on. @returns true if it was sent the series before. */
+function noteSchemaSent(sent: SentSchemas, broker: BrokerId, schema: Schema): boolean {
+  const brokers = sent.get(schema) ?? new Set();
+  sent.set(schema, brokers);
+  const wasSent = brokers.has(broker);
+  brokers.add(broker);
+  return wasSent;
+}
+
+export function createRouter(directory: Directory, clock: Clock, random: Random): Router {
+  const sent: SentSchemas = new WeakMap();
 
   return {
     submit(shard, proposal, done) {
@@ -63,7 +65,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
 
       /** Retries include all series, in case the broker has forgotten them. So every retry can reuse the same encoded bytes. */
       function encodedFor(broker: BrokerId | null): Uint8Array {
-        const knows = (schema: Schema) => broker !== null && noteSchemaSent(broker, schema);
+        const knows = (schema: Schema) => broker !== null && noteSchemaSent(sent, broker, schema);
         if (attempt === 0) return encodeProposal(proposal, knows);
         for (const schema of schemasOf(proposal)) knows(schema);
         forRetries ??= encodeProposal(proposal, () => false);
