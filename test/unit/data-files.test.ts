@@ -2,7 +2,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { openLog } from '../../src/actors/stores/create-log-store.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { copyDataFile, openDataFiles } from '../../src/cli/backup/data-files.ts';
+import { crc32c } from '../../src/core/crc32c.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { createRealClock } from '../../src/streams/real-clock.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 test('a backup has the log as it was at its start, although the broker goes on writing', async () => {
@@ -15,6 +20,27 @@ test('a backup has the log as it was at its start, although the broker goes on w
   writeFileSync(log, 'first second', { flag: 'r+' });
   for (const file of files) await copyDataFile(file, copy);
   assert.ok(readFileSync(copy, 'utf8') === before);
+});
+
+test('the copy of a log that takes writes has not lost its end', async () => {
+  const [source, target] = [tempDirectory('data-files'), tempDirectory('data-files')];
+  const problems: unknown[] = [];
+  const warn = (problem: unknown) => problems.push(problem);
+  const ports = { disk: createNodeDisk(), clock: createRealClock(), random: createRandom('log'), crc32c };
+  const open = (data: string) => openLog({ ...ports, directory: `${data}/log`, warn, failed: warn });
+  const log = open(source);
+  const write = (index: number) =>
+    new Promise<void>((done) =>
+      log.write({ group: 'control', entries: [{ index, term: 1, kind: 'data', payload: Uint8Array.of(1) }] }, done),
+    );
+  await write(1);
+  const files = openDataFiles(source);
+  for (const index of [2, 3]) await write(index);
+  for (const file of files) await copyDataFile(file, join(target, file.path));
+  const copy = open(target);
+  for (const each of [log, copy]) await new Promise<void>((done) => each.close(done));
+  const { intact, lastIndex } = copy.recovered('control');
+  assert.equal([problems, intact, lastIndex], [[], true, 1]);
 });
 
 test.run();

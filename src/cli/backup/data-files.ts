@@ -3,8 +3,9 @@
 //   open every file, and note where its data ends ─▶ is the list of files still the same? ─yes─▶ copy that much of each file
 //                                                         └─no─▶ close them, and begin again
 //
-// Snapshots and history files never change, and an open file can be read after the broker has removed it. The log is written from front to
-// back, over zeros that the broker has allocated. So the copy is like a disk after a power failure, and a broker can start from that.
+// Snapshots and history files never change, and an open file can be read after the broker has removed or replaced it. The log is written from
+// front to back, over zeros that the broker has allocated. So the copy is like a disk after a power failure, and a broker can
+// start from that.
 import {
   closeSync,
   createReadStream,
@@ -31,6 +32,8 @@ export interface OpenFile {
   readonly modifiedMs: number;
 }
 
+/** It is overwritten in place. So its copy would be ahead of the log's copy, which would then seem to have lost its end. */
+const END_MARK = 'log/end';
 const TRIES = 20;
 const PIECE_BYTES = 64 * 1024;
 
@@ -57,6 +60,7 @@ function list(source: string, below = ''): string[] {
   return readdirSync(join(source, below))
     .filter((name) => name !== 'lock' && name !== LOST_AND_FOUND && !/\.(part|tmp|new)$/.test(name))
     .map((name) => join(below, name))
+    .filter((path) => path !== END_MARK)
     .flatMap((path) => (statSync(join(source, path)).isDirectory() ? list(source, path) : [path]))
     .sort();
 }
