@@ -9,7 +9,7 @@ const LEVELS = ['quick', 'full', 'slow'];
 const DEFAULT_LEVELS = ['quick', 'full'];
 const WATCHDOG_SECONDS = 60;
 /** A simulation gives the same result in each run, so a failure by chance is a bug. The same goes for the data of a release. */
-const NEVER_RETRIED = /^test\/(?:sim|compatibility|raft-[^/]+)\//;
+const NEVER_RETRIED = /^test\/(?:sim\/|compatibility\/|unit\/raft-)/;
 const IMPORTS_SIMULATOR = /scenarios\/engine\/(?:sim|world)\//;
 
 function readTestFile(root, path) {

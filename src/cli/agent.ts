@@ -22,7 +22,7 @@ import { parseDuration } from '../core/units.ts';
 import { hasUnescapedLogin } from '../core/url-login.ts';
 import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
-import { scrapeHttpFlags, scrapeOptions } from './common/http-flags.ts';
+import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail } from './common/process.ts';
@@ -88,7 +88,7 @@ async function runAgent(values: Values): Promise<number> {
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
   const hasPrograms = reportsPrograms(values);
-  const [targets, options] = [scrapeTargets(values), scrapeOptions(values)];
+  const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
   const textfile = values.optional('textfile');
   if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
     throw invalidArgument(

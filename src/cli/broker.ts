@@ -48,7 +48,7 @@ import { certsFlag, credentialsOf } from './common/connect.ts';
 import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
-import { remoteWriteHttpFlags, remoteWriteOptions } from './common/http-flags.ts';
+import { httpOptionsOf, remoteWriteHttpFlags } from './common/http-flags.ts';
 import { limitHeapGrowth } from './common/heap-growth.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
@@ -144,7 +144,7 @@ async function runBroker(values: Values): Promise<number> {
   // Check the certificate before joining. Otherwise the cluster could add a member that it cannot reach.
   if (certificates !== null && !isKnown && values.optional('join') !== undefined) checkNames(certificates, [self.grpc]);
   const storage = parseStorageUrl(values.text('storage'));
-  const [onwards, options] = [values.optional('remote-write'), remoteWriteOptions(values)];
+  const [onwards, options] = [values.optional('remote-write'), httpOptionsOf(values, 'remote-write')];
   const remoteWriteTarget = onwards === undefined ? {} : { remoteWrite: openRemoteWriteTarget(onwards, options) };
 
   const memoryBytes = parseSize(values.text('memory'), 'memory');

@@ -1,7 +1,7 @@
 // Repairs an HTTP response on its way to the parser. Printers, routers and small devices write heads and chunks that browsers read, but Node.js
 // refuses even with its lenient parser. What cannot be repaired passes unchanged, so that the parser names the fault.
 
-/** Browsers skip up to four bytes before `HTTP`, and take a missing status for 200. */
+/** Browsers skip up to four bytes before `HTTP`. */
 const STATUS_LINE = /^.{0,4}?HTTP(\S*)[ \t]*(\d*)([^\n]*)/is;
 const HEADER = /^([!#-'*+.\w^`|~-]+)[ \t]*:(.*)$/s;
 /** After so many bytes, `HTTP` must have appeared. */
@@ -34,9 +34,17 @@ function headersIn(lines: string): string[] {
   ];
 }
 
-function repairedHead(head: string): string {
+/** What a reader may make up as browsers do. Whoever would lose data by a wrong guess must not. */
+export interface Guesses {
+  /** A missing status is 200. */
+  readonly status: boolean;
+  /** A server that hangs up in place of the empty line after its headers has sent an empty body. */
+  readonly endOfHead: boolean;
+}
+
+function repairedHead(head: string, guesses: Guesses): string {
   const [line, version = '', status, reason = ''] = STATUS_LINE.exec(head) ?? [];
-  if (line === undefined) return head;
+  if (line === undefined || (status === '' && !guesses.status)) return head;
   const minor = /^\/(?:1\.[1-9]|[2-9])/.test(version) ? 1 : 0;
   const lines = [`HTTP/1.${minor} ${status || 200} ${printable(reason).trim()}`, ...headersIn(head.slice(line.length))];
   return `${lines.join('\r\n')}\r\n\r\n`;
@@ -49,9 +57,11 @@ export class ResponseRepair {
   private held = '';
   private chunkLeft = 0;
   private readonly heldMax: number;
+  private readonly guesses: Guesses;
 
-  constructor(headBytesMax: number) {
+  constructor(headBytesMax: number, guesses: Guesses) {
     this.heldMax = headBytesMax;
+    this.guesses = guesses;
   }
 
   /** True if all further bytes pass unchanged. */
@@ -76,11 +86,11 @@ export class ResponseRepair {
     return this.part === 'rest' ? repaired + this.end() : repaired;
   }
 
-  /** Returns the bytes that were held back. Some devices hang up in place of the empty line after their headers. */
+  /** Returns the bytes that were held back. */
   end(): string {
     const { held, part } = this;
     this.held = '';
-    return part === 'head' && held.endsWith('\n') ? repairedHead(held) : held;
+    return part === 'head' && this.guesses.endOfHead && held.endsWith('\n') ? repairedHead(held, this.guesses) : held;
   }
 
   /** The end of the head, the data or the line that begins at `at`; 0 if it has not arrived. */
@@ -98,7 +108,7 @@ export class ResponseRepair {
       return piece;
     }
     if (this.part === 'head') {
-      const head = repairedHead(piece);
+      const head = repairedHead(piece, this.guesses);
       if (!INFORMATIONAL.test(head)) this.part = head.endsWith(`\n${CHUNKED}\r\n\r\n`) ? 'chunks' : 'rest';
       return head;
     }

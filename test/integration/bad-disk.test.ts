@@ -1,3 +1,4 @@
+// retry: never
 // level: slow
 // watchdog: 240s
 // An agent and a single broker start on a real disk that is full, has no inodes, or is read-only. The disk is a tmpfs in a mount namespace
@@ -17,6 +18,8 @@ const WAIT_MS = 40_000;
 const base = await freePortBase(2);
 const [grpc, http] = [`127.0.0.1:${base + 1}`, `127.0.0.1:${base + 2}`];
 const mayMount = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'disk', tempDirectory('disk')]).status === 0;
+if (!mayMount)
+  console.log('# this user cannot mount a small disk, so the tests of full and read-only disks are left out');
 
 /** Each trouble as shell commands: one that begins it, and one that ends it. */
 const TROUBLES = {

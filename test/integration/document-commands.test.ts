@@ -89,6 +89,7 @@ test('a changed export keeps the stored secrets', async () => {
   assert.equal(await run(0, 'checks', 'apply', write('changed.yml', changed)), 'shop is stored\n');
   const whole = { checks: { shop: { ...DOCUMENTS['checks/shop'], every: '1m' } } };
   assert.equal(await run(0, 'checks', 'apply', write('whole.json', JSON.stringify(whole))), 'shop is stored already\n');
+  assert.equal((await call('GET', 'alerts/receivers/pager'))['secret'], '…');
   // Without its key, a receiver of PagerDuty would be refused.
   const pager = write('pager.yml', 'receivers: { pager: { kind: pagerduty, url: "http://127.0.0.1:1/…", after: 5m } }');
   assert.equal(await run(0, 'alerts', 'apply', pager), 'pager is stored\n');
@@ -101,6 +102,7 @@ test('a hidden secret is refused if none is stored, or if it would go to another
     ['alerts/receivers/new', { url: 'https://example.com/a', secret: '…' }, 'secret'],
     ['alerts/receivers/pager', { url: 'https://example.com/…' }, 'url'],
     ['alerts/receivers/pager', { url: 'https://example.com/a', secret: '…' }, 'secret'],
+    ['alerts/receivers/mail', { url: 'smtp://127.0.0.1:1/…?from=a@b&to=new@d' }, 'url'],
     ['checks/new', { url: 'https://example.com/…' }, 'url'],
     ['checks/shop', { url: 'https://example.org', headers: { Key: '…' } }, 'headers'],
   ] as const) {

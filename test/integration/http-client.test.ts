@@ -47,6 +47,9 @@ test('logins, headers and the client certificate go to the server of the URL, an
   assert.equal(await get(url, { ca, serverName: 'shop.test' }), ',,');
   await assert.rejects(get(url, { ca, serverName: 'other.test' }), /does not match/);
   assert.equal(await get(url, { insecure: true }), ',,');
+  await assert.rejects(get(url));
+  process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
+  assert.equal(await get(url).finally(() => delete process.env['NODE_TLS_REJECT_UNAUTHORIZED']), ',,');
 });
 
 test('the client and checks read what browsers read', async () => {
@@ -68,7 +71,6 @@ test('the client and checks read what browsers read', async () => {
     const check = parseCheck({ url, expect: { text: 'ready' } }) as ServiceCheck;
     assert.equal((await createNodeProbe()(check, signal)).reason, '', answer);
   }
-  assert.equal(await get(`http://127.0.0.1:${await startRaw(OK)}`), '');
   for (const answer of [
     `${OK}Content-Length: 5\r\nContent-Length: 4\r\n\r\nready`,
     `${OK}Content-Length: 6\r\n\r\nready`,
@@ -80,6 +82,22 @@ test('the client and checks read what browsers read', async () => {
     response.writeHead(200, { 'Content-Encoding': 'deflate' }).end(deflateRawSync('ready')),
   );
   assert.equal(await get(`http://${await listen(bare)}`), 'ready');
+});
+
+test('only a check guesses a missing status, and only a sender is content with half a head', async () => {
+  const check = async (url: string) => (await createNodeProbe()(parseCheck({ url }) as ServiceCheck, signal)).reason;
+  const post = (url: string) => httpRequest({ method: 'POST', url }, { timeoutMs: 20_000 });
+  for (const answer of ['HTTP Error 503\r\n\r\n', 'httpd: fatal error\n']) {
+    const url = `http://127.0.0.1:${await startRaw(answer)}`;
+    await assert.rejects(post(url), answer);
+    assert.equal(await check(url), '');
+  }
+  const cut = `http://127.0.0.1:${await startRaw('HTTP/1.1 200 OK\r\nServer: a\r\n')}`;
+  await assert.rejects(get(cut));
+  const sent = await post(cut);
+  sent.close();
+  assert.equal(sent.status, 200);
+  assert.equal(await check(cut), '');
 });
 
 test('remote write reaches a port that fetch refuses, and keeps its connection until the server drops it', async () => {

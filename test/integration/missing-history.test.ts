@@ -1,3 +1,4 @@
+// retry: never
 // level: full
 // watchdog: 180s
 // A real broker loses its newest history files, and an admin accepts the loss.

@@ -129,7 +129,10 @@ test('errors name the line and the field, and suggest a valid word', () => {
 
 test('scenarios/schema.json is the schema of the format; UPDATE=1 writes it', () => {
   const text = `${JSON.stringify(scenarioSchema(), null, 2)}\n`;
-  if (process.env['UPDATE'] === '1') writeFileSync('scenarios/schema.json', text);
+  if (process.env['UPDATE'] === '1') {
+    writeFileSync('scenarios/schema.json', text);
+    spawnSync('node_modules/.bin/biome', ['format', '--write', 'scenarios/schema.json']);
+  }
   assert.equal(JSON.parse(readFileSync('scenarios/schema.json', 'utf8')), JSON.parse(text));
 });
 

@@ -10,7 +10,7 @@ import { loadScenario } from '../../scenarios/engine/run-files.ts';
 import { errorText } from '../../src/actors/stores/error-text.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { splitCredentials } from '../../src/actors/transports/outgoing/url-parts.ts';
-import { scrapeOptions } from '../../src/cli/common/http-flags.ts';
+import { httpOptionsOf } from '../../src/cli/common/http-flags.ts';
 import { receiverKind } from '../../src/core/alerts/kinds.ts';
 import { checkKind } from '../../src/core/checks/stored-check.ts';
 import { openRemoteWriteTarget } from '../../src/actors/transports/remote-write-target.ts';
@@ -148,7 +148,7 @@ test('an error shows neither a token nor the password of a URL', async () => {
 test('a password with # / or ? is refused wherever a URL is taken, but an @ in a path is not', async () => {
   const takers = [
     (url: string) => scrapeTargets(agent(['--scrape', `db=${url}`])),
-    (url: string) => scrapeOptions(agent(['--scrape', 'db=http://db/', '--scrape-proxy', url])),
+    (url: string) => httpOptionsOf(agent(['--scrape', 'db=http://db/', '--scrape-proxy', url]), 'scrape'),
     (url: string) => openRemoteWriteTarget(url),
     (url: string) => checkKind.parse('db', { url }, { now: 0 }),
     (url: string) => receiverKind.parse('db', { url }, { now: 0 }),

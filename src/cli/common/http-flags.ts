@@ -9,27 +9,24 @@ import { readTextFile } from './read-file.ts';
 
 type Purpose = 'scrape' | 'remote-write';
 
-const commonFlags = (purpose: Purpose): Flags => ({
+const flagsOf = (purpose: Purpose): Flags => ({
   [`${purpose}-ca`]: {
     value: 'FILE',
     help: `certificates to trust for --${purpose}, instead of the host's authorities`,
   },
   [`${purpose}-proxy`]: { value: 'URL', help: `HTTP proxy for --${purpose}; HTTP_PROXY and HTTPS_PROXY do not apply` },
-});
-
-export const scrapeHttpFlags: Flags = commonFlags('scrape');
-
-export const remoteWriteHttpFlags: Flags = {
-  ...commonFlags('remote-write'),
-  'remote-write-cert': { value: 'FILE', help: 'client certificate for --remote-write' },
-  'remote-write-key': { value: 'FILE', help: 'key of this certificate, if it is in another file' },
-  'remote-write-token-file': { value: 'FILE', help: 'file with a bearer token for --remote-write' },
-  'remote-write-header': {
+  [`${purpose}-cert`]: { value: 'FILE', help: `client certificate for --${purpose}` },
+  [`${purpose}-key`]: { value: 'FILE', help: 'key of this certificate, if it is in another file' },
+  [`${purpose}-token-file`]: { value: 'FILE', help: `file with a bearer token for --${purpose}` },
+  [`${purpose}-header`]: {
     value: 'NAME=VALUE',
     repeats: true,
-    help: 'header for --remote-write, such as X-Scope-OrgID=ops; can be repeated',
+    help: `header for --${purpose}, such as X-Scope-OrgID=ops; can be repeated`,
   },
-};
+});
+
+export const scrapeHttpFlags: Flags = flagsOf('scrape');
+export const remoteWriteHttpFlags: Flags = flagsOf('remote-write');
 
 function fileOf(values: Values, flag: string, expected: RegExp, what: string): string | undefined {
   const path = values.optional(flag);
@@ -41,55 +38,51 @@ function fileOf(values: Values, flag: string, expected: RegExp, what: string): s
 const certificatesOf = (values: Values, flag: string) =>
   fileOf(values, flag, /-BEGIN (?:TRUSTED )?CERTIFICATE-/, 'a certificate in PEM');
 
-function commonOptions(values: Values, purpose: Purpose, flags: Flags): Partial<HttpOptions> {
-  const given = Object.keys(flags).find((flag) => values.optional(flag) !== undefined);
-  if (given !== undefined && values.optional(purpose) === undefined)
-    throw invalidArgument(given, `--${given} has no effect without --${purpose}`);
-  const flag = `${purpose}-proxy`;
+function proxyOf(values: Values, flag: string): string | undefined {
   const proxy = values.optional(flag);
-  if (proxy !== undefined && (!isProxyUrl(proxy) || hasUnescapedLogin(proxy)))
-    throw invalidArgument(flag, `--${flag} should be http://USER:PASSWORD@HOST:PORT. ${ESCAPE_LOGIN}`);
-  return { proxy, ca: certificatesOf(values, `${purpose}-ca`) };
+  if (proxy === undefined || (isProxyUrl(proxy) && !hasUnescapedLogin(proxy))) return proxy;
+  throw invalidArgument(flag, `--${flag} should be http://USER:PASSWORD@HOST:PORT. ${ESCAPE_LOGIN}`);
 }
 
-/** @throws VedetteError INVALID_ARGUMENT */
-export const scrapeOptions = (values: Values): Partial<HttpOptions> => commonOptions(values, 'scrape', scrapeHttpFlags);
-
-function clientCertificate(values: Values): Pick<HttpOptions, 'cert' | 'key'> {
-  const cert = certificatesOf(values, 'remote-write-cert');
-  const key = fileOf(values, 'remote-write-key', /PRIVATE KEY-/, 'a private key in PEM') ?? cert;
+function clientCertificate(values: Values, purpose: Purpose): Pick<HttpOptions, 'cert' | 'key'> {
+  const cert = certificatesOf(values, `${purpose}-cert`);
+  const key = fileOf(values, `${purpose}-key`, /PRIVATE KEY-/, 'a private key in PEM') ?? cert;
   if (key === undefined) return {};
   try {
     createSecureContext({ cert: cert ?? key, key });
     return { cert: cert ?? key, key };
   } catch (error) {
     const problem = `must be a certificate and its key, without a passphrase (${describeError(error)})`;
-    throw invalidArgument('remote-write-cert', `--remote-write-cert and --remote-write-key ${problem}`);
+    throw invalidArgument(`${purpose}-cert`, `--${purpose}-cert and --${purpose}-key ${problem}`);
   }
 }
 
-function headerOf(text: string): [name: string, value: string] {
+function headerOf(text: string, flag: string): [name: string, value: string] {
   const [, name, value = ''] = /^\s*([\w-]+)\s*[=:]([ -~]*)$/.exec(text) ?? [];
   if (name !== undefined) return [name, value.trim()];
   // The text may be a secret, so the message does not quote it.
-  throw invalidArgument('remote-write-header', '--remote-write-header should be NAME=VALUE, in ASCII');
+  throw invalidArgument(flag, `--${flag} should be NAME=VALUE, in ASCII`);
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
-export function remoteWriteOptions(values: Values): Partial<HttpOptions> {
-  const headers = values.optional('remote-write-header')?.split(/,(?=\s*[\w-]+\s*[=:])/) ?? [];
+export function httpOptionsOf(values: Values, purpose: Purpose): Partial<HttpOptions> {
+  const given = Object.keys(flagsOf(purpose)).find((flag) => values.optional(flag) !== undefined);
+  if (given !== undefined && values.optional(purpose) === undefined)
+    throw invalidArgument(given, `--${given} has no effect without --${purpose}`);
+  const headers = values.optional(`${purpose}-header`)?.split(/,(?=\s*[\w-]+\s*[=:])/) ?? [];
   return {
-    ...commonOptions(values, 'remote-write', remoteWriteHttpFlags),
-    ...clientCertificate(values),
-    bearerToken: fileOf(values, 'remote-write-token-file', /^[!-~]+$/, 'only the token'),
-    headers: Object.fromEntries(headers.map(headerOf)),
+    proxy: proxyOf(values, `${purpose}-proxy`),
+    ca: certificatesOf(values, `${purpose}-ca`),
+    ...clientCertificate(values, purpose),
+    bearerToken: fileOf(values, `${purpose}-token-file`, /^[!-~]+$/, 'only the token'),
+    headers: Object.fromEntries(headers.map((text) => headerOf(text, `${purpose}-header`))),
   };
 }
 
 /** Checks the flags, and passes them to child processes. They may have secrets, and arguments are visible in process lists. */
 export function passHttpFlags(values: Values): void {
-  scrapeOptions(values);
-  remoteWriteOptions(values);
+  httpOptionsOf(values, 'scrape');
+  httpOptionsOf(values, 'remote-write');
   for (const flag of Object.keys({ ...scrapeHttpFlags, ...remoteWriteHttpFlags })) {
     const value = values.optional(flag);
     if (value !== undefined) process.env[`VEDETTE_${flag.toUpperCase().replaceAll('-', '_')}`] = value;

@@ -3,8 +3,9 @@ import { type Fields, HIDDEN, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { maskedUrl, type Receiver } from './receiver.ts';
 
-export function shownReceiver({ kind, url, secret: _, ca: __, former: ___, proxy, ...open }: Receiver) {
-  return { kind, url: maskedUrl(url), ...open, ...(proxy !== undefined && { proxy: maskedUrl(proxy) }) };
+export function shownReceiver({ kind, url, secret, ca: _, former: __, proxy, ...open }: Receiver) {
+  const hidden = { ...(secret !== '' && { secret: HIDDEN }), ...(proxy !== undefined && { proxy: maskedUrl(proxy) }) };
+  return { kind, url: maskedUrl(url), ...open, ...hidden };
 }
 
 const isMasked = (url: unknown): url is string =>
@@ -37,12 +38,12 @@ export const receiverSecrets: Secrets<Receiver> = {
     const whole = before === undefined ? written : withStored(written, before, isEdit);
     // Earlier releases stored such a URL. That receiver can still be changed.
     const hidden = (['url', 'proxy', 'secret'] as const).find(
-      (field) => whole[field] !== before?.[field] && (whole[field] === HIDDEN || isMasked(whole[field])),
+      (field) => whole[field] !== before?.[field] && String(whole[field]).includes(HIDDEN),
     );
     if (hidden === undefined) return whole;
     throw invalidArgument(
       hidden,
-      `${hidden} has ${HIDDEN} in place of a secret, and none is stored for this server: write it in full`,
+      `${hidden} has ${HIDDEN} in place of a secret, but no such ${hidden} is stored: write it in full`,
     );
   },
   standIn: (written) => ({

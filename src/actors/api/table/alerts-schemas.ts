@@ -160,6 +160,7 @@ const Receiver = z.object({
   version,
   kind: z.enum(RECEIVER_KINDS),
   url: text.describe('The URL, with its secret part masked.'),
+  secret: text.exactOptional().describe('`…` if it has one.'),
   dashboard: text,
   ...routing,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
@@ -174,7 +175,7 @@ const NewReceiver = z.strictObject({
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
   secret: text
     .exactOptional()
-    .describe('The key with which DingTalk and Feishu sign, the token of ntfy, or the integration key of PagerDuty.'),
+    .describe('The key with which DingTalk and Feishu sign, the integration key of PagerDuty, or a bearer token.'),
   proxy: text
     .exactOptional()
     .describe('The URL of an HTTP proxy, or `none`. By default, HTTPS_PROXY, HTTP_PROXY and NO_PROXY decide.'),

@@ -12,7 +12,7 @@ import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
 import { NotSent } from '../../alerts/send-message.ts';
 import { openTcp } from '../outgoing/open-socket.ts';
-import { trustOf } from '../outgoing/trust.ts';
+import { acceptsAnyCertificate, trustOf } from '../outgoing/trust.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 import { isThisHost } from './proxy.ts';
 
@@ -91,7 +91,7 @@ async function withServer<T>(
   });
   try {
     await step(smtp, (done) => smtp.connect(done));
-    if (smtp.secure && trust !== null) {
+    if (smtp.secure && trust !== null && !acceptsAnyCertificate()) {
       const { _socket: socket } = smtp;
       const problem = socket instanceof TLSSocket ? trust.problemOf(socket, host) : new Error('the connection closed');
       if (problem !== null) throw problem;

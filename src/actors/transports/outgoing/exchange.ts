@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex, pipeline, Readable, type Transform } from 'node:stream';
 import { createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
-import { ResponseRepair } from '../../../core/sloppy-http.ts';
+import { type Guesses, ResponseRepair } from '../../../core/sloppy-http.ts';
 import { http } from '../node-http.ts';
 
 export interface Outgoing {
@@ -13,6 +13,8 @@ export interface Outgoing {
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | undefined;
   readonly headBytesMax: number;
+  /** By default, it guesses no status, and the end of a head only if the status is all that counts. */
+  readonly guesses?: Guesses;
 }
 
 export interface Exchange {
@@ -24,9 +26,7 @@ export interface Exchange {
 export const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /** Stands between a socket and the parser of Node.js. Destroying it leaves the socket open. */
-function withRepairs(socket: Socket, headBytesMax: number): Duplex {
-  const repair = new ResponseRepair(headBytesMax);
-
+function withRepairs(socket: Socket, repair: ResponseRepair): Duplex {
   function pass(bytes: Buffer): void {
     if (bytes.length > 0 && !stream.push(bytes)) socket.pause();
   }
@@ -56,9 +56,10 @@ function withRepairs(socket: Socket, headBytesMax: number): Duplex {
 }
 
 /** Resolves when the head of the response has arrived. */
-export function exchange(socket: Socket, { body, headBytesMax, ...outgoing }: Outgoing): Promise<Exchange> {
+export function exchange(socket: Socket, { body, headBytesMax, guesses, ...outgoing }: Outgoing): Promise<Exchange> {
+  const repair = new ResponseRepair(headBytesMax, guesses ?? { status: false, endOfHead: outgoing.method !== 'GET' });
   return new Promise((resolve, reject) => {
-    const stream = withRepairs(socket, headBytesMax);
+    const stream = withRepairs(socket, repair);
     // The lenient parser is harmless here, because each request has its own, and no response is passed on.
     const parsing = { insecureHTTPParser: true, maxHeaderSize: headBytesMax };
     const request = http.request({ ...outgoing, ...parsing, setHost: false, createConnection: () => stream as Socket });

@@ -8,7 +8,7 @@ import { limits } from '../../../core/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { exchange } from './exchange.ts';
 import { race } from './race.ts';
-import { type TlsOptions, type Trust, trustOf } from './trust.ts';
+import { acceptsAnyCertificate, type TlsOptions, type Trust, trustOf } from './trust.ts';
 import { hostOf, portOf, splitCredentials } from './url-parts.ts';
 
 export interface ConnectionOptions extends TlsOptions {
@@ -47,7 +47,7 @@ function withTls(plain: Socket, name: string, trust: Trust, insecure: boolean, s
   const socket = connect({ socket: plain, ...trust.optionsFor(name) }).on('error', () => {});
   return prepare(socket, signal, async () => {
     await once(socket, 'secureConnect', { signal });
-    const problem = insecure ? null : trust.problemOf(socket, name);
+    const problem = insecure || acceptsAnyCertificate() ? null : trust.problemOf(socket, name);
     if (problem !== null) throw problem;
     return socket;
   });

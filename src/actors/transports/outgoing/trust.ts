@@ -123,3 +123,6 @@ export function trustOf({ ca = '', cert, key }: TlsOptions, withSystem = ca === 
   for (const oldest of kept.keys()) if (kept.size > KEPT_MAX) kept.delete(oldest);
   return entry.trust;
 }
+
+/** This switch of Node.js holds for scrapes, remote write and notifications. Checks ignore it, because they test certificates. */
+export const acceptsAnyCertificate = (): boolean => process.env['NODE_TLS_REJECT_UNAUTHORIZED'] === '0';

@@ -76,6 +76,7 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
     run.enter('wait');
     const { response } = await exchange(socket, {
       ...{ method: 'GET', path: url.pathname + url.search, headBytesMax: limits.checks.headerBytesMax },
+      guesses: { status: true, endOfHead: true },
       headers: cookies.addTo({ host, ...HEADERS, ...own }, server),
     });
     const { statusCode: status = 0, headers } = response;
