@@ -7,8 +7,9 @@ import { promqlLabel, promqlName } from './prometheus/names.ts';
 
 type Metric = Pick<SeriesDefinition, 'metric' | 'unit' | 'kind'>;
 
-const OF_AGENTS: readonly Metric[] = Object.entries(hostMetrics).map(([metric, { unit, kind }]) => ({
+export const OF_AGENTS: readonly SeriesDefinition[] = Object.entries(hostMetrics).map(([metric, { unit, kind }]) => ({
   metric,
+  labels: {},
   unit,
   kind,
 }));

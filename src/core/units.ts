@@ -10,14 +10,16 @@ export const DAY_MS = 24 * HOUR_MS;
 const DURATIONS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: MINUTE_MS, h: HOUR_MS, d: DAY_MS };
 const SIZES: Readonly<Record<string, number>> = { '': 1, B: 1, K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 };
 
-const UNITS_DESCENDING = ['d', 'h', 'm', 's', 'ms'];
+/** Weeks are read, but never written, because earlier releases do not know them. */
+const READ_DURATIONS: Readonly<Record<string, number>> = { ...DURATIONS, w: 7 * DAY_MS };
+const UNITS_DESCENDING = ['w', 'd', 'h', 'm', 's', 'ms'];
 const DURATION = new RegExp(`^${UNITS_DESCENDING.map((unit) => String.raw`(?:(\d+(?:\.\d+)?)${unit} ?)?`).join('')}$`);
 
-/** `500ms`, `1s`, `15m`, `7d`, `1h30m`; null if the text is not a duration. Larger units come first. */
+/** `500ms`, `1s`, `15m`, `7d`, `2w`, `1h30m`; null if the text is not a duration. Larger units come first. */
 export function durationOf(text: string): Millis | null {
   const match = DURATION.exec(text.trim());
   if (match === null || match[0] === '') return null;
-  return UNITS_DESCENDING.reduce((sum, unit, at) => sum + Number(match[at + 1] ?? 0) * (DURATIONS[unit] ?? 0), 0);
+  return UNITS_DESCENDING.reduce((sum, unit, at) => sum + Number(match[at + 1] ?? 0) * (READ_DURATIONS[unit] ?? 0), 0);
 }
 
 /** `90s`, `2m`, `6h`: the largest unit that needs no fraction. The inverse of `durationOf`. Documents are stored in this form, which every release reads. */

@@ -103,6 +103,10 @@ test('a hidden secret is refused if none is stored, or if it would go to another
     ['alerts/receivers/pager', { url: 'https://example.com/…' }, 'url'],
     ['alerts/receivers/pager', { url: 'https://example.com/a', secret: '…' }, 'secret'],
     ['alerts/receivers/mail', { url: 'smtp://127.0.0.1:1/…?from=a@b&to=new@d' }, 'url'],
+    ['alerts/receivers/new', { url: 'https://example.com/a', ca: '…' }, 'ca'],
+    ['alerts/receivers/pager', { url: 'http://127.0.0.1:1/...' }, 'url'],
+    ['checks/shop', { url: 'https://example.com/ΓÇª/health' }, 'url'],
+    ['checks/shop', { url: 'https://example.com/', headers: { Key: '...' } }, 'headers'],
     ['checks/new', { url: 'https://example.com/…' }, 'url'],
     ['checks/shop', { url: 'https://example.org', headers: { Key: '…' } }, 'headers'],
   ] as const) {

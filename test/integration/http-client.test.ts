@@ -47,6 +47,7 @@ test('logins, headers and the client certificate go to the server of the URL, an
   assert.equal(await get(url, { ca, serverName: 'shop.test' }), ',,');
   await assert.rejects(get(url, { ca, serverName: 'other.test' }), /does not match/);
   assert.equal(await get(url, { insecure: true }), ',,');
+  await assert.rejects(get(`https://${await listen(createServer())}`), /the server does not speak TLS/);
   await assert.rejects(get(url));
   process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
   assert.equal(await get(url).finally(() => delete process.env['NODE_TLS_REJECT_UNAUTHORIZED']), ',,');

@@ -219,6 +219,7 @@ test('`metric` limits the changes and the onset to a resource, a word or a selec
   assert.equal(await names('memory'), ['memory of chromium', 'system.paging.utilization']);
   assert.equal(await names('paging'), ['system.paging.utilization']);
   assert.equal(await names('process.*{process.executable.name=woke-up}'), []);
+  assert.equal(await names('process_cpu_usage'), await names('process.cpu.usage'));
   const view = { host: 'db-1', period: 'the last 5m', isOver: false, metric: 'process.cpu.usgae' };
   const lines = whyLines(view, await why('db-1', view.metric), 100, paintFor({}));
   assert.match(lines.join('\n'), /no series for --metric process.cpu.usgae[^]*did you mean.*process.cpu.usage/);

@@ -366,7 +366,9 @@ test('writes are refused when unwritten history has filled the log, and accepted
     await send(cluster, from, from + HOUR / 2, sent);
     await cluster.advance(1_000);
   }
-  assert.equal(health().reasons, ['the disk is full, or the log has reached its limit: writes are refused']);
+  assert.equal(health().reasons, [
+    'the disk is full or read-only, or the log has reached its limit: writes are refused',
+  ]);
 
   Reflect.deleteProperty(files, 'push');
   await cluster.until('it accepts writes again', () => health().ready, 120_000);

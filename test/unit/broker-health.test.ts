@@ -48,7 +48,9 @@ test('a broker that is not ready reports the reasons', () => {
   world.state = 'serving';
   assert.ok(health().ready);
   world.log.full = true;
-  assert.deepEqual(health().reasons, ['the disk is full, or the log has reached its limit: writes are refused']);
+  assert.deepEqual(health().reasons, [
+    'the disk is full or read-only, or the log has reached its limit: writes are refused',
+  ]);
   world.log.full = false;
   world.state = 'stopping';
   assert.deepEqual(health().reasons, ['the broker is stopping']);

@@ -128,6 +128,9 @@ test('matchers that match nothing say why', () => {
     'team==shop': 'the operators are',
     'team!="shop|pay"': 'excludes nothing',
     'team=shpo': 'did you mean shop?',
+    'taem!="shop"': 'excludes nothing: no host and no active alert has the label taem; did you mean team?',
+    'taem=~".*"': 'excludes nothing: no host',
+    'alertname!="cpu-hihg"': 'excludes nothing; did you mean cpu-high?',
     'team=shop, team=pay': 'no alert can have both',
   };
   for (const [text, advice] of Object.entries(cases))

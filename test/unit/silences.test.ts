@@ -105,6 +105,7 @@ test('days can be ranges, also across the weekend, and durations can have severa
   ]);
   for (const wrong of ['mon-', 'mon-wed-fri', 'mon-fry']) assert.throws(() => daysOf(wrong), /such as mon-fri/);
   assert.is(parseSilence({ hosts: '*', for: '1h30m' }, NOW).until, NOW + 90 * 60_000);
+  assert.is(parseSilence({ hosts: '*', for: '1w2d' }, NOW).until, NOW + 9 * 86_400_000);
 });
 
 test.run();

@@ -66,7 +66,7 @@ export function createHealth({ state, cluster, control, isLinked, shards, log }:
     if (leaderless.length > 0) {
       reasons.push(`no leader for ${leaderless.length} of ${shards.size} shards (${shortList(leaderless, NAMED_MAX)})`);
     } else if (behind > 0) reasons.push(`${behind} of ${shards.size + 1} logs are still being applied`);
-    if (log.full) reasons.push('the disk is full, or the log has reached its limit: writes are refused');
+    if (log.full) reasons.push('the disk is full or read-only, or the log has reached its limit: writes are refused');
     return { ready: reasons.length === 0, reasons };
   };
 }

@@ -52,7 +52,7 @@ const REPORT_EVERY_MS = 1_000;
 export function createBrokerStorage(ports: BrokerStoragePorts): BrokerStorage {
   const { redis, log, directory, readers, clock, random, inspector, warn } = ports;
   const ownProblem = (): string =>
-    log.full ? 'the disk is full, or the log has reached its limit: writes are refused' : '';
+    log.full ? 'the disk is full or read-only, or the log has reached its limit: writes are refused' : '';
   if (redis === null) {
     const status = (): StorageStatus => statusOf('embedded', ownProblem());
     return { status, figures: () => null, reads: null, stop: () => {} };

@@ -121,6 +121,8 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
   const file = filesOf(words, 'apply');
   if (file.problems.length > 0) return 1;
+  if (file.receivers.size + file.rules.size + file.recording.size + file.imported.length === 0)
+    hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
   const ask = await findBrokers(values);
   const stored = {
     receivers: await readSection(ask, 'receivers'),

@@ -58,7 +58,10 @@ function formatsLine({ formats }: ClusterStatus): string {
 function fullDisksLine({ fullDisks = [] }: ClusterStatus): string {
   if (fullDisks.length === 0) return '';
   const names = fullDisks.join(', ');
-  return paint('yellow', `the disk is full (${names}): such a broker hands over what it leads; free some space\n`);
+  return paint(
+    'yellow',
+    `the disk is full or read-only (${names}): such a broker hands over what it leads; its log has the cause\n`,
+  );
 }
 
 function historyLines({ missingHistory = [] }: ClusterStatus): string {

@@ -1,12 +1,14 @@
 // Answers hide the secrets of a receiver, so a change need not repeat them.
-import { type Fields, HIDDEN, type Secrets } from '../control/document-kind.ts';
+import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { maskedUrl, type Receiver } from './receiver.ts';
 
-export function shownReceiver({ kind, url, secret, ca: _, former: __, proxy, ...open }: Receiver) {
-  const hidden = { ...(secret !== '' && { secret: HIDDEN }), ...(proxy !== undefined && { proxy: maskedUrl(proxy) }) };
-  return { kind, url: maskedUrl(url), ...open, ...hidden };
-}
+export const shownReceiver = ({ kind, url, secret, ca, former: _, proxy, ...open }: Receiver) => ({
+  ...{ kind, url: maskedUrl(url), ...open },
+  ...(secret !== '' && { secret: HIDDEN }),
+  ...(ca !== undefined && { ca: HIDDEN }),
+  ...(proxy !== undefined && { proxy: maskedUrl(proxy) }),
+});
 
 const isMasked = (url: unknown): url is string =>
   typeof url === 'string' && URL.canParse(url) && url.trim() === maskedUrl(url) && url.endsWith(HIDDEN);
@@ -23,6 +25,7 @@ function withStored(written: Fields, before: Receiver, isEdit: boolean): Fields 
     ...given,
     ...(proxy !== undefined && given['proxy'] === maskedUrl(proxy) && { proxy }),
     ...(secret !== '' && isSameServer && given['secret'] === HIDDEN && { secret }),
+    ...(ca !== undefined && given['ca'] === HIDDEN && { ca }),
     url: keepsUrl ? before.url : url,
   };
 }
@@ -37,9 +40,9 @@ export const receiverSecrets: Secrets<Receiver> = {
   restore(written, before, isEdit) {
     const whole = before === undefined ? written : withStored(written, before, isEdit);
     // Earlier releases stored such a URL. That receiver can still be changed.
-    const hidden = (['url', 'proxy', 'secret'] as const).find(
-      (field) => whole[field] !== before?.[field] && String(whole[field]).includes(HIDDEN),
-    );
+    const changed = (['url', 'proxy', 'secret', 'ca'] as const).filter((field) => whole[field] !== before?.[field]);
+    for (const field of changed) refuseChangedHidden(field, whole[field]);
+    const hidden = changed.find((field) => String(whole[field]).includes(HIDDEN));
     if (hidden === undefined) return whole;
     throw invalidArgument(
       hidden,
@@ -50,5 +53,6 @@ export const receiverSecrets: Secrets<Receiver> = {
     ...written,
     ...(isMasked(written['url']) && { url: `${written['url']}${standInQuery(written)}` }),
     ...(written['secret'] === HIDDEN && { secret: '1' }),
+    ...(written['ca'] === HIDDEN && { ca: undefined }),
   }),
 };

@@ -39,6 +39,13 @@ function valuesOf({ names, rules, alerts }: LabelSources, isLabel: (name: string
   ];
 }
 
+const labelNamesOf = ({ names, alerts }: LabelSources): string[] => [
+  ...new Set([
+    ...['alertname', 'instance', 'severity', ...(names?.labels?.keys() ?? [])],
+    ...alerts.flatMap(({ labels, hostLabels }) => Object.keys({ ...labels, ...hostLabels })),
+  ]),
+];
+
 function labelWarning(name: string, pattern: string, sources: LabelSources): string[] {
   const values = valuesOf(sources, (other) => other === name);
   const hint = foreignLabelHint(name, pattern, USE_MATCHERS);
@@ -67,8 +74,13 @@ function matcherWarning(matcher: LabelMatcher, sources: LabelSources): string[] 
   const values = valuesOf(sources, (name) => name === label || promqlLabel(name) === label);
   const [text, hint] = [matcherText(matcher), matcherHint(matcher)];
   if (values === null) return hint === '' ? [] : [`matchers has ${text}: ${hint}`];
-  // To exclude a value that does not exist yet is usual. It is worth a warning only if the value looks misread.
-  if (op.startsWith('!')) return hint !== '' && values.every(matches) ? [`${text} excludes nothing: ${hint}`] : [];
+  // To exclude a label or a value that does not exist yet is usual. It is worth a warning only if it looks misread or misspelt.
+  const meant = values.length === 0 && matches('') ? didYouMean(label, labelNamesOf(sources), '') : '';
+  if (meant !== '') return [`${text} excludes nothing: no host and no active alert has the label ${label}${meant}`];
+  if (op.startsWith('!')) {
+    const advice = hint === '' ? didYouMean(value, values, '') : `: ${hint}`;
+    return advice !== '' && values.every(matches) ? [`${text} excludes nothing${advice}`] : [];
+  }
   if (matches('') || values.some(matches)) return [];
   return [`no host and no active alert has ${text}${hint === '' ? didYouMean(value, values, '') : `: ${hint}`}`];
 }

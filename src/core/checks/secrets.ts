@@ -1,6 +1,6 @@
 // The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, and the values of its headers.
 // Only the agents that run a check get them. Their results never repeat them (probe.ts).
-import { type Fields, HIDDEN } from '../control/document-kind.ts';
+import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { type Check, checkJson } from './check.ts';
@@ -40,6 +40,7 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
   const url = keepsUrl ? old.url : written['url'];
   if (!keepsUrl && typeof url === 'string' && url.includes(HIDDEN))
     throw invalidArgument('url', `url has ${HIDDEN} in place of a secret: write the whole URL`);
+  if (url !== old?.url) refuseChangedHidden('url', url);
   const given = written['headers'] ?? (written['url'] === undefined ? old?.headers : undefined);
   if (!isObject(given)) return { ...written, url };
   const isSameServer =
@@ -48,6 +49,7 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
     URL.canParse(url) &&
     new URL(url).origin === new URL(old.url).origin;
   const headers = Object.entries(given).map(([name, value]: [string, unknown]) => {
+    if (value !== old?.headers[name]) refuseChangedHidden('headers', value);
     if (value !== HIDDEN) return [name, value];
     if (isSameServer && Object.hasOwn(old.headers, name)) return [name, old.headers[name]];
     throw invalidArgument('headers', `the header ${name} is not stored for this server: write its value`);

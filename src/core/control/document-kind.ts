@@ -1,5 +1,6 @@
 // The declaration of a kind of document, such as alert rules. Its store (actors/control/document-store.ts), its routes
 // (actors/control/document-routes.ts) and its commands (cli/common/document-actions.ts) follow from it. CONTRIBUTING.md shows how to add one.
+import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import type { Work } from '../work.ts';
 import type { Feature } from './features.ts';
@@ -8,6 +9,18 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 /** Stands for a secret in answers and exports. */
 export const HIDDEN = '…';
+
+/** `…` after somebody has typed it, or a program has converted the file to ASCII, or read it in a code page of Windows. */
+const CHANGED_HIDDEN = /(?:^|[/?])(?:\.\.\.|ΓÇª|ÔÇª|â€¦|\uFFFD+)(?:$|[/?@])/;
+
+/** Such a text would replace the stored secret. @throws VedetteError INVALID_ARGUMENT */
+export function refuseChangedHidden(field: string, value: unknown): void {
+  if (typeof value !== 'string' || !CHANGED_HIDDEN.test(value)) return;
+  throw invalidArgument(
+    field,
+    `${field} has what is left of the character ${HIDDEN}, which stands for a secret: write ${HIDDEN} in UTF-8, or the secret itself`,
+  );
+}
 
 /** A room for the documents of one kind. All replicas must agree on it, so a change needs a new feature. */
 export interface Room {

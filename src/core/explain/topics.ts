@@ -1,6 +1,7 @@
 // Says what a series is about, by the words of its name, and selects the series of a question.
 import type { SeriesDefinition } from '../frame.ts';
 import { matchSeries } from '../names.ts';
+import { inStoredSpelling, OF_AGENTS } from '../other-spelling.ts';
 import { wordsOf } from './scale.ts';
 
 export type Named = Pick<SeriesDefinition, 'metric' | 'labels'>;
@@ -38,10 +39,13 @@ export function matchTopics(selectors: readonly string[], field?: string): (seri
   const tests = (selectors.length === 0 ? ['*'] : selectors).map((selector) => {
     const word = selector.toLowerCase();
     const matches = matchSeries([selector], field);
+    const matchesStored = matchSeries([inStoredSpelling(selector, OF_AGENTS)], field);
     const start = /^[^*?{]*/.exec(selector)?.[0] ?? '';
     return (series: Named) =>
       (!isProbe(series) || (start !== '' && series.metric.startsWith(start))) &&
-      (matches({ metric: series.metric, labels: series.labels, unit: '', kind: 'gauge' }) ||
+      ([matches, matchesStored].some((test) =>
+        test({ metric: series.metric, labels: series.labels, unit: '', kind: 'gauge' }),
+      ) ||
         (isWord(selector) && (wordsOf(series).includes(` ${word} `) || resourceOf(series) === word)));
   });
   return (series) => tests.some((test) => test(series));

@@ -161,6 +161,7 @@ const Receiver = z.object({
   kind: z.enum(RECEIVER_KINDS),
   url: text.describe('The URL, with its secret part masked.'),
   secret: text.exactOptional().describe('`…` if it has one.'),
+  ca: text.exactOptional().describe('`…` if it has certificates of its own to trust.'),
   dashboard: text,
   ...routing,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
@@ -223,7 +224,9 @@ const NewSilence = z
     from: z
       .union([z.number(), text])
       .describe('The beginning: like `until`, or a duration from now. `for` counts from it.'),
-    weekly: weekly.extend({ days: texts.describe('Days such as `sat`, or ranges such as `mon-fri`.') }),
+    weekly: weekly.extend({
+      days: z.array(z.union([z.enum(DAYS), text])).describe('Days such as `sat`, or ranges such as `mon-fri`.'),
+    }),
     for: duration,
     until: z.union([z.number(), text]).describe('Instead of `for`: milliseconds since 1970, or an RFC 3339 time.'),
     why: text,

@@ -43,10 +43,18 @@ async function openDirectly({ host, port }: Endpoint, signal: AbortSignal): Prom
   return race([...new Set(found.map(({ address }) => address))], port, signal);
 }
 
+/** The messages of OpenSSL are lines of its log, with addresses and the names of source files. */
+function inPlainWords(error: unknown): unknown {
+  const reason = error instanceof Error ? /:SSL routines:\w*:([^:]+)/.exec(error.message)?.[1] : undefined;
+  if (reason === undefined) return error;
+  const isPlain = /wrong version number|packet length too long/.test(reason);
+  return new Error(isPlain ? 'the server does not speak TLS; try http://' : `the TLS handshake failed: ${reason}`);
+}
+
 function withTls(plain: Socket, name: string, trust: Trust, insecure: boolean, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ socket: plain, ...trust.optionsFor(name) }).on('error', () => {});
   return prepare(socket, signal, async () => {
-    await once(socket, 'secureConnect', { signal });
+    await once(socket, 'secureConnect', { signal }).catch((error: unknown) => Promise.reject(inPlainWords(error)));
     const problem = insecure || acceptsAnyCertificate() ? null : trust.problemOf(socket, name);
     if (problem !== null) throw problem;
     return socket;

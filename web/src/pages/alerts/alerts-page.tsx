@@ -7,7 +7,7 @@ import { labelsText } from '../../parts/form-dialog.tsx';
 import { activeAlerts, type Alert, isLoaded, reloadAlerts } from '../../store/alerts.ts';
 import type { Page } from '../page.ts';
 import { AlertCard, canAcknowledge, shownState } from './alert-card.tsx';
-import { createAlertsData, type Silence } from './alerts-data.ts';
+import { createAlertsData, type RuleAnswer, type Silence } from './alerts-data.ts';
 import { Earlier } from './earlier.tsx';
 import { createLongList } from './long-list.tsx';
 import { FailingRules } from './failing-rules.tsx';
@@ -33,6 +33,12 @@ const mostUrgentFirst = (a: Alert, b: Alert): number =>
 const isAll = (names: readonly string[]) => names.length === 0 || names.includes('*');
 
 const endOf = (silences: readonly Silence[]) => Math.max(0, ...silences.map(({ window }) => window?.until ?? 0));
+
+/** The alert about a failing rule leads to that rule. */
+function draftOf({ ruleNow, hostId }: Alert, rules: readonly RuleAnswer[]): RuleDraft | null {
+  const failing = ruleNow?.metric === 'vedette.rule.failing' ? rules.find(({ name }) => name === hostId) : undefined;
+  return failing === undefined ? ruleNow && { rule: ruleNow } : { rule: failing.rule, version: failing.version };
+}
 
 function Alerts() {
   const data = createAlertsData();
@@ -160,7 +166,7 @@ function Alerts() {
               onAcknowledge={() => void acknowledge([alert])}
               onSilence={() => void silence(alert)}
               onEndSilence={() => void endSilences(alert)}
-              onEdit={() => alert.ruleNow !== null && setOpen({ rule: alert.ruleNow })}
+              onEdit={() => setOpen(draftOf(alert, data.rules()))}
             />
           )}
         </For>
