@@ -271,6 +271,38 @@ test('if the end of the file of schemas is damaged, its rows are counted as lost
   assert.match(second.warnings.join(), /schemas: ignored \d+ bytes/);
 });
 
+for (const [name, problem] of [
+  ['0000000000000001.q', 'EACCES'],
+  ['acked', 'EMFILE'],
+  ['schemas', 'EMFILE'],
+  ['schemas', 'a newer format'],
+]) {
+  test(`after ${problem} in ${name}, an agent reports and changes no file; the next start sends the old rows`, () => {
+    const clock = createVirtualClock();
+    const disk = createMemoryDisk(clock);
+    const first = openStore(disk, clock);
+    for (const n of upTo(3)) first.record(n);
+    first.close();
+    disk.open('/q/acked', 'create').writeSync(new Uint8Array(8), 0);
+    const toggleFormat = () => problem === 'a newer format' && disk.damage('/q/schemas', 1, (byte) => byte ^ 2);
+    toggleFormat();
+    const contents = () => disk.list('/q').map((file) => [file, disk.open(`/q/${file}`, 'read').readSync(0, 1e6)]);
+    const before = contents();
+    const open: MemoryDisk['open'] = (path, mode) => {
+      if (path === `/q/${name}` && problem !== 'a newer format') throw new Error(problem);
+      return disk.open(path, mode);
+    };
+    const second = openStore({ ...disk, open }, clock);
+    second.record(4);
+    assert.equal(second.send(), { right: name === 'acked' ? [1, 2, 3, 4] : [4], lost: [] });
+    second.close();
+    assert.match(second.warnings.join(), `/q/${name} cannot be used`);
+    assert.equal(contents(), before);
+    toggleFormat();
+    assert.equal(openStore(disk, clock).send(), { right: [1, 2, 3], lost: [] });
+  });
+}
+
 test('a host with too many series reports only the first ones, with one warning', () => {
   const problems: string[] = [];
   const builder = createSampleBuilder(2, (problem) => problems.push(problem));

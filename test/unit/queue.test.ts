@@ -97,7 +97,19 @@ test('a damaged file is set aside when its valid records are acknowledged; only 
     disk.damage(path, disk.size(path) - 1, (byte) => byte ^ 1);
   }
   const aside = disk.list('/q').filter((name) => name.endsWith('.damaged'));
-  assert.equal([aside.length, aside.at(-1)], [16, '0000000000000019.q.damaged']);
+  assert.equal([aside.length, aside.at(-1)], [17, '0000000000000019.q.damaged']);
+});
+
+test('all files that a start sets aside stay; the next start names those that it deletes', () => {
+  const disk = createMemoryDisk(createVirtualClock());
+  disk.makeDirectory('/q');
+  for (let first = 10; first < 30; first++)
+    disk.open(`/q/00000000000000${first}.q`, 'create').writeSync(record('junk'), 0);
+  open(disk).queue.close();
+  assert.is(disk.list('/q').length, 20);
+  const { warnings } = open(disk);
+  assert.equal([disk.list('/q').length, warnings.length], [16, 4]);
+  assert.match(warnings.join(), 'deleted /q/0000000000000010.q.damaged');
 });
 
 test('a file that is damaged while the queue is open costs only its own rows', () => {

@@ -144,6 +144,10 @@ export function createHost(
         queue.append(record, count, newestMs, durable);
       },
       markDamaged: queue.markDamaged,
+      leaveFiles: queue.leaveFiles,
+      get isFrozen() {
+        return queue.isFrozen;
+      },
       ackThrough(sequence) {
         for (; acked < sequence; acked++) {
           const row = bySequence.get(acked + 1);

@@ -10,13 +10,15 @@
 //      So a loss of power may cost the newest rows, as it may in the queue.
 //   3. An id that a row in the queue has is never given to another schema.
 //   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
+//   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is
+//      frozen, because rows that could not be read may need its schemas.
 import type { SeriesDefinition } from '../../core/frame.ts';
-import { describeError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
 import { finish, joinBytes } from '../../core/work.ts';
 import type { Disk, DiskFile } from '../stores/disk.ts';
-import { setAside } from '../stores/queue-files.ts';
+import { setAside, unusableText } from '../stores/queue-files.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
 import { isSameSchema, type KnownSchema, type StoredSchema } from './schema-changes.ts';
@@ -43,17 +45,21 @@ interface Entry {
 
 /** Returns the schemas that can be read. */
 function readSchemas(disk: Disk, path: string, warn: (message: string) => void) {
-  const nothing = { schemas: [], nextId: 1, isDamaged: false };
+  const nothing = { schemas: [], nextId: 1, isDamaged: false, isUnusable: false };
   if (!disk.exists(path)) return nothing;
   let file: DiskFile | null = null;
+  let bytes: Uint8Array | null = null;
   try {
     file = disk.open(path, 'read');
-    const { schemas, nextId, damagedBytes } = decodeFile(file.readSync(0, file.size()), path);
+    bytes = file.readSync(0, file.size());
+    const { schemas, nextId, damagedBytes } = decodeFile(bytes, path);
     if (damagedBytes > 0) warn(`${path}: ignored ${damagedBytes} bytes at the end that are not valid`);
-    return { schemas, nextId, isDamaged: damagedBytes > 0 };
+    return { ...nothing, schemas, nextId, isDamaged: damagedBytes > 0 };
   } catch (error) {
-    warn(`${path} cannot be used (${describeError(error)}). The rows in the queue are not sent`);
-    return { ...nothing, isDamaged: true };
+    const isDamaged = bytes !== null && error instanceof VedetteError && error.code === 'DATA_LOSS';
+    if (isDamaged) warn(`${path} cannot be used (${describeError(error)}). The rows in the queue are not sent`);
+    else warn(unusableText(path, error));
+    return { ...nothing, isDamaged, isUnusable: !isDamaged };
   } finally {
     file?.close();
   }
@@ -95,11 +101,12 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     keptBytes += stored.bytes.length;
   }
 
-  function load(): void {
+  function load(): { readonly isUnusable: boolean } {
     const found = readSchemas(disk, path, warn);
     for (const schema of found.schemas) if (!entries.has(schema.id)) add(schema);
     nextId = savedBelow = found.nextId;
     isDamaged = found.isDamaged;
+    return found;
   }
 
   function get(id: number): readonly SeriesDefinition[] | undefined {
@@ -175,6 +182,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
 
   /** After a failure, the next sample tries again. */
   function trySave(): void {
+    if (isUnusable || queue?.isFrozen === true) return;
     try {
       if (fileBytes === null || fileBytes > 2 * keptBytes + limits.agent.unusedSchemaBytesMax) rewrite();
       else append(fileBytes);
@@ -198,10 +206,11 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     return id === undefined ? null : { id, series: get(id) ?? [] };
   }
 
-  load();
+  const { isUnusable } = load();
   return {
     follow(rows) {
       queue = rows;
+      if (isUnusable) rows.leaveFiles();
       for (let from = rows.firstSequence; from < rows.nextSequence; ) {
         const records = rows.readFrom(from, limits.agent.batchBytesMax);
         for (const { record, sequence } of records) {

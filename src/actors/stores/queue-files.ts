@@ -4,12 +4,16 @@
 //   acked                        | sequence f64 |
 //   NAME.damaged                 was set aside, and is never read again
 //
-// Invariant: a damaged file is renamed instead of removed, which needs no space. Only the newest of these files stay.
+// Invariants
+//   1. A file is damaged only if it was read and is not valid. It is renamed instead of removed, which needs no space. A start deletes the
+//      oldest of those that earlier runs have set aside.
+//   2. A file that cannot be opened or read may be intact. Then the queue is frozen: it changes no file. New records would reuse the
+//      sequences of that file, and their acknowledgement would remove it.
 import { describeError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type Crc32c, isZero } from '../../core/log/log-format.ts';
-import type { Disk, DiskFile } from './disk.ts';
+import type { Disk, DiskFile, DiskLock } from './disk.ts';
 
 export const HEADER_BYTES = 20;
 /** No queue gets this far, and all later sequences fit into the name of a file. */
@@ -22,7 +26,7 @@ export interface Position {
   readonly newestMs: Millis;
 }
 
-export interface LoadedSegment {
+interface LoadedSegment {
   readonly first: number;
   readonly path: string;
   readonly file: DiskFile;
@@ -32,7 +36,7 @@ export interface LoadedSegment {
   readonly isDamaged: boolean;
 }
 
-export interface AckedFile {
+interface AckedFile {
   /** The position when the file was opened. */
   readonly found: number;
   save(sequence: number): void;
@@ -47,61 +51,99 @@ interface FilePorts {
 
 const isSegmentName = (name: string): boolean => /^\d{16}\.q$/.test(name);
 
-function segmentNames({ disk, directory, warn }: FilePorts): string[] {
+/** False if there is no queue in the directory, or an empty one. A queue that has become empty may need one more `openQueue` for that. */
+export function hasRecords(disk: Disk, directory: string): boolean {
   try {
-    return disk.list(directory).filter(isSegmentName);
-  } catch (error) {
-    warn(describeError(error));
-    return [];
+    return disk.list(directory).some(isSegmentName);
+  } catch {
+    return false;
   }
 }
 
-/** False if there is no queue in the directory, or an empty one. A queue that has become empty may need one more `openQueue` for that. */
-export const hasRecords = (disk: Disk, directory: string): boolean =>
-  segmentNames({ disk, directory, warn() {} }).length > 0;
-
-export function setAside({ disk, directory, warn }: FilePorts, path: string): void {
-  const remove = (oldPath: string): void => {
-    try {
-      disk.remove(oldPath);
-    } catch (error) {
-      warn(describeError(error));
-    }
-  };
+export function setAside({ disk, warn }: FilePorts, path: string): void {
   try {
-    const earlier = disk.list(directory).filter((name) => name.endsWith('.q.damaged'));
-    for (const name of earlier.slice(0, 1 - limits.agent.damagedQueueFilesMax)) remove(`${directory}/${name}`);
+    const note = disk.exists(`${path}.damaged`) ? ', and replaces the earlier one' : '';
     disk.rename(path, `${path}.damaged`);
-    warn(`${path} is set aside as ${path}.damaged`);
+    warn(`${path} is set aside as ${path}.damaged${note}`);
   } catch (error) {
     warn(`${path} cannot be set aside: ${describeError(error)}`);
   }
 }
 
-/** Opens the segments, oldest first. Those that are damaged from their beginning are set aside. */
-export function loadSegments(ports: FilePorts & { readonly crc32c: Crc32c }): LoadedSegment[] {
-  const { disk, directory, crc32c, warn } = ports;
-  return segmentNames(ports).flatMap((name) => {
-    const path = `${directory}/${name}`;
-    let file: DiskFile | null = null;
+/** The warning for a file that may be intact. */
+export const unusableText = (path: string, error: unknown): string =>
+  `${path} cannot be used (${describeError(error)}). The files of its queue stay as they are, and new rows are kept only in memory. Repair or remove it, and start this process again`;
+
+function deleteOldDamaged({ disk, directory, warn }: FilePorts, names: readonly string[]): void {
+  const max = limits.agent.damagedQueueFilesMax;
+  for (const name of names.filter((each) => each.endsWith('.q.damaged')).slice(0, -max)) {
     try {
-      file = disk.open(path, 'readWrite');
-      const bytes = file.readSync(0, file.size());
-      const { places, end } = recordsIn(bytes, crc32c);
-      // A loss of power may leave zeros, which are not worth keeping.
-      const isDamaged = !isZero(bytes.subarray(end));
+      disk.remove(`${directory}/${name}`);
+      warn(`deleted ${directory}/${name}: only the ${max} newest damaged files are kept`);
+    } catch (error) {
+      warn(describeError(error));
+    }
+  }
+}
+
+export interface QueueFiles {
+  /** Oldest first. Those that are damaged from their beginning are set aside. */
+  readonly segments: readonly LoadedSegment[];
+  readonly acked: AckedFile;
+  /** If true, no file may change any more (invariant 2). */
+  isFrozen: boolean;
+}
+
+export function openQueueFiles(ports: FilePorts & { readonly crc32c: Crc32c }, lock: DiskLock): QueueFiles {
+  const { disk, directory, warn } = ports;
+  let isFrozen = false;
+  const unusable = (path: string, error: unknown): void => {
+    warn(unusableText(path, error));
+    isFrozen = true;
+  };
+  let names: string[] = [];
+  try {
+    names = disk.list(directory);
+  } catch (error) {
+    // Without the lock nothing is written, and the wait for it ends badly if files appear (waiting-disk.ts).
+    if (lock.obstacle?.()) warn(describeError(error));
+    else unusable(directory, error);
+  }
+  deleteOldDamaged(ports, names);
+  const segments = names.filter(isSegmentName).flatMap((name) => loadSegment({ ...ports, unusable }, name));
+  const acked = openAckedFile({ ...ports, unusable });
+  return { segments, acked, isFrozen };
+}
+
+interface LoadPorts extends FilePorts {
+  readonly crc32c: Crc32c;
+  /** Called for a file that cannot be opened or read. */
+  readonly unusable: (path: string, error: unknown) => void;
+}
+
+function loadSegment(ports: LoadPorts, name: string): LoadedSegment[] {
+  const { disk, directory, crc32c, warn } = ports;
+  const path = `${directory}/${name}`;
+  let file: DiskFile | null = null;
+  try {
+    file = disk.open(path, 'readWrite');
+    const bytes = file.readSync(0, file.size());
+    const { places, end } = recordsIn(bytes, crc32c);
+    // A loss of power may leave zeros, which are not worth keeping.
+    const isDamaged = !isZero(bytes.subarray(end));
+    if (!isDamaged || end > 0) {
       const rest = `${bytes.length - end} bytes at the end that are not a valid record`;
-      if (isDamaged && end === 0) throw new Error('it has no valid record');
       if (end < bytes.length) warn(`${path}: ${isDamaged ? 'ignored' : 'removed'} ${rest}`);
       if (end < bytes.length && !isDamaged) file.truncateSync(end);
       return [{ first: Number.parseInt(name, 10), path, file, places, end, isDamaged }];
-    } catch (error) {
-      file?.close();
-      warn(`${path} is damaged, and its rows are not sent: ${describeError(error)}`);
-      setAside(ports, path);
-      return [];
     }
-  });
+    warn(`${path} is damaged, and its rows are not sent: it has no valid record`);
+    setAside(ports, path);
+  } catch (error) {
+    ports.unusable(path, error);
+  }
+  file?.close();
+  return [];
 }
 
 function recordsIn(bytes: Uint8Array, crc32c: Crc32c): Pick<LoadedSegment, 'places' | 'end'> {
@@ -125,7 +167,7 @@ function recordsIn(bytes: Uint8Array, crc32c: Crc32c): Pick<LoadedSegment, 'plac
 }
 
 /** If the position is lost, some records are sent again, and the brokers ignore them. */
-export function openAckedFile(ports: FilePorts): AckedFile {
+function openAckedFile(ports: LoadPorts): AckedFile {
   const { disk, directory, warn } = ports;
   const path = `${directory}/acked`;
   let file: DiskFile | null = null;
@@ -138,14 +180,14 @@ export function openAckedFile(ports: FilePorts): AckedFile {
       const bytes = file.readSync(0, 8);
       const sequence = bytes.length < 8 ? 0 : new DataView(bytes.buffer, bytes.byteOffset).getFloat64(0, true);
       if (Number.isInteger(sequence) && sequence >= 0 && sequence < SEQUENCE_MAX) return sequence;
-      throw new Error('it has no valid position');
-    } catch (error) {
-      file?.close();
-      file = null;
-      warn(`${path} is damaged, so some rows may be sent again: ${describeError(error)}`);
+      warn(`${path} is damaged, so some rows may be sent again: it has no valid position`);
       setAside(ports, path);
-      return 0;
+    } catch (error) {
+      ports.unusable(path, error);
     }
+    file?.close();
+    file = null;
+    return 0;
   }
 
   return {

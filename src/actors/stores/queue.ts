@@ -19,7 +19,7 @@ import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } 
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { createMemoryFile } from './memory-file.ts';
-import { HEADER_BYTES, loadSegments, openAckedFile, type Position, setAside } from './queue-files.ts';
+import { HEADER_BYTES, openQueueFiles, type Position, setAside } from './queue-files.ts';
 
 export interface QueuedRecord {
   readonly sequence: number;
@@ -39,6 +39,10 @@ export interface SampleQueue {
   ackThrough(sequence: number): void;
   /** This record cannot be used. Its file is set aside when it leaves the queue. */
   markDamaged(sequence: number): void;
+  /** Leaves the records on disk for a later start, and freezes the queue. Call it before the queue is used. */
+  leaveFiles(): void;
+  /** True if the queue changes no file, and keeps new records in memory (queue-files.ts). */
+  readonly isFrozen: boolean;
   /** The sequence of the oldest record; equal to `nextSequence` if the queue is empty. */
   readonly firstSequence: number;
   readonly nextSequence: number;
@@ -83,6 +87,11 @@ interface Segment {
   isDamaged: boolean;
 }
 
+function segmentOf(first: number, stored: Segment['stored']): Segment {
+  const bytes = stored?.file ?? createMemoryFile();
+  return { first, stored, bytes, places: [], end: 0, syncs: 0, closed: false, isDamaged: false };
+}
+
 /** Counts the time that the records show, without their jumps. Null if there are no records. */
 function countedFrom(segments: readonly Segment[]): TrustedTime | null {
   let time: TrustedTime | null = null;
@@ -102,14 +111,12 @@ function countedFrom(segments: readonly Segment[]): TrustedTime | null {
 export function openQueue(ports: QueuePorts): SampleQueue {
   const { disk, directory, clock, crc32c, warn } = ports;
   const lock = disk.lock(`${directory}/lock`);
-  const segments = loadSegments(ports).map(
-    ({ first, path, file, ...found }): Segment => ({
-      ...segmentOf(first, { path, file }),
-      ...found,
-    }),
-  );
-  const ackedFile = openAckedFile(ports);
-  let acked = ackedFile.found;
+  const files = openQueueFiles(ports, lock);
+  const segments = files.segments.map(({ path, file, ...rest }) => ({
+    ...segmentOf(rest.first, { path, file }),
+    ...rest,
+  }));
+  let acked = files.acked.found;
   let next = Math.max(acked + 1, ...segments.map((segment) => segment.first + segment.places.length));
   let droppedRows = 0;
   let syncTimer: Timer | null = null;
@@ -121,11 +128,6 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   let countedAt = clock.monotonic();
   dropAcked();
 
-  function segmentOf(first: number, stored: Segment['stored']): Segment {
-    const bytes = stored?.file ?? createMemoryFile();
-    return { first, stored, bytes, places: [], end: 0, syncs: 0, closed: false, isDamaged: false };
-  }
-
   /** Closes the file of a segment when its syncs have ended. */
   function close(segment: Segment): void {
     unsynced.delete(segment);
@@ -135,7 +137,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
 
   function remove(segment: Segment): void {
     close(segment);
-    if (segment.stored === null) return;
+    if (segment.stored === null || files.isFrozen) return;
     if (segment.isDamaged) return setAside(ports, segment.stored.path);
     try {
       disk.remove(segment.stored.path);
@@ -283,7 +285,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
       bytes.set(record, HEADER_BYTES);
       view.setUint32(0, crc32c(bytes.subarray(4)), true);
       const place = { length: record.length, rows, newestMs };
-      if (!durable || !writeToDisk(bytes, place)) write(segmentInMemory(), bytes, place);
+      if (!durable || files.isFrozen || !writeToDisk(bytes, place)) write(segmentInMemory(), bytes, place);
     },
     readFrom(sequence, maxBytes) {
       const records: QueuedRecord[] = [];
@@ -305,7 +307,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     ackThrough(sequence) {
       if (sequence <= acked) return;
       acked = Math.min(sequence, next - 1);
-      ackedFile.save(acked);
+      if (!files.isFrozen) files.acked.save(acked);
       // The last file stays, so that an idle queue does not create a new one every second.
       for (
         let oldest = segments[0];
@@ -319,6 +321,13 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     markDamaged(sequence) {
       const segment = segments.findLast(({ first }) => first <= sequence);
       if (segment !== undefined) segment.isDamaged = true;
+    },
+    leaveFiles() {
+      files.isFrozen = true;
+      for (const segment of segments.splice(0)) close(segment);
+    },
+    get isFrozen() {
+      return files.isFrozen;
     },
     get firstSequence() {
       return firstSequence();
@@ -335,7 +344,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     close() {
       syncTimer?.cancel();
       for (const segment of segments) close(segment);
-      ackedFile.close();
+      files.acked.close();
       lock.release();
     },
   };

@@ -139,7 +139,7 @@ export const agent = {
   queueBytesMax: 512 * MIB,
   /** Rows kept in memory while the disk cannot be written. At the limit the oldest are dropped and counted. */
   queueMemoryBytesMax: 16 * MIB,
-  /** Damaged files of a queue that are kept for inspection. At the limit the oldest is deleted. */
+  /** Damaged files of a queue that are kept for inspection. A start deletes the older ones of earlier runs. */
   damagedQueueFilesMax: 16,
   /** CPU cores, temperature sensors and containers that are reported one by one. Beyond this, only the first ones are. */
   coresMax: 256,
