@@ -197,9 +197,9 @@ async function runBroker(values: Values): Promise<number> {
         `${directory} has just changed to another cluster. Start the broker again`,
       );
   };
-  const { identity, log } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
+  const { identity, log, ...opened } = openBrokerDirectory(ports, id, start, () => randomName(16), checkIdentity);
   const snapshots = openSnapshots({
-    disk,
+    disk: opened.disk,
     directory: `${directory}/snapshots`,
     clock,
     crc32c,

@@ -44,6 +44,32 @@ test('new formats stay off until the last member allows them, even if it is down
   assert.equal(readIdentity(cluster.disk(THREE), '/data')?.features, FEATURES);
 });
 
+test('a broker that has missed the switch starts on a full disk, and saves the formats when there is space', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 4 });
+  for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === TWO });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  await cluster.advance(1_000);
+  cluster.crash(THREE);
+  cluster.crash(TWO);
+  cluster.start(TWO);
+  await cluster.until('the others have switched', () => storedAt(cluster, TWO)?.length === FEATURES.length);
+  const disk = cluster.disk(THREE);
+  const { open } = disk;
+  disk.open = (path, mode) => {
+    if (mode === 'create') throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
+    return open(path, mode);
+  };
+  cluster.start(THREE);
+  await cluster.advance(3_000);
+  assert.equal([cluster.failures, storedAt(cluster, THREE)], [[], []]);
+  assert.match(cluster.warnings.join(), 'identity.json cannot be saved');
+  assert.match(cluster.broker(THREE).health().reasons.join(), 'writes are refused');
+
+  disk.open = open;
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(storedAt(cluster, THREE), FEATURES);
+});
+
 test('a held format leaves the others on, and a broker can go back until the switch, but not after it', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 5 });
   for (const id of cluster.ids) cluster.start(id, { readsFormats: OLD });

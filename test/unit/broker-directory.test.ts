@@ -77,4 +77,29 @@ test('the directory of another broker is not changed', () => {
   assert.is(held.size, 0);
 });
 
+test('on a read-only disk, a change of the identity waits, and is saved before the next write of the log', () => {
+  const clock = createVirtualClock();
+  const memory = createMemoryDisk(clock);
+  let isReadOnly = false;
+  const open: Disk['open'] = (path, mode) => {
+    if (isReadOnly && mode === 'create') throw Object.assign(new Error('read-only'), { code: 'EROFS' });
+    return memory.open(path, mode);
+  };
+  const failed = (error: Error) => assert.unreachable(`${error}`);
+  const ports = { disk: { ...memory, open }, directory: '/data', clock, random: createRandom('log'), crc32c, failed };
+  const start = { mode: 'found', founding } as const;
+  const { identity, log, disk } = openBrokerDirectory({ ...ports, warn() {} }, b1, start, () => 'incarnation-1');
+  isReadOnly = true;
+  identity.setCluster('new' as ClusterId);
+  identity.setMemberList(alone);
+  const savedAtSync: unknown[] = [];
+  log.write({ group: 'control', hard: { term: 1, votedFor: b1 } }, () => savedAtSync.push(recovering(memory).identity));
+  clock.advance(5_000);
+  assert.equal([savedAtSync, log.full, identity.identity.memberList], [[], true, alone]);
+  assert.throws(() => disk.open('/data/snapshots/new', 'create'), /identity.json cannot be saved/);
+  isReadOnly = false;
+  clock.advance(5_000);
+  assert.equal([savedAtSync, log.full], [[identity.identity], false]);
+});
+
 test.run();

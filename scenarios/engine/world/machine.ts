@@ -126,7 +126,7 @@ function assembleProcess(
     warn,
     failed: (error: VedetteError) => failed.forEach((tell) => tell(error)),
   };
-  const { identity, log } = openBrokerDirectory(
+  const { identity, log, disk } = openBrokerDirectory(
     { ...store, directory: '/data', random: random.fork('log'), crc32c },
     id,
     startMode,
@@ -145,7 +145,7 @@ function assembleProcess(
     clockFile: openClockFile(store.disk, '/data'),
     peers: ports.peers,
     snapshots: {
-      store: openSnapshots({ ...store, directory: '/data/snapshots', crc32c, cluster, formerly }),
+      store: openSnapshots({ ...store, disk, directory: '/data/snapshots', crc32c, cluster, formerly }),
       transport: ports.snapshots,
       crc32c,
       ...(ports.snapshotOptions === undefined ? {} : { options: ports.snapshotOptions }),

@@ -1,4 +1,4 @@
-// Stores the id of the cluster when the founders have agreed on one. It is on disk before this broker uses it: after a restart, the broker
+// Stores the id of the cluster when the founders have agreed on one. It is on disk before this broker stores more: after a restart, the broker
 // must know which cluster its data belongs to.
 //
 // Invariant: ids that are older than the stored member list are ignored. When the log is replayed after a recovery (recovery.ts), it also

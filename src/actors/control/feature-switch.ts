@@ -39,7 +39,7 @@ export interface FeatureSwitchPorts {
   readonly readable?: readonly Feature[] | undefined;
   readonly peers: () => Pick<Peers, 'views' | 'repeatHello'>;
   readonly say: (message: string) => void;
-  /** Called if identity.json could not be written. */
+  /** Called if identity.json could not be written. A full or read-only disk only delays that (stores/identity.ts). */
   readonly fail: (error: unknown) => void;
 }
 

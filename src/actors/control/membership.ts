@@ -3,8 +3,8 @@
 //
 // Invariants
 //   1. Member lists that are older than the stored one are ignored. When the log is replayed at the start, it contains old lists.
-//   2. The addresses are stored before they are used. After a restart, the broker finds the members that it knew. Newer members find it,
-//      because they have the newer list.
+//   2. The addresses are stored before they are used, unless the disk takes no writes. After a restart, the broker finds the members that
+//      it has stored. Newer members find it, because they have the newer list.
 //   3. A broker has left when it was leaving and a configuration without it is committed, or when the others say so. It records that and stops.
 import { merge } from 'rxjs';
 import type { BrokerId } from '../../core/ids.ts';

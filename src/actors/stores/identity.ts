@@ -10,11 +10,13 @@
 //   2. The directory of a removed broker is never used again: the cluster has moved on without it.
 //   3. A broker does not start while a recovery is unfinished: some of its groups may still belong to the old cluster and would listen
 //      to its brokers.
+//   4. On a full or read-only disk, a running broker keeps what it learns from the others in memory. Nothing is added to its log or its
+//      snapshots until that is saved (broker-directory.ts).
 import { type Feature, isFeature } from '../../core/control/features.ts';
-import { VedetteError } from '../../core/errors.ts';
+import { describeError, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, ClusterId, LogIndex } from '../../core/ids.ts';
 import { isObject } from '../../core/is-object.ts';
-import type { Disk } from './disk.ts';
+import { type Disk, isUnwritable } from './disk.ts';
 import { holdsLog } from './log/segment-files.ts';
 
 /** The settings a cluster is founded with. They are the same on every broker and never change. */
@@ -50,7 +52,7 @@ export interface Identity {
 
 export interface IdentityStore {
   readonly identity: Identity;
-  /** All setters are durable when they return. @throws VedetteError FAILED_PRECONDITION if the directory belongs to another cluster. */
+  /** The setters are durable when they return, except for invariant 4. @throws VedetteError FAILED_PRECONDITION if the directory belongs to another cluster. */
   setCluster(cluster: ClusterId): void;
   setMemberList(memberList: MemberList): void;
   setFeatures(features: readonly Feature[]): void;
@@ -63,6 +65,8 @@ export interface RecoverableIdentity extends IdentityStore {
   /** Both methods are durable when they return. @param becomes the new id of the cluster. */
   beginRecovery(becomes: ClusterId): void;
   finishRecovery(memberList: MemberList): void;
+  /** Saves the changes that wait for the disk, if there are any. @throws the error of the disk. */
+  saveWaiting(): void;
 }
 
 /** How a broker is started. Only `found` and `join` may create a directory. With `found`, an existing one must have the same settings. */
@@ -133,6 +137,7 @@ export function readIdentity(disk: Disk, directory: string): Identity | null {
 }
 
 /**
+ * @param warn if it is given, changes may wait for the disk (invariant 4). The caller must then use `saveWaiting`.
  * @param mintIncarnation called for a new directory. @throws VedetteError FAILED_PRECONDITION if this broker cannot start from the
  * directory in this mode, or DATA_LOSS if identity.json is damaged.
  */
@@ -142,10 +147,12 @@ export function openIdentity(
   broker: BrokerId,
   start: StartMode,
   mintIncarnation: () => string,
+  warn?: (message: string) => void,
 ): RecoverableIdentity {
   const path = pathIn(directory);
   if (!disk.exists(path)) disk.makeDirectory(directory);
   let identity = disk.exists(path) ? load() : create();
+  let isWaiting = false;
 
   function create(): Identity {
     if (holdsLog(disk, `${directory}/log`))
@@ -168,7 +175,7 @@ export function openIdentity(
       features: [],
       removed: false,
     };
-    save(created);
+    save(disk, directory, created);
     return created;
   }
 
@@ -188,22 +195,22 @@ export function openIdentity(
     return withAddresses(found, start.founding);
   }
 
-  function save(next: Identity): void {
-    const text = `${JSON.stringify(storedFrom(next), null, 2)}\n`;
-    const newPath = `${path}.new`;
-    if (disk.exists(newPath)) disk.remove(newPath);
-    const file = disk.open(newPath, 'create');
-    file.writeSync(new TextEncoder().encode(text), 0);
-    file.syncSync();
-    file.close();
-    disk.rename(newPath, path);
-    disk.syncDirectory(directory);
-  }
-
   function update(change: Partial<Identity>): void {
     const next = { ...identity, ...change };
-    save(next);
+    save(disk, directory, next);
     identity = next;
+    isWaiting = false;
+  }
+
+  function updateOrWait(change: Partial<Identity>): void {
+    try {
+      update(change);
+    } catch (error) {
+      if (warn === undefined || !isUnwritable(error)) throw error;
+      if (!isWaiting) warn(`${path} cannot be saved (${describeError(error)}). Writes are refused until it can`);
+      identity = { ...identity, ...change };
+      isWaiting = true;
+    }
   }
 
   return {
@@ -214,20 +221,19 @@ export function openIdentity(
       if (identity.cluster === cluster) return;
       if (identity.cluster !== '')
         throw unfit(`${directory} belongs to cluster ${identity.cluster}, but its peers belong to cluster ${cluster}`);
-      update({ cluster });
+      updateOrWait({ cluster });
     },
     setMemberList(memberList) {
-      if (memberList.index > identity.memberList.index) update({ memberList });
+      if (memberList.index > identity.memberList.index) updateOrWait({ memberList });
     },
-    setFeatures(features) {
-      update({ features });
+    setFeatures: (features) => updateOrWait({ features }),
+    saveWaiting() {
+      if (isWaiting) update({});
     },
     setRemoved() {
       if (!identity.removed) update({ removed: true });
     },
-    beginRecovery(recovering) {
-      update({ recovering });
-    },
+    beginRecovery: (recovering) => update({ recovering }),
     finishRecovery(memberList) {
       const { cluster, formerly, recovering } = identity;
       update({
@@ -238,6 +244,21 @@ export function openIdentity(
       });
     },
   };
+}
+
+function save(disk: Disk, directory: string, identity: Identity): void {
+  const text = `${JSON.stringify(storedFrom(identity), null, 2)}\n`;
+  const newPath = `${pathIn(directory)}.new`;
+  if (disk.exists(newPath)) disk.remove(newPath);
+  const file = disk.open(newPath, 'create');
+  try {
+    file.writeSync(new TextEncoder().encode(text), 0);
+    file.syncSync();
+  } finally {
+    file.close();
+  }
+  disk.rename(newPath, pathIn(directory));
+  disk.syncDirectory(directory);
 }
 
 const unfit = (message: string): VedetteError => new VedetteError('FAILED_PRECONDITION', message, { field: 'data' });
