@@ -4,7 +4,10 @@ import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
+import type { HistoryStore } from '../../src/actors/history/history-store.ts';
+import { timesOf } from '../../src/core/history/blocks.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
 import { outcomeOf, settled } from '../support/settled.ts';
 import { allReady, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
 
@@ -76,8 +79,8 @@ test('it does not elect a broker that lacks the rows which it has lost', async (
   assert.equal((await readRows(world, 'h', victim)).length, rows);
 });
 
-async function single(): Promise<[World, BrokerId]> {
-  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
+async function single(options: Partial<Parameters<typeof createWorld>[0]> = {}): Promise<[World, BrokerId]> {
+  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, ...options });
   const id = world.ids[0] as BrokerId;
   world.start(id);
   await world.until('it is ready', allReady(world));
@@ -96,6 +99,42 @@ test('a single broker says what it has lost, and stores new rows, also if its sn
   const after = await report(world, 'other', 3_000);
   assert.equal((await readRows(world, 'h', id)).length, before);
   assert.equal((await readRows(world, 'other', id)).length, after);
+});
+
+test('a single broker writes all new rows to its history, also if that reaches beyond its log', async () => {
+  const stored = new Set<number>();
+  const aroundHistory = (history: HistoryStore): HistoryStore => ({
+    ...history,
+    store: (shard, part, next) =>
+      history.store(shard, part, async () => {
+        const blocks = await next();
+        for (const block of blocks ?? [])
+          if (block.host === 'other') for (const time of Array.from(timesOf(block))) stored.add(time);
+        return blocks;
+      }),
+  });
+  const usual = { ...limits.history };
+  Object.assign(limits.history, { partValuesMin: 5, partValuesMax: 5 });
+  try {
+    const [world, id] = await single({ history: true, aroundHistory });
+    await report(world, 'h', 3_000);
+    kill(world, id);
+    cutLog(world, id, 1_500);
+    world.start(id);
+    await world.until('it is ready', allReady(world));
+    const rows = await report(world, 'other', 3_000);
+    await report(world, 'last', 3_000);
+    assert.equal(stored.size, rows);
+    assert.match(world.warnings.join(), /the history of shard-0 reaches/);
+
+    world.crash(id);
+    world.start(id);
+    await world.until('it is ready', allReady(world));
+    assert.equal((await readRows(world, 'other', id)).length, rows);
+    assert.deepEqual(world.failures, []);
+  } finally {
+    Object.assign(limits.history, usual);
+  }
 });
 
 test('a single broker that starts on a full disk answers queries, refuses writes, and takes them when there is space', async () => {

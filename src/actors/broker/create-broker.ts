@@ -4,7 +4,15 @@
 //   clients ─▶ queries, subscriptions ─▶ shards, or other brokers    control group: the cluster's id and its members
 import { BehaviorSubject, merge, ReplaySubject } from 'rxjs';
 import { NO_GAPS } from '../../core/history/gaps.ts';
-import { type BrokerId, type ClusterId, type GroupId, groupNumber, shardGroup } from '../../core/ids.ts';
+import {
+  type BrokerId,
+  type ClusterId,
+  type GroupId,
+  groupNumber,
+  type LogIndex,
+  type ShardId,
+  shardGroup,
+} from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
 import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import { assemble, type Stops } from '../../streams/stops.ts';
@@ -57,6 +65,10 @@ export function createBroker(ports: BrokerPorts): Broker {
   checkLimits();
   return assemble((stops) => assembleBroker(ports, stops));
 }
+
+/** With other brokers, the history may be ahead of the log because its files were copied, and a leader fills the log. */
+const storedIfAlone = ({ identity, history }: BrokerPorts, shard: ShardId): LogIndex =>
+  Object.keys(identity.identity.memberList.members).length === 1 ? (history?.storedThrough(shard) ?? 0) : 0;
 
 /** Each part that has something to stop is added to `stops` where it is created. They stop in the reverse order. */
 function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
@@ -176,6 +188,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         mayLogSamples: () => control.features.has('samples'),
         schemas,
         keepsLog: ports.history !== undefined,
+        storedThrough: () => storedIfAlone(ports, shard),
         heartbeats: heartbeatsByShard.open(shard),
         heartbeatMs: () => control.config['agents.heartbeatMs'],
         lostTime: () => overload.lostTime(),

@@ -63,6 +63,8 @@ export interface SavedState {
   restore(index: LogIndex): Restoring;
   /** Entries after this one must stay in the log. Without this method, no entry has to stay. */
   released?(): LogIndex;
+  /** The last entry that another store has, such as the history. Only a broker that is alone gives it (start.ts). */
+  storedThrough?(): LogIndex;
   /** The bytes of entries to apply before the next snapshot, if the last one took more work than its size shows. */
   bytesUntilDue?(): number;
 }

@@ -13,10 +13,10 @@
 //      left: the founders may be long gone.
 import { describeError, NewerFormatError, VedetteError } from '../../core/errors.ts';
 import type { BrokerId, GroupId, LogIndex } from '../../core/ids.ts';
-import { compactThrough, type LogView, termAt } from '../../machines/raft/log-view.ts';
+import { compactThrough, extend, lastTerm, type LogView, termAt } from '../../machines/raft/log-view.ts';
 import { inForce, membersOf, type PlacedConfiguration, votersOf } from '../../machines/raft/membership.ts';
 import type { SavedState } from './raft-group.ts';
-import type { LogStore, RecoveredGroup } from '../stores/log-store.ts';
+import type { LogEntry, LogStore, RecoveredGroup } from '../stores/log-store.ts';
 import type { SnapshotStore, StoredSnapshot } from '../stores/snapshots.ts';
 import { configurationsFrom } from './configurations.ts';
 
@@ -51,7 +51,7 @@ export function startFrom(ports: StartPorts): { readonly recovered: RecoveredGro
   // snapshot aside.
   const snapshotConfiguration = store?.kept(group)[0]?.meta.configuration ?? null;
   const start = restoreNewest(ports, recovered);
-  if (start !== null) return { recovered, start };
+  if (start !== null) return { recovered: afterStored(ports, recovered, start), start };
   const problem = `the log of ${group} starts at entry ${recovered.firstIndex}, and no snapshot covers the entries before it`;
   if (snapshotConfiguration === null)
     throw new VedetteError(
@@ -85,6 +85,38 @@ function afterOwnSnapshot({ self, group, log, store }: StartPorts, recovered: Re
   log.write({ group, hard, compactTo: { index, term } }, () => {});
   return { ...recovered, ...compactThrough(recovered, index, term), hard, configurations: [] };
 }
+
+/**
+ * The history may reach beyond a log that has lost its end, too. It would skip new entries with indexes that it has already. So the only
+ * member fills its log up to there with empty entries.
+ */
+function afterStored(ports: StartPorts, recovered: RecoveredGroup, start: StartPosition): RecoveredGroup {
+  const { self, group, members, log, saved, warn } = ports;
+  const { lastIndex } = recovered;
+  const count = (saved?.storedThrough?.() ?? 0) - lastIndex;
+  if (count <= 0 || !recovered.intact) return recovered;
+  const newer = recovered.configurations.filter(({ index }) => index > (start.configuration?.index ?? 0));
+  const { configuration } = inForce(configurationsFrom(members, start.configuration, newer));
+  if (membersOf(configuration).join() !== self) return recovered;
+  warn(
+    `the history of ${group} reaches ${count} entries beyond its log, which has lost them. The log continues after them`,
+  );
+  const term = Math.max(1, lastTerm(recovered));
+  const hard = recovered.hard.term < term ? { term, votedFor: self } : recovered.hard;
+  const payload = new Uint8Array(0);
+  for (let done = 0; done < count; done += FILL_ENTRIES) {
+    const length = Math.min(FILL_ENTRIES, count - done);
+    const entries = Array.from(
+      { length },
+      (_, at): LogEntry => ({ index: lastIndex + done + at + 1, term, kind: 'noop', payload }),
+    );
+    log.write({ group, hard, entries }, () => {});
+  }
+  return { ...recovered, ...extend(recovered, term, count), hard };
+}
+
+/** The empty entries in one write. */
+const FILL_ENTRIES = 256;
 
 const EMPTY: StartPosition = { stateIndex: 0, position: 0, configuration: null };
 

@@ -51,6 +51,8 @@ export interface ShardPorts {
   readonly schemas: SchemaCache;
   /** If true, entries stay in the log until `release` is called for them. */
   readonly keepsLog: boolean;
+  /** See `SavedState`. */
+  readonly storedThrough?: () => LogIndex;
   readonly heartbeats: Observable<ShardHeartbeats>;
   /** The heartbeat interval of agents. */
   readonly heartbeatMs: () => Millis;
@@ -90,6 +92,7 @@ export function createShard(ports: ShardPorts): Shard {
       snapshot,
       restore,
       released: () => released,
+      storedThrough: () => ports.storedThrough?.() ?? 0,
       bytesUntilDue: () => savedSamples * logBytesPerSavedSample,
     },
   });

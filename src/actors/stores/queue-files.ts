@@ -106,7 +106,7 @@ export function openQueueFiles(ports: FilePorts & { readonly crc32c: Crc32c }, l
     names = disk.list(directory);
   } catch (error) {
     // Without the lock nothing is written, and the wait for it ends badly if files appear (waiting-disk.ts).
-    if (lock.obstacle?.()) warn(describeError(error));
+    if ((lock.obstacle?.() ?? null) !== null) warn(describeError(error));
     else unusable(directory, error);
   }
   deleteOldDamaged(ports, names);
