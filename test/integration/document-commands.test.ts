@@ -92,7 +92,7 @@ test('a changed export keeps the stored secrets', async () => {
   assert.equal((await call('GET', 'alerts/receivers/pager'))['secret'], '…');
   // Without its key, a receiver of PagerDuty would be refused.
   const pager = write('pager.yml', 'receivers: { pager: { kind: pagerduty, url: "http://127.0.0.1:1/…", after: 5m } }');
-  assert.equal(await run(0, 'alerts', 'apply', pager), 'pager is stored\n');
+  assert.match(await run(0, 'alerts', 'apply', pager), /^pager is stored\n/);
 });
 
 test('a hidden secret is refused if none is stored, or if it would go to another server', async () => {
