@@ -209,7 +209,8 @@ test('a broker refuses a data directory that is not its own, with one line, and 
     const grpc = `127.0.0.1:${++next}`;
     return vedette(
       ...['broker', '--id', id, '--grpc', grpc, '--http', `127.0.0.1:${++next}`, '--data', data],
-      ...['--peers', `${id}=${grpc}`, '--shards', '4', '--replicas', '1', ...more],
+      ...(more.includes('--peers') ? [] : ['--peers', `${id}=${grpc}`]),
+      ...['--shards', '4', '--replicas', '1', ...more],
     );
   };
   const taken = `127.0.0.1:${blocked}`;
