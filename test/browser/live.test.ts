@@ -1,3 +1,4 @@
+// level: full
 // retry: never
 // watchdog: 240s
 // needs: chromium

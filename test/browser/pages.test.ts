@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 300s
 // needs: chromium
 /// <reference lib="dom" />

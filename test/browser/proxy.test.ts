@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // needs: chromium nginx
 /// <reference lib="dom" />

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 240s
 // needs: chromium
 /// <reference lib="dom" />

@@ -1,3 +1,4 @@
+// level: full
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createInlinePool } from '../../src/actors/compute/reduce-pool.ts';

@@ -1,3 +1,4 @@
+// level: full
 // needs: redis-server
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { createMemoryRowStore } from '../../scenarios/engine/world/memory-row-store.ts';

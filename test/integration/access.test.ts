@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 90s
 // Brokers and dashboards restrict pages of other sites, and clients on other hosts.
 import { once } from 'node:events';

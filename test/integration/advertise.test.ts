@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 90s
 // Two brokers behind NAT: each listens on one address, and others reach it at another, through a small relay in this test.
 import { once } from 'node:events';

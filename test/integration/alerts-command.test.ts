@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`; and `vedette checks`.
 import type { ChildProcess } from 'node:child_process';

@@ -1,3 +1,4 @@
+// level: full
 // `vedette cluster` with a fake broker. With --json it prints the same as the HTTP API, and otherwise a text for people.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

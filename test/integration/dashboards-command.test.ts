@@ -1,3 +1,4 @@
+// level: full
 // `vedette dashboards`, `annotate` and `annotations`, with a real broker.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // `vedette doctor` asks a running broker.
 import { once } from 'node:events';

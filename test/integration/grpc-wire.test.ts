@@ -1,3 +1,4 @@
+// level: full
 // The gRPC connection between brokers: the contract of every wire, cut cables, and the health service.
 import { once } from 'node:events';
 import { connect, type Settings } from 'node:http2';

@@ -1,3 +1,4 @@
+// level: full
 // Malicious clients. Invalid requests do no harm, and responses that they do not read do not fill the memory.
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';

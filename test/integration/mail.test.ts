@@ -1,3 +1,4 @@
+// level: full
 // Alerts by e-mail, to an SMTP server on a socket.
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';

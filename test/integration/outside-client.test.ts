@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 90s
 // A broker with a client that uses only the proto files, like a program in another language.
 import { type ChildProcess, spawn } from 'node:child_process';

@@ -1,3 +1,4 @@
+// level: full
 // The package that `npm pack` makes is complete: the program runs from it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';

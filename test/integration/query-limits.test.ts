@@ -1,3 +1,4 @@
+// level: full
 // Queries end at their timeout and when the caller leaves: through a dashboard's routes and real sockets, to two brokers without data.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,3 +1,4 @@
+// level: full
 // A reader whose rows have partly moved to real files, and whose newest samples are in the series store, must answer like one that has all of
 // them in the window.
 import { strict as assert } from 'node:assert';

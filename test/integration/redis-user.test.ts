@@ -1,3 +1,4 @@
+// level: full
 // The user and the database of a real Redis.
 // needs: redis-server
 import { suite } from 'uvu';

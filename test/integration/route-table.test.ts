@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // A real broker and a real dashboard answer as the table of routes says, and describe themselves in OpenAPI.
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// level: full
 // `vedette sql` reads the files of a broker that is not running.
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { DuckDBInstance } from '@duckdb/node-api';

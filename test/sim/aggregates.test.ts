@@ -1,3 +1,4 @@
+// level: full
 // Aggregates, top k, batches and streams of a whole cluster, on virtual time: five brokers, each with some of the shards, so that every
 // answer is put together from several of them.
 import { ReplaySubject, Subject } from 'rxjs';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // Complete brokers, agents and subscribers on virtual time.
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // Checks from their documents to their alerts: whole brokers and agents on virtual time. scenarios/alerts/checks.yaml adds dying leaders.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';

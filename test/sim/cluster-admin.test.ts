@@ -1,3 +1,4 @@
+// level: full
 // Configuration changes and leadership transfers in a cluster of complete brokers on a virtual clock, also while leaders die.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // Dashboards and annotations over HTTP. Complete brokers run on virtual time.
 import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // Hosts that report through an exporter or the Collector, and agents of release 0.1.0: whole brokers on virtual time.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // Synthetic hosts, as a cluster sees them.
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // The switch to formats that older brokers cannot read: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,3 +1,4 @@
+// level: full
 // Brokers are added and removed, in a cluster of complete brokers on a virtual clock.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // Shards move while rows arrive and subscribers are connected, in clusters of complete brokers on virtual time. No acknowledged row is lost or
 // shown twice.

@@ -1,3 +1,4 @@
+// level: full
 // Hosts whose list of programs changes with every row, as a cluster sees them.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,3 +1,4 @@
+// level: full
 // What programs that speak Prometheus's protocols expect beyond plain queries: histograms, federation, ALERTS and parameters.
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // Raft groups in the simulator, which checks every rule of Raft after each turn. These tests look at the rest: how long something takes, what is
 // sent, and where the limits are.

@@ -1,3 +1,4 @@
+// level: full
 // Rows and aggregates of a cluster with `?read=redis`. Redis keeps rows for 15 minutes.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';

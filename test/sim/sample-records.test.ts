@@ -1,3 +1,4 @@
+// level: full
 // Samples of other programs in the log and in snapshots: whole brokers on virtual time.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

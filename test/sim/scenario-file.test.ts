@@ -1,3 +1,4 @@
+// level: full
 // Scenario files: reading returns what was written, and errors name the field.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 400s
 // The scenarios in scenarios/ pass in simulated time, the same way every time.
 import { readFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 180s
 // Scenarios that must not pass: each shows that an expectation can fail, and that the report gives the right reason.
 import { test } from 'uvu';

@@ -1,3 +1,4 @@
+// level: full
 // An agent that scrapes a service, and whole brokers, on virtual time.
 import { execFileSync } from 'node:child_process';
 import { rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// level: full
 // What the statecharts of running brokers are told, and what they make of it, as their streams show it.
 import { strict as assert } from 'node:assert';
 import { filter, map, type Observable } from 'rxjs';

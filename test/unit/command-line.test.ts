@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // Flags and units, and the usage errors of the compiled program.
 import { spawn } from 'node:child_process';

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // The documentation names only files and headings that exist, and its reference is up to date.
 import { strict as assert } from 'node:assert';

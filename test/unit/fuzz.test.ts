@@ -1,3 +1,4 @@
+// level: full
 // A sample of what `npm run fuzz` does: every parser of network data and files accepts or refuses mutated inputs.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,3 +1,4 @@
+// level: full
 // Charts are drawn from the definitions of the machines. UPDATE=1 writes the pictures in docs/machines.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

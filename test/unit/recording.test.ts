@@ -1,3 +1,4 @@
+// level: full
 // Recordings of simulated runs.
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';

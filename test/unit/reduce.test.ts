@@ -1,3 +1,4 @@
+// level: full
 // Aggregates and top k of random fleets, compared with brute force, for both implementations. Rows have gaps, arrive late, repeat, and correct
 // earlier rows. The shards are spread over two brokers, and one of them has packed its older rows.
 import type { Arbitrary } from 'fast-check';

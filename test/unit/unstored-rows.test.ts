@@ -64,7 +64,7 @@ function startHistory(
   const history = createShardHistory({
     ...{ id: 'b1/history/shard-0', shard, clock, random: createRandom(1), inspector: createInspector({ clock }) },
     readers: createShardReaders({ shards: new Map([[0, shard]]) } as unknown as Directory, clock),
-    store: { storedThrough: () => 0 } as unknown as HistoryStore,
+    store: { storedThrough: () => 0, progress: () => ({ settle() {} }) } as unknown as HistoryStore,
     partValuesMax: Number.POSITIVE_INFINITY,
     queueWrite: (write) => write(),
     warn() {},

@@ -1,3 +1,4 @@
+// level: full
 // watchdog: 120s
 // needs: zsh fish
 // Files as people save them, commands as people type them, and the completion in real shells.
