@@ -159,7 +159,7 @@ test('the log says when files can be written again', async () => {
     if (++writes <= 2) throw new Error('EIO');
   };
   const history = startHistory(TIMES.slice(0, 10), {
-    store: { storedThrough: () => 0, store } as unknown as HistoryStore,
+    store: { storedThrough: () => 0, progress: () => ({ settle() {} }), store } as unknown as HistoryStore,
     partValuesMax: 2 * VALUES.length,
     warn: (line) => log.push(line),
   });
