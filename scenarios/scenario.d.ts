@@ -387,6 +387,8 @@ export interface Scenario {
     readonly retention?: Duration;
     /** The free space on the disk of each broker */
     readonly 'free-bytes'?: number;
+    /** History files of shard 0 that every broker has lost */
+    readonly 'lost-files'?: number;
     /** Each replica takes a snapshot after this many bytes of entries, and keeps no more of its log than it must */
     readonly 'log-bytes'?: number;
   };

@@ -36,6 +36,7 @@ export const simulation = record({
     null as number | null,
     'The free space on the disk of each broker',
   ),
+  lostFiles: field('lost-files', whole(0, 100), 0, 'History files of shard 0 that every broker has lost'),
   logBytes: field(
     'log-bytes',
     orNull(whole(100, 2 ** 30)),

@@ -251,6 +251,19 @@ export function createMemoryHistory(
   };
 }
 
+/** Shard 0 lacks so many files, whose rows are from before the run. */
+export function withLostFiles(store: HistoryStore, count: number): HistoryStore {
+  if (count === 0) return store;
+  const damaged = Array.from({ length: count }, (_, at) =>
+    historyFile({ first: at + 1, last: at + 1, fromMs: 0, toMs: 0, checksum: 0 }),
+  );
+  const missing: HistoryStore['missing'] = (shard, level) => ({
+    ...store.missing(shard, level),
+    ...(shard === 0 && level === 'raw' && { damaged }),
+  });
+  return { ...store, missing };
+}
+
 const recordsOf = (hosts: readonly StoredHost[]): Map<HostId, HostRecord> =>
   new Map(
     hosts.map(({ host, labels }) => [

@@ -5,6 +5,7 @@ import type { Report } from '../run/report.ts';
 import { runScenario, type RunOptions } from '../run/run-scenario.ts';
 import { createWorld } from './create-world.ts';
 import type { WorldOptions } from './world.ts';
+import { withLostFiles } from './memory-history.ts';
 import { createWorldStage, type Webhooks } from './world-stage.ts';
 
 /** Latencies of a data centre and of a good SSD. */
@@ -29,7 +30,7 @@ export async function simulate(
   options: RunOptions & Pick<WorldOptions, 'aroundHistory'> & { readonly recorder?: Recorder | undefined } = {},
 ): Promise<Report> {
   const { cluster, seed, steps, expect } = scenario;
-  const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes } = scenario.simulation;
+  const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes, lostFiles } = scenario.simulation;
   const added = steps.filter((step) => step.fault === 'membership' && step.kind === 'add');
   const webhooks: Webhooks = new Map();
   const world = createWorld({
@@ -40,7 +41,7 @@ export async function simulate(
     },
     latency: LATENCY,
     history: true,
-    aroundHistory: options.aroundHistory,
+    aroundHistory: (store) => withLostFiles(options.aroundHistory?.(store) ?? store, lostFiles),
     heartbeatMs,
     ...(startMs === null ? {} : { startMs }),
     ...(retentionMs === null ? {} : { retentionMs }),

@@ -268,6 +268,17 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     message: 'The history of broker {host} will fill its disk in {value} days: set or lower --retention-bytes',
     why: 'A broker with a full disk refuses rows, and replicas grow alike. Limit the history with --retention-bytes, such as 50%, shorten --retention or --retention-rollups, or add space.',
   },
+  'history-missing': {
+    metric: 'vedette_history_damaged_files',
+    hosts: OWN,
+    fn: 'min',
+    threshold: 0,
+    recover: 0,
+    // A copy from another broker usually arrives within a minute.
+    for: '5m',
+    message: 'Broker {host} lacks history files, and has got no copies',
+    why: 'The files are damaged or lost; vedette cluster status names their times. Take them from a backup, or run vedette cluster accept-loss.',
+  },
   'broker-disk-full': {
     severity: 'critical',
     metric: 'vedette_disk_free_bytes',
