@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Aggregates over HTTP, as pages and scripts request them, from a cluster of real processes. One broker is killed during queries.
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 120s
 // Mistakes in rules and receivers, as users see them over HTTP and with `vedette alerts`; and `vedette checks`.
 import type { ChildProcess } from 'node:child_process';

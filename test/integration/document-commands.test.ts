@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // watchdog: 180s
 // What all kinds of documents have in common, with two real brokers: exports, their secrets, and a broker that is cut off.
 import { strict as assert } from 'node:assert';

@@ -1,4 +1,4 @@
-// level: full
+// level: slow
 // The simulator must find bugs: each planted bug is found with the seed recorded here, and without the bug the same run passes. Most are found
 // by their consequences alone, without checking that members only send what is durable.
 // watchdog: 200s
