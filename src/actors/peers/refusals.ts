@@ -3,7 +3,7 @@
 //
 // Invariants
 //   1. A broker stops if more than half of the others refuse it, and it was never connected to a majority. If it once was, it continues,
-//      because then the others are wrong.
+//      because then the others are wrong. A peer takes its welcome back by saying that this broker is not a member.
 //   2. Refusals that may be temporary count only after some time.
 //   3. A broker was removed, and stops, if more than half of the others keep saying that it is not a member.
 import type { ErrorCode } from '../../core/errors.ts';
@@ -56,6 +56,8 @@ export function createRefusals(self: BrokerId, others: () => number, warn: (mess
       const since =
         before !== undefined && TEMPORARY_CODES.has(before.code) && TEMPORARY_CODES.has(code) ? before.since : at;
       refusals.set(peer, { code, reason, since, latest: at });
+      // If a removed broker has lost its disk, it knows no cluster, so its next hellos are refused as those of a stranger.
+      if (code === 'NOT_FOUND') acceptedBy.delete(peer);
       const counting = [...refusals.values()].filter(counts);
       if (isMajority(counting.filter((refusal) => refusal.code === 'NOT_FOUND').length))
         return { error: unfit(`${self} was removed from the cluster: ${reason}`, 'id'), isRemoved: true };
