@@ -52,7 +52,8 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
   let from: Millis = 0;
   let timer: { cancel(): void } | null = null;
 
-  const series = (): Series[] => [...model.series.values()].filter(({ metric }) => metric.startsWith(PREFIX));
+  const declared = (): Series[] => [...model.series.values()].filter(({ metric }) => metric.startsWith(PREFIX));
+  const series = (): Series[] => declared().filter(({ samples }) => samples.length > 0);
 
   function count(kind: keyof typeof compared, comparison: Comparison, where: string): void {
     compared[kind] += comparison.compared;
@@ -69,7 +70,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
       others[answer.incomplete === null ? 'complete' : 'incomplete']++;
       // An acknowledgement at the very moment of the question may have come after it.
       const moment = askedAt - (question.isEventual ? EVENTUAL_MS : 0.001);
-      if (answer.incomplete === null) count(question.kind, answer.check(series(), moment), where);
+      if (answer.incomplete === null) count(question.kind, answer.check(declared(), moment), where);
       return answer.incomplete;
     } catch (error) {
       if (error instanceof VedetteError && REFUSALS.includes(error.code)) others.refused++;

@@ -52,6 +52,8 @@ export interface Series extends SeriesName {
 
 export interface Model {
   readonly series: ReadonlyMap<string, Series>;
+  /** Notes series that a row has, perhaps without a value. Lists of series may have them. */
+  declare(names: readonly SeriesName[]): void;
   /** Notes one attempt to send samples. @returns the function to call if they are acknowledged. */
   send(samples: readonly SentSample[]): () => void;
 }
@@ -110,6 +112,7 @@ export function createModel(clock: Clock): Model {
 
   return {
     series,
+    declare: (names) => names.forEach((name) => cached(byName, name, seriesOf)),
     send(sent) {
       const samples = sent.map(note);
       return () => {

@@ -36,6 +36,7 @@ function tapSession(client: MonitorClient, model: Model): ReturnType<MonitorClie
       (schemas.get(schemaId ?? 0) ?? []).map((series) => nameOf(host, series)),
     );
     if (packed?.length !== 8 * times.length * columns.length) return [];
+    model.declare(columns);
     const values = new DataView(packed.buffer, packed.byteOffset, packed.length);
     return columns.flatMap((series, column) =>
       times
