@@ -1,5 +1,5 @@
 // The dashboard without a network: connections of browsers, their subscriptions, and the choice of brokers.
-import { Subject } from 'rxjs';
+import { of, Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
@@ -110,7 +110,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     return found?.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
   };
   const last = () => upstreams.at(-1) as Upstream;
-  return { clock, board, browser, upstreams, last, asked, route, states };
+  return { clock, board, connections, browser, upstreams, last, asked, route, states };
 }
 
 const response = (fields: vedette.v1.ISubscribeResponse = {}) => vedette.v1.SubscribeResponse.create(fields);
@@ -119,6 +119,12 @@ const rows = (cursor: string) => response({ cursor, conflatedRows: 1 });
 const settled = async () => {
   for (let turn = 0; turn < 100; turn++) await Promise.resolve();
 };
+
+test('a browser that has left before it is served does no harm', () => {
+  const { board, connections } = dashboard();
+  connections.next({ ...createTestBrowser().connection, closed: of(undefined) });
+  assert.is(board.browsers, 0);
+});
 
 test('a subscription can be changed while it starts or moves to another broker', () => {
   const { browser, clock, last, upstreams } = dashboard();

@@ -39,8 +39,8 @@ export interface BrowserSession {
   close(): void;
 }
 
-/** Serves the connection until it closes. Then `ended` is called once. */
-export function serveBrowser(ports: BrowserPorts, ended: () => void): BrowserSession {
+/** Serves the connection until it closes. */
+export function serveBrowser(ports: BrowserPorts): BrowserSession {
   const { connection } = ports;
   const subscriptions = new Map<string, ViewerSubscription>();
   let malformed = 0;
@@ -127,12 +127,6 @@ export function serveBrowser(ports: BrowserPorts, ended: () => void): BrowserSes
     }
   }
 
-  function end(): void {
-    for (const subscription of subscriptions.values()) subscription.close();
-    subscriptions.clear();
-    ended();
-  }
-
   const received = connection.inbox.subscribe({ next: receive, error: () => {} });
   const drains = connection.drained.subscribe(() => {
     for (const subscription of subscriptions.values()) subscription.drained();
@@ -140,7 +134,8 @@ export function serveBrowser(ports: BrowserPorts, ended: () => void): BrowserSes
   connection.closed.subscribe(() => {
     received.unsubscribe();
     drains.unsubscribe();
-    end();
+    for (const subscription of subscriptions.values()) subscription.close();
+    subscriptions.clear();
   });
   return {
     get subscriptions() {

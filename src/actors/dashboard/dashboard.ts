@@ -66,20 +66,19 @@ export function createDashboard(ports: DashboardPorts): Dashboard {
   let subscriptionNumber = 0;
 
   const connectionSubscription = ports.connections.subscribe((connection) => {
-    const session = serveBrowser(
-      {
-        connection,
-        pool,
-        queries,
-        streams,
-        clock,
-        random: random.fork('browser'),
-        inspector,
-        nextNumber: () => ++subscriptionNumber,
-      },
-      () => sessions.delete(session),
-    );
+    const session = serveBrowser({
+      connection,
+      pool,
+      queries,
+      streams,
+      clock,
+      random: random.fork('browser'),
+      inspector,
+      nextNumber: () => ++subscriptionNumber,
+    });
     sessions.add(session);
+    // The connection may be closed already.
+    connection.closed.subscribe(() => sessions.delete(session));
   });
 
   const viewers = () => ({
