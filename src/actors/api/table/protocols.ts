@@ -47,6 +47,7 @@ const overRange = get(
     ...largest,
     ...timeout,
     ...lookback,
+    nocache: { about: 'With `1`, all steps are read anew, and none are kept for the next query.' },
   },
   'PrometheusMatrix',
 );
