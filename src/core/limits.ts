@@ -59,6 +59,10 @@ export const limits = {
     /** The delay of the answer to a wrong token, and the number of such answers that can wait at the same time. More are refused at once. */
     wrongTokenDelayMs: 1_000,
     wrongTokensMax: 200,
+    /** If the hosts of one token fill the active series, the alerts or the agents for checks, other hosts get this share on top of the limit. */
+    spareShare: 0.1,
+    /** While such a limit is reached, the use of each token is counted at this interval. */
+    countSharesEveryMs: 5_000,
     /** The time for which a broker holds a dashboard's request for the tokens, if they do not change. */
     longPollMs: 1_000,
     /** After that, the broker has this time to check that its tokens are up to date. */

@@ -33,6 +33,7 @@ async function night(ruleFields: object, { valueAt, minutes, isGone, silences }:
   const evaluator = createEvaluator({
     self: 'b1' as BrokerId,
     isLeading: () => true,
+    tokenHosts: () => [],
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: {
       refresh: () => Promise.resolve(),

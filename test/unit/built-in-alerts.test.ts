@@ -86,6 +86,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
   const evaluator = createEvaluator({
     self: B1,
     isLeading: () => true,
+    tokenHosts: () => [],
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
       promql: { query: () => Promise.reject(new Error('no rule here is a query')) },

@@ -8,6 +8,7 @@ import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
+import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import type { Random } from '../../streams/random.ts';
@@ -44,6 +45,7 @@ export interface AlertsPorts extends Pick<ReadingsPorts, 'leaderlessShards' | 'o
   readonly unackedForMs: () => Millis;
   readonly slackMs: () => Millis;
   readonly trouble: () => ClusterTrouble;
+  readonly tokenHosts: TokenHosts;
   readonly recordingRuns: RuleRuns;
   readonly ruleErrors: AskRuleErrors;
   readonly self: BrokerId;
@@ -125,6 +127,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     record: (changed) => record(changed).finally(() => explainer.wake()),
     self,
     readings,
+    tokenHosts: ports.tokenHosts,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
     router: () => createRouter(dispatch(), { labelsOf, hasNewFormats: hasNewFormats() }),
     recorded: () => state.alerts.active,

@@ -20,8 +20,8 @@ import {
   hostOrSubject,
   isFromPrometheus,
 } from '../../core/alerts/alert-log.ts';
-import { OVERLOAD_METRIC, OVERLOAD_RULE } from '../../core/alerts/built-in.ts';
-import { findingsOf } from '../../core/alerts/findings.ts';
+import { OVERLOAD_METRIC, OVERLOAD_RULE, RULE_FAILING_METRIC } from '../../core/alerts/built-in.ts';
+import { findingsOf, hostOf } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { recoveryMs, type Rule } from '../../core/alerts/rule.ts';
 import { createSchedule } from '../../core/alerts/schedule.ts';
@@ -30,6 +30,7 @@ import { VedetteError } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
+import { createSpareRoom, type TokenHosts, withSpare } from '../../core/spare-room.ts';
 import { each, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
@@ -49,6 +50,7 @@ export interface EvaluatorPorts {
   readonly excuses: Excuses;
   readonly rules: () => ReadonlyMap<string, Rule>;
   readonly router: () => Router;
+  readonly tokenHosts: TokenHosts;
   /** The alerts in the state of the control group. */
   readonly recorded: () => ReadonlyMap<string, AgreedAlert>;
   /** Resolves to false if the change was not made, or may not have been. */
@@ -92,11 +94,28 @@ function entriesOf(changes: readonly Alert[]): Alert[][] {
   return [...entries, ...large];
 }
 
+/** Returns a function that tells whether one more alert may begin. */
+function createRoomCheck(watched: ReadonlyMap<string, WatchedAlert>, { tokenHosts, clock }: EvaluatorPorts) {
+  const hasSpare = createSpareRoom(tokenHosts, () =>
+    Array.from(watched.values(), ({ facts }) => [facts.host, 1 / activeMax]),
+  );
+  return (rule: Rule, owner: string): boolean => {
+    const most = rule.prometheus === null ? activeMax : prometheus.activeMax;
+    if (watched.size < most) return true;
+    // This rule tells people that there is no room.
+    return (
+      watched.size < withSpare(most) &&
+      (rule.metric === RULE_FAILING_METRIC || hasSpare(hostOf(rule, owner), clock.monotonic()))
+    );
+  };
+}
+
 export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRuns; stop(): void } {
   const { isLeading, readings, clock, recorded } = ports;
   const watched = new Map<string, WatchedAlert>();
   const byRule = new Map<string, Set<WatchedAlert>>();
   const schedule = createSchedule();
+  const hasRoom = createRoomCheck(watched, ports);
   const runner = createRuleRunner({
     ...ports,
     kind: 'alert rule',
@@ -156,7 +175,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       let alert = alertOf(subject);
       if (alert === undefined && level !== 'breached') continue;
       if (isExcused && level === 'breached' && !hasFired(alert)) continue;
-      if (alert === undefined && watched.size >= (rule.prometheus === null ? activeMax : prometheus.activeMax)) {
+      if (alert === undefined && !hasRoom(rule, finding.owner)) {
         refused++;
         continue;
       }

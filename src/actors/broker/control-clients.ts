@@ -1,4 +1,5 @@
 // The features that keep their settings or their progress in the state of the control group: alerts, checks, recording rules, access and remote write.
+import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
@@ -42,6 +43,7 @@ export function createControlClients({
   const { change, caughtUp, reachesLeader } = admin;
   const documents = { state, change, caughtUp, clock, warn, slackMs: () => directory.slackMs() };
   const isLeading = () => control.raft.status.serving && state.cluster !== null;
+  const tokenHosts: TokenHosts = () => access.tokens.all.map(({ hosts }) => hosts);
 
   const remoteWrite =
     broker.remoteWrite === undefined
@@ -75,6 +77,7 @@ export function createControlClients({
     ...documents,
     isLeading,
     leader,
+    tokenHosts,
     pool: createLocalPool(parts.service),
     samples: parts.samples,
   });
@@ -86,6 +89,7 @@ export function createControlClients({
     inspector,
     pool: createLocalPool(parts.service),
     explain: parts.explain,
+    tokenHosts,
     verdicts: () => checks.verdicts(),
     ruleErrors,
     recordingRuns: recordingRules.runs,
@@ -108,5 +112,5 @@ export function createControlClients({
     newSecret: broker.newSecret,
   });
 
-  return { remoteWrite, recordingRules, checks, alerts, access, documents };
+  return { remoteWrite, recordingRules, checks, alerts, access, documents, tokenHosts };
 }

@@ -14,6 +14,7 @@ import {
   shardGroup,
 } from '../../core/ids.ts';
 import { checkLimits } from '../../core/limits.ts';
+import type { TokenHosts } from '../../core/spare-room.ts';
 import { Channel, consume, routeBy } from '../../streams/channel.ts';
 import { assemble, type Stops } from '../../streams/stops.ts';
 import { figuresOf } from './broker-figures.ts';
@@ -51,7 +52,7 @@ import { createSessionSpread } from '../ingest/session-spread.ts';
 import { createRowQueue } from '../ingest/row-queue.ts';
 import { createShard } from '../shard/create-shard.ts';
 import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
-import { seriesLimitsOf } from '../shard/series/series-limits.ts';
+import { createSeriesRoom } from './series-room.ts';
 import { shareMemory } from '../shard/share-memory.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
@@ -153,8 +154,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const schemas = createSchemaCache();
   const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
   const { budget, seriesMemory } = shareMemory(() => guard.rowBytes(memoryBytes()));
-  const seriesLimits = () =>
-    seriesLimitsOf(control.config['series.perHostMax'], control.config['series.perBrokerMax'], memoryBytes());
+  const tokenHosts: TokenHosts = () => clients.tokenHosts();
+  const seriesLimits = createSeriesRoom({ control, memoryBytes, shards: () => replicas.values(), tokenHosts, clock });
   const guard = createMemoryGuard({
     self: id,
     freeBytes: ports.freeMemory,

@@ -7,6 +7,7 @@ import { checkHostLabels } from '../../core/frame-check.ts';
 import { type Millis, parseHostId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
+import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { hostCheck, vouchedLabels } from '../access/tokens.ts';
 import type { MonitorClient } from '../api/monitor-client.ts';
@@ -26,17 +27,18 @@ export interface VotesPorts {
   readonly leader: () => Pick<MonitorClient, 'syncChecks' | 'readVotes'> | null;
   /** The time to add to the timeout of a call to it, because the links are slow. */
   readonly slackMs: () => Millis;
+  readonly tokenHosts: TokenHosts;
   readonly clock: Clock;
 }
 
 const noLeader = () => unavailable('the brokers have no leader');
 
-export function createVotes({ checks, isLeading, leader, slackMs, clock }: VotesPorts): Votes {
+export function createVotes({ checks, isLeading, leader, slackMs, tokenHosts, clock }: VotesPorts): Votes {
   const toLeader = () => ({ forwarded: true, deadlineMs: limits.queries.attemptMs + slackMs() });
   let kept: Roster | null = null;
 
   function roster(): Roster | null {
-    kept = isLeading() ? (kept ?? createRoster(clock.monotonic())) : null;
+    kept = isLeading() ? (kept ?? createRoster(clock.monotonic(), tokenHosts)) : null;
     return kept;
   }
 

@@ -32,6 +32,7 @@ const OWN = ['vedette/*'];
 
 export const OVERLOAD_RULE = 'brokers-overloaded';
 export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_brokers';
+export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
 
 const MINUTE: Millis = 60_000;
 /** The rules that an overload breaches, and for how long after its end their values may still show it. */
@@ -130,7 +131,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'People who rely on this receiver get no alerts. Messages are sent again until it accepts them.',
   },
   'rule-failing': {
-    metric: 'vedette.rule.failing',
+    metric: RULE_FAILING_METRIC,
     threshold: 0.5,
     // A failover fails some evaluations.
     for: '1m',

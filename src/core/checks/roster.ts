@@ -19,6 +19,7 @@ import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import { labelOf, matchLabels, sameLabels } from '../names.ts';
 import { vedette } from '../proto.ts';
+import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
 import { checkJson, type ServiceCheck } from './check.ts';
 import { type Candidate, chooseAgents, zoneOf } from './choose.ts';
 import { PHASES } from './probe.ts';
@@ -60,8 +61,22 @@ const { agentsPerCheck, runnersMax, quietMs, silentMs, settleMs, reasonMax, defi
 const PLAN_EVERY_MS: Millis = 500;
 const NO_TEAM: Team = { hostIds: [], size: 0 };
 
-export function createRoster(startedAt: Millis): Roster {
+/** Returns a function that throws VedetteError RESOURCE_EXHAUSTED if there is no room for a host. */
+function createRoomCheck(runners: ReadonlyMap<string, Runner>, tokens: TokenHosts): (host: string, at: Millis) => void {
+  const hasSpare = createSpareRoom(tokens, () => Array.from(runners.keys(), (host) => [host, 1 / runnersMax]));
+  return (host, at) => {
+    if (runners.has(host) || runners.size < runnersMax) return;
+    if (runners.size < withSpare(runnersMax) && hasSpare(host, at)) return;
+    throw new VedetteError(
+      'RESOURCE_EXHAUSTED',
+      `${runnersMax} agents have --run-checks; a few in each zone are enough`,
+    );
+  };
+}
+
+export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
   const runners = new Map<string, Runner>();
+  const checkRoom = createRoomCheck(runners, tokens);
   let teams: ReadonlyMap<string, Team> = new Map();
   let plannedFor: Checks | null = null;
   let plannedAt = Number.NEGATIVE_INFINITY;
@@ -120,11 +135,7 @@ export function createRoster(startedAt: Millis): Roster {
     if (known !== undefined && at - known.heardAt < quietMs && sameLabels(known.labels, labels))
       return Object.assign(known, heard);
     forgetSilent(at);
-    if (!runners.has(hostId) && runners.size >= runnersMax)
-      throw new VedetteError(
-        'RESOURCE_EXHAUSTED',
-        `${runnersMax} agents have --run-checks; a few in each zone are enough`,
-      );
+    checkRoom(hostId, at);
     if (runners.size === 0) settledAt = at + settleMs;
     const place = { hostId, labels, hash: hash32(hostId), zone: zoneOf(labels) };
     const runner: Runner = { ...place, ...heard, joinedAt: at, claims: reports, assigned: null };

@@ -1,6 +1,7 @@
 // The limits on active series. Only the leader of a shard applies them, so its replicas always store the same samples.
 import type { HostId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
+import { withSpare } from '../../../core/spare-room.ts';
 import { sizeText } from '../../../core/units.ts';
 
 export interface SeriesLimits {
@@ -9,9 +10,14 @@ export interface SeriesLimits {
   readonly perBroker: number;
   /** For the labels and the index of all series in this broker's memory. */
   readonly bytes: number;
+  /** True if the host may exceed the limits of the broker a little (core/spare-room.ts). */
+  readonly hasSpare?: (host: HostId) => boolean;
 }
 
+export type LimitName = Exclude<keyof SeriesLimits, 'hasSpare'>;
+
 export interface SeriesUse {
+  readonly host: HostId;
   readonly ofHost: number;
   readonly ofBroker: number;
   readonly bytes: number;
@@ -26,14 +32,15 @@ export function seriesLimitsOf(perHost: number, perBroker: number, memoryBytes: 
 }
 
 /** The limit that keeps a further series out, or null. */
-export function reachedLimit(use: SeriesUse, { perHost, perBroker, bytes }: SeriesLimits): keyof SeriesLimits | null {
+export function reachedLimit(use: SeriesUse, { perHost, perBroker, bytes, hasSpare }: SeriesLimits): LimitName | null {
   if (use.ofHost >= perHost) return 'perHost';
-  if (use.ofBroker >= perBroker) return 'perBroker';
-  return use.bytes >= bytes ? 'bytes' : null;
+  if (use.ofBroker < perBroker && use.bytes < bytes) return null;
+  if (use.ofBroker < withSpare(perBroker) && use.bytes < withSpare(bytes) && hasSpare?.(use.host) === true) return null;
+  return use.ofBroker >= perBroker ? 'perBroker' : 'bytes';
 }
 
 /** Tells the sender which limit refused the new series of a host, and how to raise it. */
-export function limitText(reached: keyof SeriesLimits, values: SeriesLimits, host: HostId, broker: string): string {
+export function limitText(reached: LimitName, values: SeriesLimits, host: HostId, broker: string): string {
   const refused = `new series of ${JSON.stringify(host)} were refused`;
   const raise = (key: string, value: number) =>
     `Send fewer series (/prometheus/api/v1/status/tsdb shows what has the most), or raise the limit: vedette cluster config set ${key}=${2 * value}`;

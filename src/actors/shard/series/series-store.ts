@@ -11,7 +11,7 @@ import { limits } from '../../../core/limits.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
 import { isImpossible } from '../../../core/trusted-time.ts';
-import type { SeriesUse } from './series-limits.ts';
+import type { SeriesLimits, SeriesUse } from './series-limits.ts';
 import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
 
 const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
@@ -74,7 +74,16 @@ export class SeriesStore {
   /** The figures that the limits on series apply to. */
   useOf(id: HostId): SeriesUse {
     const { heads, otherBytes } = this.#memory;
-    return { ofHost: this.#hosts.get(id)?.activeSeries ?? 0, ofBroker: heads, bytes: otherBytes };
+    return { host: id, ofHost: this.#hosts.get(id)?.activeSeries ?? 0, ofBroker: heads, bytes: otherBytes };
+  }
+
+  /** For each host, the share of the broker's limits that it uses. */
+  *shares({ perBroker, bytes }: SeriesLimits): Generator<[HostId, number]> {
+    for (const { id, series, activeSeries } of this.#hosts.values()) {
+      let held = series.size * SERIES_BYTES;
+      for (const indexed of series.keys()) held += bytesOf(indexed) / indexed.series.length;
+      yield [id, Math.max(activeSeries / perBroker, held / bytes)];
+    }
   }
 
   /** Adding a record again changes no answer. */
