@@ -116,7 +116,7 @@ async function untilShards(what: string, isWanted: (shard: Json<'ShardStatus'>) 
 }
 
 test('one command gives a dashboard, a token for it, and a host that reports', async () => {
-  const text = await one.installServer('--shards', '4', '--retention', '30d');
+  const text = await one.installServer('--retention', '30d');
   assert.ok(one.valuesOf('agent', {}).switch('run-checks'));
   assert.match(text, `https://${one.listen}/`);
   token = /vedette_\S+/.exec(text)?.[0] ?? '';

@@ -31,6 +31,9 @@ export const DEFAULT_PORTS = { grpc: 7411, http: 7511, listen: 8080 } as const;
 /** The share of the disk for the history of a new server. */
 export const HISTORY_SHARE = '50%';
 
+/** The shards of a new cluster. Each costs memory, and four are enough for the three brokers that a server can grow to. */
+export const SERVER_SHARDS = '4';
+
 export interface ServerFacts {
   readonly hostname: string;
   /** The IP address at which other hosts probably reach this one. */
@@ -205,7 +208,8 @@ function clusterFlags(given: Values, facts: ServerFacts, id: string, advertised:
     const wasJoining = join ?? installed.broker?.optional('join');
     if (wasJoining !== undefined) return { join: wasJoining };
     const founders = Object.keys(parsePeers(installed.broker?.optional('peers') ?? '', 'peers'));
-    return founders.length > 1 ? {} : { peers };
+    if (founders.length > 1) return {};
+    return installed.broker === undefined ? { peers, shards: SERVER_SHARDS } : { peers };
   }
   const { memberList, founding, removed } = identity;
   const { [id]: registered, ...rest } = memberList.members;

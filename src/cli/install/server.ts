@@ -13,7 +13,7 @@ import { carryOut, report } from './carry-out.ts';
 import type { Settings } from './installed.ts';
 import { CERTIFICATE_DIRECTORY, configFile, describePlan, type Plan } from './plan.ts';
 import { checkRoot, type Role } from './roles.ts';
-import { DEFAULT_PORTS, HISTORY_SHARE, PASSED_ON, planServer, type ServerFacts } from './server-plan.ts';
+import { DEFAULT_PORTS, HISTORY_SHARE, PASSED_ON, planServer, SERVER_SHARDS, type ServerFacts } from './server-plan.ts';
 import { openService, printFlag, type Service } from './service.ts';
 import { needsCertificates, setUpServer } from './set-up-server.ts';
 import { dataDirectoryOf } from './unit.ts';
@@ -56,7 +56,7 @@ export async function serverCommand(): Promise<Command> {
     flags: {
       ...OWN_FLAGS,
       ...Object.fromEntries(passedOn),
-      shards: { value: 'N', help: 'number of shards of a new cluster, a power of two (default 16)' },
+      shards: { value: 'N', help: `number of shards of a new cluster, a power of two (default ${SERVER_SHARDS})` },
       'retention-bytes': {
         value: 'SIZE',
         help: `disk space for the history, such as 20G (default for a new server: ${HISTORY_SHARE} of the disk)`,
