@@ -29,6 +29,39 @@ export function usageOf(servers: readonly ChildProcess[]): Usage {
   };
 }
 
+export interface Footprint {
+  readonly cpuSeconds: number;
+  /** How often a thread has gone to sleep. */
+  readonly wakeUps: number;
+  /** The proportional set size: a page that several processes share counts once among them. */
+  readonly pssBytes: number;
+}
+
+/** The footprint of a process and all its descendants. */
+export function footprintOf(pid: number | string | undefined): Footprint {
+  const numberIn = (path: string, name: string) =>
+    Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(read(path))?.[1] ?? 0);
+  const threads = readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/status`);
+  const { seconds, endedSeconds } = statOf(`${pid}`);
+  return sumOf([
+    {
+      cpuSeconds: seconds + endedSeconds,
+      wakeUps: threads.reduce((sum, path) => sum + numberIn(path, 'voluntary_ctxt_switches'), 0),
+      pssBytes: 1024 * numberIn(`/proc/${pid}/smaps_rollup`, 'Pss'),
+    },
+    ...childrenOf(`${pid}`).map(footprintOf),
+  ]);
+}
+
+export const sumOf = (parts: readonly Footprint[]): Footprint => ({
+  cpuSeconds: parts.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0),
+  wakeUps: parts.reduce((sum, { wakeUps }) => sum + wakeUps, 0),
+  pssBytes: parts.reduce((sum, { pssBytes }) => sum + pssBytes, 0),
+});
+
+/** The processor time of the children of this process that have ended. */
+export const endedChildSeconds = (): number => statOf('self').endedSeconds;
+
 const childrenOf = (pid: string): string[] =>
   readdirSync(`/proc/${pid}/task`).flatMap(
     (thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [],

@@ -5,8 +5,8 @@ import type { Json } from '../../src/actors/api/table/json.ts';
 import { packageRoot } from '../../src/actors/stores/package-root.ts';
 import { start } from './children.ts';
 
-/** The script sets the agent's flags for V8. */
-const script = fileURLToPath(new URL('bin/vedette', packageRoot));
+/** The script sets the flags for V8. */
+export const script = fileURLToPath(new URL('bin/vedette', packageRoot));
 
 /** @param port that of `startBrokers`. */
 export function startAgent(directory: string, port: number, host: string, ...flags: string[]): ChildProcess {

@@ -3,6 +3,7 @@ import { didYouMean } from '../core/did-you-mean.ts';
 import { invalidArgument } from '../core/errors.ts';
 import type { Command, Flags, Values } from './common/flags.ts';
 import { runProgram, SIMULATOR_V8 } from './common/programs.ts';
+import { SUMMARIES } from './summaries.ts';
 
 /** The benchmark NAME is in bench/NAME.ts. It gets the common flags and its OWN_FLAGS. */
 const BENCHES: Readonly<Record<string, string>> = {
@@ -22,6 +23,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   redis: 'rows into Redis',
   inspector: 'cost of the inspector while nobody uses it',
   programs: 'cost and accuracy of the record of programs, with 500 processes',
+  idle: 'memory and processor time of a small server, and of the command line',
   culprits: 'whether Explain names real faults, and nothing on a quiet host',
   // This one is last, because it fails without root, and a failure stops the run.
   'weak-network': 'live rows over a network that loses packets',
@@ -74,7 +76,7 @@ const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...EXPLAIN_FLAGS };
 
 export const benchCommand: Command = {
   name: 'bench',
-  summary: 'run benchmarks of the log, Raft, ingest, queries and others',
+  summary: SUMMARIES.bench,
   details: `Benchmarks:\n\n${Object.entries(BENCHES)
     .map(([name, what]) => `  ${name.padEnd(14)} ${what}`)
     .join('\n')}`,

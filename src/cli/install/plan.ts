@@ -104,5 +104,5 @@ export function describePlan({ copyFrom, secrets, files }: Plan): string {
 }
 
 /** JSON strings are valid in YAML. Without quotes, a host id such as 007 would become a number, and `null` would be no value. */
-const yamlOf = (config: ReadonlyMap<string, string>): string =>
+export const yamlOf = (config: ReadonlyMap<string, string>): string =>
   [...config].map(([name, value]) => `${name}: ${isPlainWord(value) ? value : JSON.stringify(value)}\n`).join('');

@@ -21,6 +21,8 @@ export interface Service {
   check(values: Values): Promise<void>;
   /** @throws VedetteError if the service could not listen on one of its addresses. */
   checkAddresses(values: Values): Promise<void>;
+  /** The flags that go into the configuration file. */
+  settings(values: Values): Map<string, string>;
   plan(values: Values): Plan;
 }
 
@@ -39,6 +41,14 @@ export async function openService(role: Role): Promise<Service> {
   const data: Flags = {
     data: { value: 'DIR', default: dataDirectoryOf(role), help: 'data directory; created if it does not exist' },
   };
+  function settings(values: Values): Map<string, string> {
+    const chosen = new Map<string, string>();
+    for (const [name, { default: preset }] of Object.entries(flags)) {
+      const value = values.optional(name);
+      if (value !== undefined && value !== preset) chosen.set(name, PATHS.has(name) ? resolve(value) : value);
+    }
+    return chosen;
+  }
   return {
     command: {
       ...command,
@@ -60,14 +70,8 @@ export async function openService(role: Role): Promise<Service> {
         await checkFree(isOwnPort ? address.replace(/\d+$/, '0') : address, flag);
       }
     },
-    plan(values) {
-      const settings = new Map<string, string>();
-      for (const [name, { default: preset }] of Object.entries(flags)) {
-        const value = values.optional(name);
-        if (value !== undefined && value !== preset) settings.set(name, PATHS.has(name) ? resolve(value) : value);
-      }
-      return planInstall(role, settings, runningProgram());
-    },
+    settings,
+    plan: (values) => planInstall(role, settings(values), runningProgram()),
   };
 }
 
