@@ -27,6 +27,7 @@ import { hostLabels } from './common/host-labels.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const scrapeFlag: Flag = {
   value: 'NAME=URL',
@@ -42,7 +43,7 @@ export const programsFlag: Flag = {
 
 export const agentCommand: Command = {
   name: 'agent',
-  summary: 'collect metrics of this host and send them to the cluster',
+  summary: SUMMARIES.agent,
   flags: {
     ...reporterFlags,
     'host-id': {

@@ -56,10 +56,11 @@ import { checkNames, warnOfMissingNames } from './common/check-names.ts';
 import { protectData } from './common/protect-data.ts';
 import { route } from '../actors/api/route.ts';
 import { withOpenApi } from '../actors/api/served-routes.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const brokerCommand: Command = {
   name: 'broker',
-  summary: 'run one broker of a cluster',
+  summary: SUMMARIES.broker,
   flags: {
     id: { value: 'ID', required: true, help: 'broker id' },
     grpc: { value: 'ADDR', required: true, help: 'gRPC address for agents, dashboards and other brokers' },

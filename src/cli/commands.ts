@@ -1,9 +1,12 @@
 // All commands. The help, the shell completion and docs/reference/flags.md are made from their declarations.
 import type { Command } from './common/flags.ts';
 import { subcommandsOf } from './common/usages.ts';
+import type { SUMMARIES } from './summaries.ts';
+
+type CommandName = keyof typeof SUMMARIES;
 
 /** Loaded on demand, so that a process holds only the code of its command. */
-const COMMANDS: Readonly<Record<string, (firstWord?: string) => Promise<Command>>> = {
+const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Command>>> = {
   up: async () => (await import('./up/up.ts')).upCommand,
   broker: async () => (await import('./broker.ts')).brokerCommand,
   agent: async () => (await import('./agent.ts')).agentCommand,
@@ -40,7 +43,7 @@ export const COMMAND_NAMES: readonly string[] = Object.keys(COMMANDS);
 
 /** @param firstWord some commands have other flags for each of their subcommands, such as `install agent`. */
 export const loadCommand = (name: string, firstWord?: string): Promise<Command> | undefined =>
-  Object.hasOwn(COMMANDS, name) ? COMMANDS[name]?.(firstWord) : undefined;
+  Object.hasOwn(COMMANDS, name) ? COMMANDS[name as CommandName](firstWord) : undefined;
 
 export const loadCommands = (): Promise<Command[]> => Promise.all(Object.values(COMMANDS).map((load) => load()));
 

@@ -52,10 +52,11 @@ import {
 } from './common/process.ts';
 import { withOpenApi } from '../actors/api/served-routes.ts';
 import { routeKeys, splitKey } from '../actors/api/table/routes.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const dashboardCommand: Command = {
   name: 'dashboard',
-  summary: 'serve the web pages, the REST API and live streams',
+  summary: SUMMARIES.dashboard,
   confusion: {
     words: ['list', 'export', 'check', 'apply', 'delete'],
     hint: 'saved dashboards are managed by "vedette dashboards", with an s',

@@ -3,10 +3,11 @@ import { limits } from '../core/limits.ts';
 import { parseCount } from '../core/units.ts';
 import type { Command, Values } from './common/flags.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const fleetCommand: Command = {
   name: 'fleet',
-  summary: 'report synthetic hosts, to try a large cluster',
+  summary: SUMMARIES.fleet,
   flags: {
     ...reporterFlags,
     hosts: { value: 'N', default: '100', help: 'number of hosts' },

@@ -11,10 +11,11 @@ import type { Command, Values } from './common/flags.ts';
 import { paintFor } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
 import { cell, table } from './common/table.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const hostsCommand: Command = {
   name: 'hosts',
-  summary: 'list all hosts, or delete an offline one',
+  summary: SUMMARIES.hosts,
   words: '[list | delete ID]',
   flags: {
     brokers: brokersFlag,

@@ -14,10 +14,11 @@ import { checkFree } from './common/check-free.ts';
 import type { Command, Values } from './common/flags.ts';
 import { announce, stopSignal } from './common/process.ts';
 import { dashboardRoute } from '../actors/api/route.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const inspectCommand: Command = {
   name: 'inspect',
-  summary: 'open a recording: states, messages and faults, step by step',
+  summary: SUMMARIES.inspect,
   words: 'FILE',
   flags: {
     listen: { value: 'ADDR', default: '127.0.0.1:8090', help: 'address for browsers' },

@@ -13,10 +13,11 @@ import type { Command, Values } from './common/flags.ts';
 import { type Paint, paintFor } from './common/paint.ts';
 import { jsonLine, printableValue } from './common/printable.ts';
 import { hint } from './common/process.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const machinesCommand: Command = {
   name: 'machines',
-  summary: 'list the running statecharts of brokers and agents, or draw one',
+  summary: SUMMARIES.machines,
   words: '[ID]',
   flags: {
     brokers: brokersFlag,

@@ -1,15 +1,14 @@
 // The entry point of the command line: finds the command, parses its flags, and prints errors.
 //
 // Exit codes: 0 success, 1 failure, 2 wrong usage, 3 an expectation of a scenario was not met
-import { loadCommands } from './commands.ts';
 import { type Command, helpOf, parseFlags } from './common/flags.ts';
 import { setLogFormat } from './common/log.ts';
 import { fail, finish, prepareProcess, programVersion } from './common/process.ts';
 import { findCommand } from './find-command.ts';
+import { SUMMARIES } from './summaries.ts';
 
-async function overview(): Promise<string> {
-  const commands = await loadCommands();
-  const rows = commands.map(({ name, summary }) => `  ${name.padEnd(12)} ${summary}`);
+function overview(): string {
+  const rows = Object.entries(SUMMARIES).map(([name, summary]) => `  ${name.padEnd(12)} ${summary}`);
   return `vedette monitors hosts. Agents report to a cluster of brokers, and a dashboard shows them live.\n\nUsage: vedette COMMAND [flags]\n\n${rows.join('\n')}\n\nRun vedette COMMAND --help for the flags of a command.\n`;
 }
 
@@ -25,12 +24,12 @@ const isHelp = (word: string): boolean => ['help', '--help', '-help', '-h', '-?'
 async function run(all: readonly string[]): Promise<number> {
   const [first, ...rest] = all;
   if (first === undefined) {
-    process.stderr.write(await overview());
+    process.stderr.write(overview());
     return 2;
   }
   if (isHelp(first)) {
     if (rest.some((word) => !isHelp(word) && !word.startsWith('-'))) return run([...rest, '--help']);
-    process.stdout.write(await overview());
+    process.stdout.write(overview());
     return 0;
   }
   if (['version', '--version', '-version', '-v', '-V'].includes(first)) {

@@ -12,12 +12,13 @@ import { type Period, periodOf, SINCE_HELP, stepFlag, stepOf, untilFlag } from '
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
 import { askPromql, hasSeries, printPromql } from './query-promql.ts';
 import { type HostSeries, nameOf, querySeries, withEmptySteps } from './query-screen.ts';
+import { SUMMARIES } from './summaries.ts';
 
 const [SINCE, STEP] = ['1h', '10s'];
 
 export const queryCommand: Command = {
   name: 'query',
-  summary: 'show metrics of one host over time, or the result of a PromQL query',
+  summary: SUMMARIES.query,
   words: 'HOST [METRIC…] | PROMQL',
   details: [
     'A single argument that is not the name of a host is a PromQL query. It is evaluated now or at --until; with --since or --step, over a range.',

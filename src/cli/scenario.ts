@@ -4,6 +4,7 @@ import { invalidArgument } from '../core/errors.ts';
 import { parseAddresses, parseCount } from '../core/units.ts';
 import type { Command, Flags, Values } from './common/flags.ts';
 import { runProgram, SIMULATOR_V8 } from './common/programs.ts';
+import { SUMMARIES } from './summaries.ts';
 
 const FUZZ: Flags = {
   world: { help: 'fuzz: random lives of the whole product, instead of Raft groups' },
@@ -31,7 +32,7 @@ const FLAGS_BY_ACTION: Readonly<Record<string, Flags>> = { fuzz: FUZZ, run: RUN,
 
 export const scenarioCommand: Command = {
   name: 'scenario',
-  summary: 'test a cluster with failures: from files (run), or random ones (fuzz)',
+  summary: SUMMARIES.scenario,
   words: 'run FILE… | fuzz | schema',
   flags: {
     ...FUZZ,

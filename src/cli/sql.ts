@@ -16,12 +16,13 @@ import type { Command, Values } from './common/flags.ts';
 import { jsonLine, printable, printableLines } from './common/printable.ts';
 import { hint } from './common/process.ts';
 import { installedBroker } from './install/installed.ts';
+import { SUMMARIES } from './summaries.ts';
 
 const UP_DATA = './.vedette';
 
 export const sqlCommand: Command = {
   name: 'sql',
-  summary: "run a SQL query over a broker's history on disk",
+  summary: SUMMARIES.sql,
   words: '"SELECT …"',
   flags: {
     data: {

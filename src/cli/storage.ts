@@ -24,12 +24,13 @@ import { jsonLine } from './common/printable.ts';
 import { randomName } from './common/process.ts';
 import { redisOf } from './common/redis.ts';
 import { cell, table } from './common/table.ts';
+import { SUMMARIES } from './summaries.ts';
 
 const ACTIONS = ['verify', 'repair'];
 
 export const storageCommand: Command = {
   name: 'storage',
-  summary: 'compare the rows in Redis with those of the brokers (verify), and correct them (repair)',
+  summary: SUMMARIES.storage,
   words: ACTIONS.join(' | '),
   flags: {
     storage: {

@@ -13,6 +13,7 @@ import { type Period, periodOf, sinceFlag, stepFlag, stepOf, untilFlag } from '.
 import { functionFlag, isCounter, newestColumns } from './common/default-function.ts';
 import { programLines } from './top-programs.ts';
 import { stableOrder, type TopAnswer, type TopView, type Trend, topLines } from './top-screen.ts';
+import { SUMMARIES } from './summaries.ts';
 
 const STEP = '15s';
 /** They count only if no host reports a metric of that name. */
@@ -25,7 +26,7 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map([
 
 export const topCommand: Command = {
   name: 'top',
-  summary: 'show the hosts with the highest values of a metric, or the busiest programs, live or in the past',
+  summary: SUMMARIES.top,
   words: 'METRIC',
   choices: [...SHORT_NAMES.keys()],
   details:

@@ -12,10 +12,11 @@ import { type Paint, paintFor, widthOf } from './common/paint.ts';
 import { jsonLine, printable } from './common/printable.ts';
 import { type Period, periodOf, sinceFlag, untilFlag } from './common/time-range.ts';
 import { withNearestHost } from './common/nearest-host.ts';
+import { SUMMARIES } from './summaries.ts';
 
 export const whyCommand: Command = {
   name: 'why',
-  summary: 'show what has changed on a host, and since when',
+  summary: SUMMARIES.why,
   words: 'HOST',
   flags: {
     brokers: brokersFlag,

@@ -5,10 +5,11 @@ import { credentialFlags } from '../common/connect.ts';
 import type { Command } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
 import { cell, table } from '../common/table.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const auditCommand: Command = {
   name: 'audit',
-  summary: 'list the changes that admins made',
+  summary: SUMMARIES.audit,
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,

@@ -8,10 +8,11 @@ import { describeError, invalidArgument, VedetteError } from '../../core/errors.
 import type { Command, Values } from '../common/flags.ts';
 import { isOwnCertificate, parseCertificate } from '../../actors/transports/certificates.ts';
 import type { Authority } from '../../actors/transports/sign-certificates.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const certsCommand: Command = {
   name: 'certs',
-  summary: 'create the certificates that encrypt connections',
+  summary: SUMMARIES.certs,
   words: 'init',
   flags: {
     dir: { value: 'DIR', required: true, help: 'directory for the files' },

@@ -11,6 +11,7 @@ import { hostLabels } from '../common/host-labels.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import type { Json } from '../../actors/api/table/json.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 type Action = (ask: AskBrokers, values: Values, id: string | undefined) => Promise<object>;
 
@@ -18,7 +19,7 @@ const ACTIONS: Readonly<Record<string, Action>> = { create, list, revoke };
 
 export const tokensCommand: Command = {
   name: 'tokens',
-  summary: 'create, list and revoke the tokens that identify people, agents and programs',
+  summary: SUMMARIES.tokens,
   words: 'create --role ROLE | list | revoke ID',
   flags: {
     brokers: brokersFlag,

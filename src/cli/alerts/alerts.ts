@@ -10,6 +10,7 @@ import { acknowledge, list } from './active.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const ACTIONS = {
   list,
@@ -28,7 +29,7 @@ const ACTIONS = {
 
 export const alertsCommand: Command = {
   name: 'alerts',
-  summary: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
+  summary: SUMMARIES.alerts,
   words:
     'list | acknowledge ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
   flags: {

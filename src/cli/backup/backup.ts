@@ -15,10 +15,11 @@ import { incompleteGroups, openCopy } from './open-copy.ts';
 import { type Manifest, writeManifest } from './manifest.ts';
 import { damagedFiles, type MissingHistory, missingHistory } from './missing-history.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const backupCommand: Command = {
   name: 'backup',
-  summary: 'copy the data of a running broker of this host',
+  summary: SUMMARIES.backup,
   words: 'DIR',
   flags: {
     data: { value: 'DIR', help: 'data directory of the broker (default: that of the installed one)' },

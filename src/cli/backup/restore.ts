@@ -17,10 +17,11 @@ import { dataDirectoryOf } from '../install/unit.ts';
 import { incompleteGroups, openCopy } from './open-copy.ts';
 import { checkedManifest, type Manifest } from './manifest.ts';
 import { checkEmpty, fillDirectory } from './target.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const restoreCommand: Command = {
   name: 'restore',
-  summary: 'start a new cluster with the data of a backup',
+  summary: SUMMARIES.restore,
   words: 'DIR…',
   flags: {
     data: {

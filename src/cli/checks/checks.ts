@@ -7,10 +7,11 @@ import type { Command } from '../common/flags.ts';
 import { add, addFlags } from './add.ts';
 import { checkFormat } from './check-files.ts';
 import { showChecks } from './list.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const checksCommand: Command = {
   name: 'checks',
-  summary: 'list, add, export, apply and delete checks of services and jobs',
+  summary: SUMMARIES.checks,
   words:
     'list | add [NAME] URL | add NAME --heartbeat DURATION | export [NAME…] | check FILE… | apply FILE… | delete NAME',
   details:

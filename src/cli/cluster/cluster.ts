@@ -19,10 +19,11 @@ import { rebalanceLeaders, transferLeadership } from './cluster-rebalance.ts';
 import { recover } from './cluster-recover.ts';
 import { nodeOf, remove } from './cluster-remove.ts';
 import { configTable, nodesTable, statusScreen } from './cluster-tables.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const clusterCommand: Command = {
   name: 'cluster',
-  summary: 'show and manage the cluster',
+  summary: SUMMARIES.cluster,
   words:
     'status | nodes | add ID --grpc ADDR | remove ID | config get [KEY…] | config set KEY=NUMBER… | rebalance | transfer GROUP BROKER | snapshot GROUP | accept-loss BROKER | recover',
   flags: {

@@ -4,12 +4,13 @@ import { invalidArgument } from '../../core/errors.ts';
 import type { Command } from '../common/flags.ts';
 import { allPlaces } from './places.ts';
 import { SCRIPTS } from './scripts.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const SHELLS = Object.keys(SCRIPTS);
 
 export const completionCommand = (loadDeclarations: () => Promise<Command[]>): Command => ({
   name: 'completion',
-  summary: 'print the script with which a shell completes commands and flags',
+  summary: SUMMARIES.completion,
   words: SHELLS.join('|'),
   details: `Save the script where the shell finds it, and again after an upgrade:
 

@@ -13,6 +13,7 @@ import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import { parseTime, periodOf, sinceFlag } from '../common/time-range.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const HOSTS_SHOWN = 5;
 
@@ -29,7 +30,7 @@ const hostsText = (hosts: readonly string[]): string =>
 
 export const annotateCommand: Command = {
   name: 'annotate',
-  summary: 'add a line of text, such as a deploy, to the charts of some hosts',
+  summary: SUMMARIES.annotate,
   words: 'TEXT',
   details:
     'For example: vedette annotate "deployed 1.4.2" --hosts "web-*". To list or delete, use vedette annotations.',
@@ -62,7 +63,7 @@ export const annotateCommand: Command = {
 
 export const annotationsCommand: Command = {
   name: 'annotations',
-  summary: 'list and delete the lines of text that charts show',
+  summary: SUMMARIES.annotations,
   words: 'list | delete ID',
   details: 'To add one, use vedette annotate.',
   flags: { brokers: brokersFlag, ...credentialFlags, hosts: hostsFlag, since: sinceFlag('7d'), json: jsonFlag },

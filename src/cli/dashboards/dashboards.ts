@@ -9,12 +9,13 @@ import type { Command } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import { dashboardFormat } from './dashboard-files.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 const OTHER_COMMAND = 'the server of the web pages is "vedette dashboard", without an s';
 
 export const dashboardsCommand: Command = {
   name: 'dashboards',
-  summary: 'list, export, apply and delete saved dashboards',
+  summary: SUMMARIES.dashboards,
   words: 'list | export [NAME…] | check FILE… | apply FILE… | delete NAME',
   details: 'A dashboard is a saved list of charts, numbers and tables. To serve the web pages, use vedette dashboard.',
   confusion: { words: ['--listen', '--quic', '--public-host', '--base-path', '--insecure'], hint: OTHER_COMMAND },

@@ -8,6 +8,7 @@ import { jsonLine, printableLines } from '../common/printable.ts';
 import { installedRoles, installedSettings, type Settings } from '../install/installed.ts';
 import { checkBrokers } from './check-brokers.ts';
 import { checkCertificates, checkDisk, checkFileLimit, checkService, checkTimeSync } from './check-host.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export interface Finding {
   readonly about: string;
@@ -20,7 +21,7 @@ export interface Finding {
 
 export const doctorCommand: Command = {
   name: 'doctor',
-  summary: 'check services, disk, clock, file limits, ports, certificates and versions',
+  summary: SUMMARIES.doctor,
   flags: {
     brokers: { value: 'ADDR,…', help: 'gRPC addresses of some brokers; by default those of the installed services' },
     data: { value: 'DIR', help: 'data directory; by default those of the installed services, or the current one' },

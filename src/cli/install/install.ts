@@ -12,6 +12,7 @@ import { installedRoles } from './installed.ts';
 import { describePlan } from './plan.ts';
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { openService, printFlag, type Service } from './service.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 /** @param role the first argument. The command has the flags of that role. */
 export async function installCommand(role: string | undefined): Promise<Command> {
@@ -19,7 +20,7 @@ export async function installCommand(role: string | undefined): Promise<Command>
   if (!isRole(role))
     return {
       name: 'install',
-      summary: 'run a whole server, or an agent, a broker or a dashboard, as services of this host',
+      summary: SUMMARIES.install,
       words: CHOICES.join('|'),
       flags: { print: printFlag },
       run: () => Promise.reject(noRole(role)),

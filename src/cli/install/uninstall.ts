@@ -16,10 +16,11 @@ import {
 import { checkRoot, CHOICES, isRole, noRole, type Role, SERVER } from './roles.ts';
 import { run } from './systemd.ts';
 import { serviceUser } from './unit.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const uninstallCommand: Command = {
   name: 'uninstall',
-  summary: 'stop and remove an installed service; its data is kept',
+  summary: SUMMARIES.uninstall,
   words: CHOICES.join('|'),
   flags: {},
   run({ words: [choice, extra] }) {

@@ -37,10 +37,11 @@ import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
 import { openScreen } from './up-screen.ts';
 import { protectData } from '../common/protect-data.ts';
+import { SUMMARIES } from '../summaries.ts';
 
 export const upCommand: Command = {
   name: 'up',
-  summary: 'start a whole cluster on this host: brokers, an agent and the dashboard',
+  summary: SUMMARIES.up,
   flags: {
     // This flag has its own variable, because other commands read addresses from VEDETTE_BROKERS.
     brokers: {
