@@ -255,6 +255,12 @@ test('a failing rule is named, and a silence says what it matches, or why it mat
   await until('both rules have run', async () => isListed((await run('list')).output), 30_000);
   const { output } = await run('silence', '--matcher', '{alertname=~"host.*"}', '--matcher', 'a!=b', '--for', '1h30m');
   assert.match(output, /it matches 1 of \d+ active alerts?:\n {2}a\\u001b\[31m\\u009b\\u202eb\n/);
+  const file = join(directory, 'team.yml');
+  writeFileSync(
+    file,
+    'receivers: { team: { url: "http://127.0.0.1:1/", after: 1h, match: { matchers: [alertname=hostile] } } }',
+  );
+  assert.match((await run('apply', file)).output, /team matches 1 of \d+ active alert/);
   const weekly = await run('silence', '--label', 'instance=~web-.*', '--weekly', 'mon-fri 02:00-03:00');
   assert.match(weekly.output, /every mon, tue, wed, thu, fri 02:00-03:00.*it looks like a regular expression/s);
   assert.match((await run('silence', '--label', 'a=1', '--label', 'a=2')).output, 'has a twice');

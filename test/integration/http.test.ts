@@ -28,6 +28,7 @@ const ROUTES: Route[] = [
     handle: ({ params, query }) => ({ id: params['id'], n: Number.NaN, q: query.get('q') }),
   },
   { method: 'PUT', path: '/api/v1/things/{id}', access: 'admin', handle: ({ body }) => ({ body }) },
+  { method: 'POST', path: '/api/v1/form', access: 'admin', body: 'form', handle: () => ({}) },
   { method: 'GET', path: '/api/v1/large', access: 'viewer', handle: () => ({ text: 'x'.repeat(10_000) }) },
   {
     method: 'GET',
@@ -152,11 +153,17 @@ test('samples that can never be taken get a status after which no sender repeats
   assert.is(await post('/otlp/v1/metrics', empty, { 'Content-Encoding': 'br' }), 415);
 });
 
-test('bodies that are not JSON, or too large, are refused', async ({ url }) => {
+test('bodies that are not JSON, too large or too deep are refused', async ({ url }) => {
   const put = (body: string) => fetch(`${url}/api/v1/things/x`, { method: 'PUT', headers: json, body });
   assert.equal(await (await put('{"a":1}')).json(), { body: { a: 1 } });
   assert.is((await put('{')).status, 400);
+  const deep = await put(`${'['.repeat(200_000)}${']'.repeat(200_000)}`);
+  assert.is(deep.status, 400);
+  assert.match(await deep.text(), 'nested more than 200 deep');
   assert.is((await put(`"${'x'.repeat(1_100_000)}"`)).status, 413);
+  assert.is((await put(`[${'{},'.repeat(200_000)}{}]`)).status, 413);
+  const form = new URLSearchParams('a&'.repeat(30_000));
+  assert.is((await fetch(`${url}/api/v1/form`, { method: 'POST', body: form })).status, 413);
 });
 
 test('large responses are compressed if the client accepts it', async ({ url }) => {

@@ -119,6 +119,7 @@ test('one command gives a dashboard, a token for it, and a host that reports', a
   const text = await one.installServer('--retention', '30d');
   assert.ok(one.valuesOf('agent', {}).switch('run-checks'));
   assert.match(text, `https://${one.listen}/`);
+  assert.match(text, /history may take 50% of the disk.*--retention-bytes/);
   token = /vedette_\S+/.exec(text)?.[0] ?? '';
   await until('rows of the server', async () => timesIn(await rowsOf(one, Date.now())).length >= 3, WAIT_MS);
   firstTimes = timesIn(await rowsOf(one, Date.now()));

@@ -7,7 +7,10 @@ import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
 import { HISTORY_LEVELS, type HistoryStore } from '../../src/actors/history/history-store.ts';
 import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { historyDirectories, ShardFiles } from '../../src/actors/history/shard-files.ts';
+import type { Identity } from '../../src/actors/stores/identity.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { missingHistory } from '../../src/cli/backup/missing-history.ts';
+import type { OpenCopy } from '../../src/cli/backup/open-copy.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
 import { timeUntilFull } from '../../src/core/history/growth.ts';
 import type { Retention } from '../../src/core/history/retention.ts';
@@ -168,6 +171,23 @@ test('a backup between the two files of a part lacks nothing, because the log ha
   const ports = { disk: createNodeDisk(), ...historyDirectories(broker.data), afterReads() {}, warn() {} };
   const { minute, storedThrough } = new ShardFiles(0, { ...ports, hasSizeLimit: true, logStart: 11 });
   assert.equal([minute.missing.damaged, storedThrough], [[], 10]);
+});
+
+test('a backup fails while its broker has not copied a shard, or the history from before its log', async () => {
+  const identity = { broker: 'b1', founding: { replicas: 3 }, memberList: { members: { b1: '' } } };
+  for (const [risk, firstIndex, problem] of [
+    [null, 11, /^$/],
+    ['nothing', 1, /b1 has not copied all of shard-0 yet/],
+    ['learner', 11, /b1 has not copied all of shard-0 yet/],
+    [null, 31, /b1 has not copied all of shard-0 yet/],
+  ] as const) {
+    const { data, store } = await createBroker().write(1);
+    const log = { recovered: () => ({ firstIndex }) };
+    const opened = { plan: { groups: [{ group: 'shard-0', risk }] }, recovery: { log } };
+    await store.tidy(START);
+    const { problems } = missingHistory(data, opened as unknown as OpenCopy, identity as unknown as Identity);
+    assert.match(problems.join(), problem);
+  }
 });
 
 function copy(from: HistoryStore, to: HistoryStore): Promise<boolean> {
