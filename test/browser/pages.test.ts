@@ -350,6 +350,20 @@ test('the cluster page shows the brokers, the leader and recent events', async (
   await page.getByText('db-1 is online').first().waitFor();
 });
 
+test('the cluster page says which history a broker lacks', async ({ page }) => {
+  const gaps = { broker: 'b1', missingFiles: 2, acceptedFiles: 0, copyingShards: 1, fromMs: 0, toMs: Date.now() };
+  await page.route('**/api/v1/cluster/status', async (route) => {
+    const status = (await (await route.fetch()).json()) as object;
+    await route.fulfill({ json: { ...status, missingHistory: [gaps] } });
+  });
+  try {
+    await page.getByText(/b1 lacks 2 history files, with rows up to .* accept-loss b1/).waitFor();
+    await page.getByText('b1 has not copied all history of 1 shard yet').waitFor();
+  } finally {
+    await page.unrouteAll({ behavior: 'wait' });
+  }
+});
+
 test('an alert rule can be written in PromQL, and changed later', async ({ page, url }) => {
   await goByKeys(page, 'a');
   await page.getByRole('button', { name: 'New rule' }).click();
@@ -471,6 +485,26 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
   await saveRule(page);
   assert.equal((await get('rules/big'))['rule'], { ...rule, severity: 'critical' });
   await fetch(`${path}/receivers/ops`, { method: 'DELETE' });
+});
+
+test('a failing rule shows its error, and a new silence says which alerts it matches', async ({ page, url }) => {
+  const [path, headers] = [`${url}/api/v1/alerts/rules`, { 'Content-Type': 'application/json' }];
+  const rules = {
+    broken: { promql: 'vector(1) / on () (label_replace(vector(1), "a", "1", "", "") or vector(1))' },
+    always: { promql: 'vector(1)', message: 'one is one' },
+  };
+  for (const [name, rule] of Object.entries(rules))
+    await fetch(`${path}/${name}`, { method: 'PUT', headers, body: JSON.stringify(rule) });
+  await page.goto(`${url}/alerts`);
+  await page.getByRole('article').filter({ hasText: 'one is one' }).waitFor();
+  await page.getByText(/^The rule broken fails: .*duplicate series/).waitFor();
+  await page.getByRole('button', { name: 'Plan a silence' }).click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Matchers').fill('alertname=~"alw.*"');
+  await dialog.getByRole('button', { name: 'Silence' }).click();
+  await dialog.getByText(/It matches 1 of \d+ active alerts?:one is one/).waitFor();
+  await dialog.getByRole('button', { name: 'Close' }).click();
+  for (const name of Object.keys(rules)) await fetch(`${path}/${name}`, { method: 'DELETE', headers });
 });
 
 test('the bell on the chart of a counter creates a rule for its rate', async ({ page, url }) => {
