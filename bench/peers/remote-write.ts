@@ -3,6 +3,7 @@
 // block format.
 //
 //   WriteRequest { 1: TimeSeries { 1: Label { 1: name, 2: value } …, 2: Sample { 1: double, 2: ms since 1970 } … } … }
+import { cached } from '../../src/core/cached.ts';
 import type { Batch } from '../support/fleet.ts';
 
 /** The size of a Sample: tag, length; tag, double; tag, time. */
@@ -16,7 +17,7 @@ const TIME_BYTES = 6;
 /** The tag that starts a snappy literal. It is followed by the length minus one, in four bytes. */
 const LITERAL = 63 << 2;
 
-interface Request {
+export interface Request {
   readonly body: Buffer<ArrayBuffer>;
   /** For each series, the offset of its first sample in the body. */
   readonly samplesAt: readonly number[];
@@ -29,32 +30,43 @@ export function createRemoteWriteEncoder(metrics: readonly string[]): (batch: Ba
   return (batch) => {
     const rows = batch.timestamps.length;
     const key = `${rows} ${batch.hosts[0]?.host}`;
-    const request = requests.get(key) ?? createRequest(metrics, batch);
+    const labelSets = () =>
+      batch.hosts.flatMap(({ host }) => metrics.map((metric) => Object.entries({ __name__: metric, host })));
+    const request = requests.get(key) ?? createRequest(labelSets(), rows);
     requests.set(key, request);
-    const { body, samplesAt } = request;
-    const view = new DataView(body.buffer, body.byteOffset, body.length);
-    const times = batch.timestamps.map(varint);
-    const [low, high] = [times.map((time) => time.readUInt32LE(0)), times.map((time) => time.readUInt16LE(4))];
-    let series = 0;
-    for (const { values } of batch.hosts) {
-      for (let at = 0; at < values.length; series++) {
-        let sample = samplesAt[series] ?? 0;
-        for (let row = 0; row < rows; row++, at++, sample += SAMPLE_BYTES) {
-          view.setFloat64(sample + VALUE_AT, values[at] ?? Number.NaN, true);
-          view.setUint32(sample + TIME_AT, low[row] ?? 0, true);
-          view.setUint16(sample + TIME_AT + 4, high[row] ?? 0, true);
-        }
-      }
-    }
-    return body;
+    return fillRequest(request, batch.timestamps, batch.hosts);
   };
 }
 
-function createRequest(metrics: readonly string[], { hosts, timestamps }: Batch): Request {
+/** @param hosts have the values of the request's series in order, with one for each time. */
+export function fillRequest(
+  { body, samplesAt }: Request,
+  timestamps: readonly number[],
+  hosts: readonly { readonly values: Float64Array }[],
+): Buffer<ArrayBuffer> {
+  const view = new DataView(body.buffer, body.byteOffset, body.length);
+  const times = timestamps.map(varint);
+  const [low, high] = [times.map((time) => time.readUInt32LE(0)), times.map((time) => time.readUInt16LE(4))];
+  let series = 0;
+  for (const { values } of hosts) {
+    for (let at = 0; at < values.length; series++) {
+      let sample = samplesAt[series] ?? 0;
+      for (let row = 0; row < timestamps.length; row++, at++, sample += SAMPLE_BYTES) {
+        view.setFloat64(sample + VALUE_AT, values[at] ?? Number.NaN, true);
+        view.setUint32(sample + TIME_AT, low[row] ?? 0, true);
+        view.setUint16(sample + TIME_AT + 4, high[row] ?? 0, true);
+      }
+    }
+  }
+  return body;
+}
+
+/** A request with room for `rows` samples of each series. */
+export function createRequest(labelSets: readonly (readonly (readonly [string, string])[])[], rows: number): Request {
   const sample = Buffer.concat([SAMPLE_HEAD, Buffer.alloc(8), Buffer.from([TIME_TAG]), Buffer.alloc(TIME_BYTES)]);
-  const samples = Buffer.concat(timestamps.map(() => sample));
-  const series = hosts.flatMap(({ host }) =>
-    metrics.map((metric) => field(0x0a, Buffer.concat([label('__name__', metric), label('host', host), samples]))),
+  const samples = Buffer.alloc(rows * SAMPLE_BYTES, sample);
+  const series = labelSets.map((labels) =>
+    field(0x0a, Buffer.concat([...labels.map(([name, value]) => label(name, value)), samples])),
   );
   const length = series.reduce((sum, each) => sum + each.length, 0);
   const literal = Buffer.alloc(5, LITERAL);
@@ -65,8 +77,12 @@ function createRequest(metrics: readonly string[], { hosts, timestamps }: Batch)
   return { body: Buffer.concat([head, ...series]), samplesAt };
 }
 
+const encodedLabels = new Map<string, Buffer>();
+
 const label = (name: string, value: string): Buffer =>
-  field(0x0a, Buffer.concat([field(0x0a, Buffer.from(name)), field(0x12, Buffer.from(value))]));
+  cached(encodedLabels, `${name}=${value}`, () =>
+    field(0x0a, Buffer.concat([field(0x0a, Buffer.from(name)), field(0x12, Buffer.from(value))])),
+  );
 
 const field = (tag: number, content: Buffer): Buffer =>
   Buffer.concat([Buffer.from([tag]), varint(content.length), content]);

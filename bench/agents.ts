@@ -1,0 +1,172 @@
+// Many agents, each with a TLS connection and a schema of its own, report to brokers on this machine. Fails if a sample is missing.
+//
+//   vedette bench agents [--agents=300] [--brokers=3] [--shards=16] [--phase=in] [--warm=20] [--seconds=20] [--data=DIR] [--json] [--peers]
+//
+//   --phase   `in`: all hosts sample at the full second, as they do if their clocks are right. `out`: at any time
+//   --warm    seconds between the start of the last agent and the measurement
+//   --peers   afterwards sends the same samples to VictoriaMetrics, for a minute at most
+import { describeError } from '../src/core/errors.ts';
+import { createRealClock } from '../src/streams/real-clock.ts';
+import { startCluster } from './agents/cluster.ts';
+import { createHosts } from './agents/hosts.ts';
+import { Latencies, Tally, type Target } from './agents/target.ts';
+import { createTls } from './agents/tls.ts';
+import { startVictoria } from './agents/victoria.ts';
+import { benchFlags } from './flags.ts';
+import { timeSeriesPeers, versionOf } from './peers/time-series.ts';
+import { sleep } from './support/children.ts';
+import { createReport, now } from './support/figures.ts';
+import { usageOf } from './support/process-usage.ts';
+
+/** The time within which all hosts sample. NTP keeps clocks within some milliseconds. */
+const SPREAD_MS: Readonly<Record<string, number>> = { in: 30, out: 1_000 };
+const STARTS_PER_SECOND = 250;
+const MEMORY_EVERY_SECONDS = 120;
+const PEER_SECONDS_MAX = 60;
+/** A compiled program needs time only for its connections and new series. */
+const PEER_WARM_SECONDS_MAX = 8;
+const DRAINED_WITHIN_MS = 30_000;
+
+const defaults = { seconds: 20, warm: 20, agents: 300, brokers: 3, shards: 16, phase: 'in' };
+const flags = benchFlags('agents', defaults, ['warm']);
+const spreadMs = SPREAD_MS[flags.phase] ?? giveUp(`--phase must be in or out, not ${JSON.stringify(flags.phase)}`);
+const report = createReport('agents', flags);
+const clock = createRealClock();
+
+const whole = (value: number): string => Math.round(value).toLocaleString('en');
+const megabytes = (bytes: number): string => `${whole(bytes / 1e6)} MB`;
+
+function giveUp(reason: unknown): never {
+  process.stderr.write(`${typeof reason === 'string' ? reason : describeError(reason)}\n`);
+  process.exit(1);
+}
+
+async function read(target: Target, { ackedSamples }: Tally) {
+  const { user, system } = process.cpuUsage();
+  const usage = usageOf(target.processes);
+  return { at: now() / 1_000, ackedSamples, ownSeconds: (user + system) / 1e6, ...usage, raft: await target.counts() };
+}
+
+type Reading = Awaited<ReturnType<typeof read>>;
+
+function figuresOf(empty: Reading, before: Reading, after: Reading, tally: Tally) {
+  const perSecond = (of: (reading: Reading) => number) => (of(after) - of(before)) / (after.at - before.at);
+  const [samplesPerSecond, cores] = [perSecond((r) => r.ackedSamples), perSecond((r) => r.cpuSeconds)];
+  return {
+    samplesPerSecond,
+    cores,
+    cpuPerMillion: (cores / samplesPerSecond) * 1e6,
+    generatorCores: perSecond((r) => r.ownSeconds),
+    ackP50: tally.acks.percentile(0.5),
+    ackP99: tally.acks.percentile(0.99),
+    ackP99FromStart: tally.allAcks.percentile(0.99),
+    memory: after.serverBytes,
+    brokers: after.raft && {
+      coresEach: cores / flags.brokers,
+      syncsPerSecond: after.raft.syncs.map((_, n) => perSecond((r) => r.raft?.syncs[n] ?? 0)),
+      entriesPerSecond: perSecond((r) => r.raft?.entries ?? 0),
+      elections: after.raft.terms - (empty.raft?.terms ?? 0),
+      reconnects: tally.reconnects,
+      redirects: tally.redirects,
+    },
+  };
+}
+
+function print(name: string, figures: ReturnType<typeof figuresOf>, missing: string): void {
+  const { brokers, ackP50, ackP99, ackP99FromStart } = figures;
+  const line = (what: string, text: string) => report.heading(`  ${what}`, text);
+  report.row(name, missing === '' ? 'has all samples' : `FAILED: ${missing}`, { ...figures, missing });
+  line('samples/s', whole(figures.samplesPerSecond));
+  line('CPU per million samples', `${figures.cpuPerMillion.toFixed(2)} s`);
+  line('cores', `${figures.cores.toFixed(2)}${brokers ? `, or ${brokers.coresEach.toFixed(3)} for each broker` : ''}`);
+  line('cores of the generator', figures.generatorCores.toFixed(2));
+  line('ack p50, p99, p99 from the start', [ackP50, ackP99, ackP99FromStart].map((ms) => `${whole(ms)} ms`).join(', '));
+  line('resident memory of the largest process', megabytes(figures.memory));
+  if (brokers === null) return;
+  line('syncs/s of each broker', brokers.syncsPerSecond.map((syncs) => syncs.toFixed(1)).join(', '));
+  line('entries/s', whole(brokers.entriesPerSecond));
+  line('reconnects, redirects, elections', `${brokers.reconnects}, ${brokers.redirects}, ${brokers.elections}`);
+}
+
+/** Waits, and prints the memory from time to time. */
+async function watchMemory(target: Target, tally: Tally, before: Reading, seconds: number): Promise<void> {
+  let last = before;
+  for (let at = MEMORY_EVERY_SECONDS; at < seconds; at += MEMORY_EVERY_SECONDS) {
+    await sleep((before.at + at) * 1_000 - now());
+    const reading = await read(target, tally);
+    const { serverBytes, childPeakBytes, raft } = reading;
+    const cores = (reading.cpuSeconds - last.cpuSeconds) / (reading.at - last.at);
+    const bytes = { resident: serverBytes, heap: raft?.heapBytes, rows: raft?.rowBytes, child: childPeakBytes };
+    const texts = Object.entries(bytes).map(([what, count]) => `${what} ${megabytes(count ?? 0)}`);
+    report.row(`after ${at / 60} minutes`, `${texts.join(', ')}; ${cores.toFixed(2)} cores`, { ...bytes, cores });
+    last = reading;
+  }
+  await sleep((before.at + seconds) * 1_000 - now());
+}
+
+/** Says what is still missing when the time is up, or returns ''. */
+async function drain(target: Target, tally: Tally): Promise<string> {
+  tally.isSampling = false;
+  for (const began = now(); ; await sleep(500)) {
+    const waiting = tally.sampledRows - tally.ackedRows;
+    const missing =
+      waiting > 0 ? `${whole(waiting)} rows are not acknowledged` : await target.missing(tally).catch(describeError);
+    if (missing === '' || now() - began > DRAINED_WITHIN_MS) return missing;
+  }
+}
+
+async function run(name: string, target: Target, warmSeconds: number, seconds: number) {
+  const hosts = createHosts(flags.agents, spreadMs);
+  const tally = new Tally();
+  const empty = await read(target, tally);
+  const senders: { stop(): void }[] = [];
+  report.progress(`${name}: warming up`);
+  const began = now();
+  for (const host of hosts) {
+    const aheadMs = began + (senders.length * 1_000) / STARTS_PER_SECOND - now();
+    await sleep(Math.max(0, aheadMs));
+    senders.push(target.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, tally));
+  }
+  // Rows come in bursts, so the measurement begins and ends between two of them.
+  await sleep(warmSeconds * 1_000 + ((1_900 - (clock.now() % 1_000)) % 1_000));
+  report.progress(`${name}: measuring for ${seconds} s`);
+  tally.acks = new Latencies();
+  const before = await read(target, tally);
+  await watchMemory(target, tally, before, seconds);
+  const after = await read(target, tally);
+  report.progress(`${name}: waiting for the last samples`);
+  const missing = await drain(target, tally);
+  const figures = figuresOf(empty, before, after, tally);
+  for (const sender of senders) sender.stop();
+  await target.stop();
+  print(name, figures, missing);
+  return { cpuPerMillion: figures.cpuPerMillion, isWhole: missing === '' };
+}
+
+async function main(): Promise<boolean> {
+  const { directory, agents, brokers, shards, phase, warm, seconds } = flags;
+  report.row('agents', `${whole(agents)} agents ${phase === 'in' ? 'in' : 'out of'} phase`, { agents, phase });
+  report.row('cluster', `${brokers} brokers, ${shards} shards`, { brokers, shards });
+  const tls = createTls(`${directory}/certs`);
+  const own = await run('vedette', await startCluster(directory, tls, brokers, shards), warm, seconds);
+  const peer = timeSeriesPeers.find(({ name }) => name === 'VictoriaMetrics');
+  if (!flags.peers || peer === undefined) return own.isWhole;
+  const version = versionOf(peer);
+  if (version === null) {
+    report.row(peer.name, `not installed: apt-get install ${peer.package}`, null);
+    return own.isWhole;
+  }
+  const other = await run(
+    `${peer.name} ${version}`.trim(),
+    await startVictoria(peer, directory, tls),
+    Math.min(warm, PEER_WARM_SECONDS_MAX),
+    Math.min(seconds, PEER_SECONDS_MAX),
+  );
+  const ratio = own.cpuPerMillion / other.cpuPerMillion;
+  report.row(`CPU of all brokers / ${peer.name}`, ratio.toFixed(2), ratio);
+  return own.isWhole && other.isWhole;
+}
+
+const isGood = await main().catch(giveUp);
+report.end();
+process.exit(isGood ? 0 : 1);

@@ -1,0 +1,108 @@
+// The product's own agent, with its statechart, batcher and gRPC client. Only its samples are synthetic, and its queue is in memory.
+import { tap } from 'rxjs';
+import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { createAgent } from '../../src/actors/agent/agent.ts';
+import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
+import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
+import type { QueuedRecord, SampleQueue } from '../../src/actors/stores/queue.ts';
+import type { Credentials } from '../../src/actors/transports/credentials.ts';
+import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
+import { programVersion } from '../../src/cli/common/process.ts';
+import type { AgentId, Millis } from '../../src/core/ids.ts';
+import type { Clock } from '../../src/streams/clock.ts';
+import { createInspector } from '../../src/streams/inspector.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import type { BenchHost } from './hosts.ts';
+import { INTERVAL_MS, type Tally } from './target.ts';
+
+export interface AgentAccess {
+  readonly brokers: readonly string[];
+  readonly credentials: Credentials;
+  readonly warn: (message: string) => void;
+}
+
+export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: AgentAccess): { stop(): void } {
+  const { brokers, warn } = access;
+  const clients = createMonitorClients(access.credentials);
+  const agent = createAgent({
+    agentId: `agent-of-${host.id}` as AgentId,
+    hostId: host.id,
+    labels: { 'host.name': host.id, 'os.type': process.platform, 'host.arch': process.arch },
+    version: programVersion(),
+    intervalMs: INTERVAL_MS,
+    collector: host,
+    queue: new MemoryQueue(host, clock, tally),
+    schemas: openSchemaTable(createMemoryDisk(clock), 'agent', warn),
+    clients: countSessions(clients.get, tally),
+    random: createRandom(host.id),
+    inspector: createInspector({ clock }),
+    say: () => {},
+    ...{ brokers, clock, warn },
+  });
+  return {
+    stop() {
+      agent.stop();
+      clients.close();
+    },
+  };
+}
+
+function countSessions(clients: ReporterPorts['clients'], tally: Tally): ReporterPorts['clients'] {
+  let last: 'unanswered' | 'accepted' | 'redirected' = 'unanswered';
+  return (address) => ({
+    ...clients(address),
+    reportMetrics() {
+      if (last === 'accepted') tally.reconnects++;
+      if (last === 'redirected') tally.redirects++;
+      last = 'unanswered';
+      const { inbox, outbox } = clients(address).reportMetrics();
+      return { outbox, inbox: inbox.pipe(tap(({ moveTo }) => (last = moveTo === '' ? 'accepted' : 'redirected'))) };
+    },
+  });
+}
+
+/** Has no limit, so an agent never drops a row. */
+class MemoryQueue implements SampleQueue {
+  readonly isFrozen = false;
+  readonly droppedRows = 0;
+  bytes = 0;
+  firstSequence = 1;
+  nextSequence = 1;
+  private readonly records: (QueuedRecord & { readonly timestamp: Millis })[] = [];
+  private readonly host: BenchHost;
+  private readonly clock: Clock;
+  private readonly tally: Tally;
+
+  constructor(host: BenchHost, clock: Clock, tally: Tally) {
+    this.host = host;
+    this.clock = clock;
+    this.tally = tally;
+  }
+
+  append(record: Uint8Array, rows: number, timestamp: Millis): void {
+    if (!this.tally.isSampling) return;
+    this.tally.sampledRows += rows;
+    this.bytes += record.length;
+    this.records.push({ sequence: this.nextSequence++, record, rows, timestamp });
+  }
+
+  readFrom(sequence: number, maxBytes: number): readonly QueuedRecord[] {
+    const from = Math.max(0, sequence - this.firstSequence);
+    let to = from;
+    for (let bytes = 0; to < this.records.length && bytes < maxBytes; to++)
+      bytes += this.records[to]?.record.length ?? 0;
+    return this.records.slice(from, to);
+  }
+
+  ackThrough(sequence: number): void {
+    for (const { record, timestamp } of this.records.splice(0, sequence + 1 - this.firstSequence)) {
+      this.firstSequence++;
+      this.bytes -= record.length;
+      this.tally.acked(this.host, timestamp, this.clock.now());
+    }
+  }
+
+  markDamaged(): void {}
+  leaveFiles(): void {}
+  close(): void {}
+}

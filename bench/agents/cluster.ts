@@ -1,0 +1,99 @@
+// The brokers of `bench agents`: with TLS, tokens, and the defaults that users get.
+import { appendFileSync, readFileSync } from 'node:fs';
+import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
+import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
+import { openCertificates } from '../../src/actors/transports/certificates.ts';
+import { describeError } from '../../src/core/errors.ts';
+import { sleep, start, stop } from '../support/children.ts';
+import { now } from '../support/figures.ts';
+import { startAgent } from './agent.ts';
+import type { Target } from './target.ts';
+import { freePorts, launcher, type Tls } from './tls.ts';
+
+const READY_WITHIN_MS = 60_000;
+/** Each row has one sample of this metric. */
+const IN_EACH_ROW = 'system_uptime_seconds';
+
+const valuesOf = (metrics: string, name: string) =>
+  Array.from(metrics.matchAll(new RegExp(`^${name}(\\{.*\\})? (\\S+)$`, 'gm')), ([, labels = '', value]) => ({
+    labels,
+    value: Number(value),
+  }));
+
+/** Takes the highest value that a broker has for each set of labels, and adds those up. */
+function highest(texts: readonly string[], name: string): number {
+  const byLabels = new Map<string, number>();
+  for (const { labels, value } of texts.flatMap((metrics) => valuesOf(metrics, name)))
+    byLabels.set(labels, Math.max(value, byLabels.get(labels) ?? 0));
+  return [...byLabels.values()].reduce((sum, value) => sum + value, 0);
+}
+
+export async function startCluster(directory: string, tls: Tls, count: number, shards: number): Promise<Target> {
+  const ports = await freePorts(2 * count);
+  const brokers = ports.slice(0, count).map((grpc, n) => ({
+    id: `b${n + 1}`,
+    address: `127.0.0.1:${grpc}`,
+    http: ports[count + n] ?? 0,
+    data: `${directory}/b${n + 1}`,
+  }));
+  const replicas = Math.min(3, count);
+  const peers = brokers.map(({ id, address }) => `${id}=${address}`).join(',');
+  const common = { certs: tls.directory, peers, shards, replicas };
+  const processes = brokers.map(({ id, address, http, data }) => {
+    const flags = Object.entries({ id, grpc: address, http: `127.0.0.1:${http}`, data, ...common });
+    return start(launcher, ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)], `${data}.log`);
+  });
+  const first = brokers[0]?.http ?? 0;
+
+  async function whenReady(): Promise<string> {
+    for (const began = now(); ; await sleep(200)) {
+      try {
+        await Promise.all(brokers.map(({ http }) => tls.ask(http, '/readyz')));
+        const answer = await tls.ask(first, '/api/v1/tokens', { role: 'agent', hosts: [] });
+        return (JSON.parse(answer) as { token: string }).token;
+      } catch (error) {
+        if (now() - began < READY_WITHIN_MS && processes.every(({ exitCode }) => exitCode === null)) continue;
+        const logs = brokers.map(({ data }) => readFileSync(`${data}.log`, 'utf8')).join('');
+        throw new Error(`the brokers are not ready: ${describeError(error)}\n${logs}`, { cause: error });
+      }
+    }
+  }
+
+  const warn = (message: string) => appendFileSync(`${directory}/agents.log`, `${message}\n`);
+  const certificates = openCertificates({ directory: tls.directory, role: null, say: warn, warn });
+  const credentials = { token: await whenReady(), certificates };
+  const access = { brokers: brokers.map(({ address }) => address), credentials, warn };
+  const metrics = () => Promise.all(brokers.map(({ http }) => tls.ask(http, '/metrics')));
+  const disk = createNodeDisk();
+
+  return {
+    processes,
+    connect: (host, clock, tally) => startAgent(host, clock, tally, access),
+    async counts() {
+      // Each batch of the log is one sync, and has a running number.
+      const syncs = brokers.map(({ data }) => openEndMark(disk, `${data}/log`).found ?? Number.NaN);
+      const texts = await metrics();
+      return {
+        syncs,
+        terms: highest(texts, 'vedette_raft_term'),
+        entries: highest(texts, 'vedette_raft_commit_index'),
+        heapBytes: highest(texts, 'vedette_heap_bytes'),
+        rowBytes: highest(texts, 'vedette_window_bytes'),
+      };
+    },
+    async missing({ beganAt, ackedRows, ackedSamples }) {
+      const applied = (await metrics()).reduce((sum, of) => sum + highest([of], 'vedette_samples_applied_total'), 0);
+      // Brokers also store samples about themselves, which could hide a loss. So a query counts the rows, too.
+      if (applied < replicas * ackedSamples) return `the replicas lack ${replicas * ackedSamples - applied} samples`;
+      const query = `sum(count_over_time(${IN_EACH_ROW}[${Math.ceil((Date.now() - beganAt) / 1_000) + 10}s]))`;
+      const answer = JSON.parse(
+        await tls.ask(first, `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`),
+      ) as {
+        data: { result: { value: [number, string] }[] };
+      };
+      const rows = Number(answer.data.result[0]?.value[1] ?? 0);
+      return rows === ackedRows ? '' : `a query finds ${rows} of ${ackedRows} rows`;
+    },
+    stop: async () => void (await Promise.all(processes.map((child) => stop(child)))),
+  };
+}
