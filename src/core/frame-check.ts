@@ -1,11 +1,12 @@
 // Checks frames from agents. A frame is a message with rows of one host. It becomes rows, a rejection with a code, or both if only some of
 // its rows are too old or too far in the future.
 import { invalidArgument, VedetteError } from './errors.ts';
-import type { HostRows, Schema, SeriesDefinition } from './frame.ts';
+import type { HostRows, Schema, SchemaChange, SeriesDefinition } from './frame.ts';
 import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
 import { limits } from './limits.ts';
 import { isLabelName, isLongerThan, isMetricName, isUnicode, isVerbatim, seriesKey } from './names.ts';
 import { vedette } from './proto.ts';
+import { applyRuns, lengthOfRuns } from './schema-change.ts';
 import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
 import { sizeText } from './units.ts';
 
@@ -51,8 +52,11 @@ export interface FrameContext {
 
 export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'>;
 
-/** Returns the one shared schema for these series. */
-export type InternSchema = (series: readonly SeriesDefinition[]) => Schema;
+/** Returns the one shared schema for these series. @param made is given if they were made from a change. */
+export type InternSchema = (
+  series: readonly SeriesDefinition[],
+  made?: { readonly keys: readonly string[]; readonly change: SchemaChange },
+) => Schema;
 
 /** A schema announced for one host, or for all if `host` is ''. */
 export interface AnnouncedSchema {
@@ -215,13 +219,22 @@ function fromPacked(
 
 /** @throws Refusal. */
 function checkSeries(series: readonly SeriesDefinition[]): void {
-  if (series.length === 0) throw new Refusal('length_mismatch', 'the frame has no columns');
-  if (series.length > seriesPerHostMax)
-    throw new Refusal('over_limit', `the host has ${series.length} series; the maximum is ${seriesPerHostMax}`);
+  checkCount(series.length);
+  series.forEach(checkDefinition);
+  checkTogether(series, series.map(seriesKey));
+}
+
+/** @throws Refusal. */
+function checkCount(series: number): void {
+  if (series === 0) throw new Refusal('length_mismatch', 'the frame has no columns');
+  if (series > seriesPerHostMax)
+    throw new Refusal('over_limit', `the host has ${series} series; the maximum is ${seriesPerHostMax}`);
+}
+
+/** Checks that valid series fit into one frame. @throws Refusal. */
+function checkTogether(series: readonly SeriesDefinition[], keys: readonly string[]): void {
   const seen = new Set<string>();
-  for (const definition of series) {
-    checkDefinition(definition);
-    const key = seriesKey(definition);
+  for (const key of keys) {
     if (seen.has(key)) throw new Refusal('bad_metric_name', `the frame has ${key} twice`);
     seen.add(key);
   }
@@ -308,15 +321,53 @@ export function checkHostLabels(labels: Readonly<Record<string, string>>, field:
   if (problem !== '') throw invalidArgument(field, problem);
 }
 
-export function checkSchema(schema: vedette.v1.ISchema, intern: InternSchema): AnnouncedSchema | RejectedFrame {
+/** False if a schema of stored samples, such as those of remote write, is too large for a frame. */
+export const fitsFrame = ({ series, keys }: Schema): boolean =>
+  problemOf(() => {
+    checkCount(series.length);
+    checkTogether(series, keys);
+  }) === '';
+
+/** @param announced returns a schema of the session, which may be the base of this one. */
+export function checkSchema(
+  schema: vedette.v1.ISchema,
+  intern: InternSchema,
+  announced: FrameContext['schema'] = () => undefined,
+): AnnouncedSchema | RejectedFrame {
   const host = schema.hostId ?? '';
   try {
     if (host !== '') checkHost(host);
     const series = (schema.series ?? []).map(seriesFromProto);
+    if (schema.baseSchemaId) return { host, schema: fromChange(schema, series, intern, announced) };
     checkSeries(series);
     return { host, schema: intern(series) };
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     return { verdict: 'rejected', host, code: error.code, reason: error.message, samples: 0 };
   }
+}
+
+/** The series of the base were checked before. @throws Refusal. */
+function fromChange(
+  { schemaId, baseSchemaId, runs: given }: vedette.v1.ISchema,
+  added: readonly SeriesDefinition[],
+  intern: InternSchema,
+  announced: FrameContext['schema'],
+): Schema {
+  const base = announced(baseSchemaId ?? 0)?.schema;
+  if (base === undefined)
+    throw new Refusal('unknown_schema', `the base_schema_id of schema ${schemaId}, ${baseSchemaId}, was not announced`);
+  const runs = given ?? [];
+  const available = base.series.length + added.length;
+  const length = lengthOfRuns(runs, available);
+  if (length === null)
+    throw new Refusal(
+      'length_mismatch',
+      `the runs of schema ${schemaId} must be pairs of start and end, from 0 to ${available}`,
+    );
+  checkCount(length);
+  added.forEach(checkDefinition);
+  const [series, keys] = [applyRuns(base.series, added, runs), applyRuns(base.keys, added.map(seriesKey), runs)];
+  checkTogether(series, keys);
+  return intern(series, { keys, change: { baseHash: base.hash, added, runs } });
 }

@@ -18,6 +18,19 @@ export interface Schema {
   readonly series: readonly SeriesDefinition[];
   /** The `seriesKey` (names.ts) of each series. */
   readonly keys: readonly string[];
+  /** Set if it came as a small change of another schema. */
+  readonly change?: SchemaChange;
+}
+
+/** See schema-change.ts. */
+export interface SeriesChange {
+  readonly added: readonly SeriesDefinition[];
+  /** Pairs of start and end: slices of the base's series, followed by `added`. */
+  readonly runs: readonly number[];
+}
+
+export interface SchemaChange extends SeriesChange {
+  readonly baseHash: string;
 }
 
 /** Rows of one host. The values stay packed as the agent sent them. */

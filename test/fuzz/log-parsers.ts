@@ -51,6 +51,9 @@ const host = hostRecord('web-1', 'online', NOW, { labels: { zone: 'a' } });
 const entry = new EntryDraft();
 entry.addRows(rows, false);
 entry.setHost(host);
+const change = { baseHash: rows.schema.hash, added: [series('job')], runs: [1, 2, 0, 1] };
+const changed = { ...schemaOf([series('job'), ...rows.schema.series]), change };
+entry.addRows(hostRows('web-1', changed, [NOW + 2], [3, 4]), false);
 
 const pods = [series('load', { pod: 'a' }), series('load', { pod: 'b' })];
 const sampleRecords = [
@@ -78,7 +81,7 @@ window.add(rows);
 const shard = {
   totals: { lastStamp: NOW, rowsApplied: 2, samplesApplied: 2 },
   stamps: [{ index: 1, stampMs: NOW }],
-  schemas: [{ schema: rows.schema, lastUsedIndex: 1 }],
+  schemas: [rows.schema, changed].map((schema) => ({ schema, lastUsedIndex: 1 })),
   hosts: [host],
 };
 

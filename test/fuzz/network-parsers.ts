@@ -63,6 +63,7 @@ import { otlpRequest, remoteWriteRequest } from './captured.ts';
 import { ofBytes, ofGuarded, ofText, ofValues, type Parser } from './fuzz.ts';
 import { ofMessages, variantsOf } from './messages.ts';
 import { limits } from '../../src/core/limits.ts';
+import { DeltaReader, DeltaWriter } from '../../src/core/row-deltas.ts';
 import { ResponseRepair } from '../../src/core/sloppy-http.ts';
 import { checkLogin } from '../../src/core/url-login.ts';
 import { finish } from '../../src/core/work.ts';
@@ -243,8 +244,16 @@ export const networkParsers: readonly Parser[] = [
   ofMessages(
     'schemas of agents',
     v1.Schema,
-    [{ schemaId: 1, hostId: 'h', series: [{ metric: 'a', labels: { b: 'c' }, unit: '1', kind: 1 }] }],
-    (schema) => checkSchema(schema, schemas.intern),
+    [
+      { schemaId: 1, hostId: 'h', series: [{ metric: 'a', labels: { b: 'c' }, unit: '1', kind: 1 }] },
+      { schemaId: 2, baseSchemaId: 1, series: [{ metric: 'a' }], runs: [2, 3, 0, 2] },
+    ],
+    (schema) => checkSchema(schema, schemas.intern, frameContext.schema),
+  ),
+  ofBytes(
+    'deltas of rows',
+    [new DeltaWriter().write([Float64Array.of(0.5, 8192, Math.PI, 0), Float64Array.of(0.25, 4096, Number.NaN, 0)])],
+    (bytes) => new DeltaReader().read(bytes, 2, () => {}),
   ),
   ofValues(
     'statecharts of agents',

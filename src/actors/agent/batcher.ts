@@ -2,9 +2,11 @@
 // with their times and values. A schema is announced in the first batch that uses it. All but the last one are retired with their batch, so
 // a session can see any number of them.
 import type { vedette } from '../../core/proto.ts';
-import { seriesBytes, seriesToProto } from '../../core/series-codec.ts';
+import { seriesBytes } from '../../core/series-codec.ts';
 import type { SampleQueue } from '../stores/queue.ts';
+import type { KnownSchema } from './schema-changes.ts';
 import { decodeRow, type SchemaTable } from './schema-table.ts';
+import { createSessionEncoder, type Row, type SessionEncoder } from './session-encoder.ts';
 
 export interface OutgoingBatch {
   readonly batch: vedette.v1.IBatch;
@@ -13,16 +15,11 @@ export interface OutgoingBatch {
   readonly rows: number;
 }
 
-export interface Batcher {
+export interface Batcher extends Partial<Pick<SessionEncoder, 'offer' | 'answered'>> {
   /** The next batch of this session; null if no row is left. */
   next(): OutgoingBatch | null;
   /** True if the queue has rows that are not in a batch of this session yet. */
   readonly backlog: boolean;
-}
-
-interface Row {
-  readonly timestamp: number;
-  readonly packed: Uint8Array;
 }
 
 export interface BatcherLimits {
@@ -37,11 +34,13 @@ export function createBatcher(
   { batchRowsMax, batchBytesMax }: BatcherLimits,
   lostRow: (sequence: number) => void,
 ): Batcher {
-  const announced = new Set<number>();
+  const encoder = createSessionEncoder(schemas);
   let nextRow = queue.firstSequence;
   let batchSequence = 0;
 
   return {
+    offer: encoder.offer,
+    answered: (response) => encoder.answered(response),
     get backlog() {
       return nextRow < queue.nextSequence;
     },
@@ -56,10 +55,10 @@ export function createBatcher(
       const announcements: vedette.v1.ISchema[] = [];
       const frames: vedette.v1.IHostFrame[] = [];
       let rows: Row[] = [];
-      let schema = 0;
+      let schema: KnownSchema = { id: 0, series: [] };
       let [taken, schemaBytes] = [0, 0];
       const flush = () => {
-        if (rows.length > 0) frames.push(frameOf(schema, rows));
+        if (rows.length > 0) frames.push(encoder.frame(schema, rows));
         rows = [];
       };
       for (const { record, sequence } of records) {
@@ -69,22 +68,23 @@ export function createBatcher(
         const queued = decodeRow(record);
         const previous = rows.at(-1);
         // Times must increase within a frame, but the clock may have been set back between two samples.
-        if (queued.schemaId !== schema || (previous !== undefined && queued.timestampMs <= previous.timestamp)) flush();
-        schema = queued.schemaId;
-        const series = schemas.get(schema);
+        if (queued.schemaId !== schema.id || (previous !== undefined && queued.timestampMs <= previous.timestamp))
+          flush();
+        const series = schemas.get(queued.schemaId);
         if (series === undefined) {
           lostRow(sequence);
           continue;
         }
+        schema = { id: queued.schemaId, series };
         rows.push({ timestamp: queued.timestampMs, packed: queued.packed });
-        if (announced.has(schema)) continue;
-        announced.add(schema);
-        announcements.push({ schemaId: schema, series: series.map(seriesToProto) });
+        const announcement = encoder.announce(schema);
+        if (announcement === null) continue;
+        announcements.push(announcement);
+        // The broker's work, and its limit, go by the whole schema.
         schemaBytes += seriesBytes(series);
       }
       flush();
-      const retiredSchemaIds = [...announced].filter((id) => id !== schema);
-      for (const id of retiredSchemaIds) announced.delete(id);
+      const retiredSchemaIds = encoder.retire();
       batchSequence++;
       return {
         batch: { sequence: batchSequence, frames, schemas: announcements, retiredSchemaIds },
@@ -93,19 +93,4 @@ export function createBatcher(
       };
     },
   };
-}
-
-/** Stores the values by series: series s of row r is at s × rows + r. */
-function frameOf(schemaId: number, rows: readonly Row[]): vedette.v1.IHostFrame {
-  const timestampsMs = rows.map((row) => row.timestamp);
-  const [first] = rows;
-  if (rows.length === 1 && first !== undefined) return { schemaId, timestampsMs, packed: first.packed };
-  const seriesCount = (first?.packed.length ?? 0) / 8;
-  const packed = new Uint8Array(seriesCount * rows.length * 8);
-  rows.forEach((row, r) => {
-    for (let s = 0; s < seriesCount; s++) {
-      packed.set(row.packed.subarray(s * 8, s * 8 + 8), (s * rows.length + r) * 8);
-    }
-  });
-  return { schemaId, timestampsMs, packed };
 }

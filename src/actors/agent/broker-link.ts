@@ -194,7 +194,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       accepted: false,
       brokerClockMs: null,
     };
-    wire.outbox.next({ hello: ports.hello });
+    wire.outbox.next({ hello: { ...ports.hello, ...session.batcher.offer } });
   }
 
   function disconnect(): void {
@@ -207,13 +207,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   }
 
   function receive(current: Session, response: Response): void {
-    // The broker asks about the statecharts of this process, for the inspector.
-    if (response.machines !== null && response.machines !== undefined) {
-      const { number = 0, question = '' } = response.machines;
-      const answer = answerOverChannel(ports.inspector, clock, JSON.parse(question ?? '') as MachineQuestion);
-      current.wire.outbox.next({ machines: { number, answer: JSON.stringify(answer) } });
-      return;
-    }
+    if (response.machines) return current.wire.outbox.next({ machines: answerAboutMachines(ports, response.machines) });
+    current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) noteSkew(response);
     if (response.unknownSchemas.some((schema) => !refusedSchemas.has(schema))) {
@@ -365,6 +360,15 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       machine.stop();
     },
   };
+}
+
+/** The broker asks about the statecharts of this process, for the inspector. */
+function answerAboutMachines(
+  { inspector, clock }: BrokerLinkPorts,
+  { number = 0, question }: vedette.v1.IMachineQuestion,
+): vedette.v1.IMachineAnswer {
+  const answer = answerOverChannel(inspector, clock, JSON.parse(question ?? '') as MachineQuestion);
+  return { number, answer: JSON.stringify(answer) };
 }
 
 function outermost(value: string | object): string {

@@ -5,6 +5,7 @@ import { VedetteError } from '../../core/errors.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { vedette } from '../../core/proto.ts';
 import { fieldsOf } from '../../core/proto-parts.ts';
+import { applyRuns, changeBetween } from '../../core/schema-change.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 
 export interface StoredSchema {
@@ -23,27 +24,9 @@ export interface KnownSchema {
 const { QueueSchemas, QueueSchemaChange } = vedette.v1;
 const FORMAT = 1;
 
-const textOf = ({ metric, labels, unit, kind }: SeriesDefinition): string =>
-  JSON.stringify([metric, labels, unit, kind]);
-
-export const isSameSchema = (a: readonly SeriesDefinition[], b: readonly SeriesDefinition[]): boolean =>
-  a.length === b.length && a.every((one, at) => one === b[at] || textOf(one) === textOf(b[at] ?? one));
-
 export function encodeSchema({ id, series }: KnownSchema, base: KnownSchema | null): StoredSchema {
-  const old = base?.series ?? [];
-  const positions = new Map(old.map((definition, at) => [textOf(definition), at]));
-  const added: vedette.v1.ISeries[] = [];
-  const runs: number[] = [];
-  let [start, end] = [0, 0];
-  for (const definition of series) {
-    const position = positions.get(textOf(definition)) ?? old.length + added.push(seriesToProto(definition)) - 1;
-    if (position !== end) {
-      runs.push(start, end);
-      start = position;
-    }
-    end = position + 1;
-  }
-  return stored({ schemaId: id, baseId: base?.id ?? 0, added, runs: [...runs, start, end] });
+  const { added, runs } = changeBetween(base?.series ?? [], series);
+  return stored({ schemaId: id, baseId: base?.id ?? 0, added: added.map(seriesToProto), runs: [...runs] });
 }
 
 const stored = (change: vedette.v1.IQueueSchemaChange): StoredSchema => ({
@@ -56,10 +39,7 @@ const stored = (change: vedette.v1.IQueueSchemaChange): StoredSchema => ({
 /** @param base the series of the schema before it. */
 export function decodeSchema({ baseId, bytes }: StoredSchema, base: readonly SeriesDefinition[]): SeriesDefinition[] {
   const { added, runs } = QueueSchemaChange.decode(bytes);
-  const pool = (baseId === 0 ? [] : base).concat(added.map(seriesFromProto));
-  const series: SeriesDefinition[] = [];
-  for (let at = 0; at < runs.length; at += 2) series.push(...pool.slice(runs[at], runs[at + 1]));
-  return series;
+  return applyRuns(baseId === 0 ? [] : base, added.map(seriesFromProto), runs);
 }
 
 /** The bytes to append to a file. */

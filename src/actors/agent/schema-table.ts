@@ -5,7 +5,7 @@
 //                  as schemas.new, synced and renamed
 //
 // Invariants
-//   1. A schema is kept while a row in the queue has it.
+//   1. A schema is kept while a row in the queue has it, or the last acknowledged row.
 //   2. A row is written to disk only after its schema. An append is synced in the background, because a busy disk must not delay a sample.
 //      So a loss of power may cost the newest rows, as it may in the queue.
 //   3. An id that a row in the queue has is never given to another schema.
@@ -16,12 +16,13 @@ import type { SeriesDefinition } from '../../core/frame.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
+import { isSameSchema } from '../../core/schema-change.ts';
 import { finish, joinBytes } from '../../core/work.ts';
 import type { Disk, DiskFile } from '../stores/disk.ts';
 import { setAside, unusableText } from '../stores/queue-files.ts';
 import type { SampleQueue } from '../stores/queue.ts';
 import { decodeFile, decodeSchema, encodeAppended, encodeFile, encodeSchema } from './schema-changes.ts';
-import { isSameSchema, type KnownSchema, type StoredSchema } from './schema-changes.ts';
+import type { KnownSchema, StoredSchema } from './schema-changes.ts';
 
 export interface SchemaTable {
   /** From now on, the table forgets the schemas that no row in this queue has. */
@@ -32,6 +33,8 @@ export interface SchemaTable {
   isDurable(id: number): boolean;
   /** Fast for the same or the next id, as a reader of the queue needs them. */
   get(id: number): readonly SeriesDefinition[] | undefined;
+  /** The schema of the last acknowledged row, which the brokers know. Without one, that of the first row in the queue. */
+  oldest(): KnownSchema | null;
 }
 
 interface Entry {
@@ -126,7 +129,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     const firstSequence = queue?.firstSequence ?? 0;
     const [oldest = null] = entries.values();
     let first = oldest;
-    while (first?.next && first.lastSequence < firstSequence) first = first.next;
+    while (first?.next && first.lastSequence < firstSequence - 1) first = first.next;
     if (first === null || first === oldest) return;
     const { id, bytes } = first.stored;
     first.stored = encodeSchema({ id, series: get(id) ?? [] }, null);
@@ -200,17 +203,15 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     if (entry !== undefined) entry.lastSequence = sequence;
   }
 
-  /** The last schema from before a restart. */
-  function lastSaved(): KnownSchema | null {
-    const id = newest?.stored.id;
-    return id === undefined ? null : { id, series: get(id) ?? [] };
-  }
+  const known = (entry: Entry | null | undefined): KnownSchema | null =>
+    entry ? { id: entry.stored.id, series: get(entry.stored.id) ?? [] } : null;
 
   const { isUnusable } = load();
   return {
     follow(rows) {
       queue = rows;
       if (isUnusable) rows.leaveFiles();
+      if (newest !== null) newest.lastSequence = rows.firstSequence - 1;
       for (let from = rows.firstSequence; from < rows.nextSequence; ) {
         const records = rows.readFrom(from, limits.agent.batchBytesMax);
         for (const { record, sequence } of records) {
@@ -223,7 +224,7 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       }
     },
     idOf(series) {
-      const before = written ?? lastSaved();
+      const before = written ?? known(newest);
       if (before !== null && (before.series === series || isSameSchema(before.series, series))) {
         written = before.series === series ? before : { id: before.id, series };
       } else {
@@ -238,6 +239,10 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       return written.id;
     },
     isDurable: (id) => id < savedBelow,
+    oldest() {
+      forgetUnused();
+      return known(entries.values().next().value);
+    },
     get,
   };
 }

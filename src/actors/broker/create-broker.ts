@@ -151,7 +151,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     newClusterId: ports.newClusterId,
   });
   stops.add(control);
-  const schemas = createSchemaCache();
+  const schemas = createSchemaCache(undefined, () => control.features.has('schema-changes'));
   const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
   const { budget, seriesMemory } = shareMemory(() => guard.rowBytes(memoryBytes()));
   const tokenHosts: TokenHosts = () => clients.tokenHosts();

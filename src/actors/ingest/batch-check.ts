@@ -1,18 +1,13 @@
-// Checks the batches of one session, and splits their rows by shard. The session's schemas (lists of series) are kept here, because an
-// agent sends each only once.
-import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import {
-  type AcceptedTimes,
-  type AnnouncedSchema,
-  checkFrame,
-  checkHostLabels,
-  checkSchema,
-  type RejectedFrame,
-} from '../../core/frame-check.ts';
+// Checks the batches of one session, and splits their rows by shard. An agent sends each schema (list of series) only once, and may send
+// a row as the change from the one before, so both are kept here.
+import { invalidArgument } from '../../core/errors.ts';
+import { type AcceptedTimes, checkFrame, checkHostLabels, type RejectedFrame } from '../../core/frame-check.ts';
+import type { Schema } from '../../core/frame.ts';
 import { type HostId, parseReportedHostId, type ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
-import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
+import { DeltaReader } from '../../core/row-deltas.ts';
+import { labelBytes, pack } from '../../core/series-codec.ts';
 import { sizeText } from '../../core/units.ts';
 import { isAheadOf } from '../../core/trusted-time.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
@@ -21,6 +16,7 @@ import type { HostHint } from '../shard/row-proposal.ts';
 import { recordBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { type BatchSplit, createBatchSplit } from './batch-split.ts';
+import { createSessionSchemas } from './session-schemas.ts';
 
 export interface CheckedBatch {
   readonly parts: ReturnType<BatchSplit['finish']>;
@@ -41,6 +37,8 @@ export interface BatchCheckPorts {
 }
 
 export interface BatchCheck {
+  /** Announces a valid schema before the first batch. */
+  readonly announce: (id: number, schema: Schema) => void;
   /**
    * @throws VedetteError if the batch is invalid as a whole, has a host that is not allowed, or exceeds the limits on schemas. That ends
    * the session.
@@ -48,12 +46,26 @@ export interface BatchCheck {
   check(batch: vedette.v1.IBatch, hello: vedette.v1.IHello): CheckedBatch;
 }
 
-const { schemasPerSessionMax, schemaBytesPerSessionMax, reasonMax } = limits.ingest;
+const { changedBytesMax } = limits.ingest;
 
-/** A reason may quote a text of any length. */
-export function shortReason(reason: string): string {
-  const characters = Array.from(reason.slice(0, 2 * reasonMax + 1));
-  return characters.length > reasonMax ? `${characters.slice(0, reasonMax - 1).join('')}…` : reason;
+/** A few bytes of changes can stand for many values or series. Returns a function that counts these, and throws at the limit of a batch. */
+function createChangeBudget(): (bytes: number) => void {
+  let taken = 0;
+  return (bytes) => {
+    taken += bytes;
+    if (taken <= changedBytesMax) return;
+    const message = `the changes in a batch stand for more than ${sizeText(changedBytesMax)} of values and series. Send smaller batches`;
+    throw invalidArgument('batch', message);
+  };
+}
+
+/** Deltas are read even if their frame is then rejected, because the next row builds on them. */
+function withPacked(frame: vedette.v1.IHostFrame, reader: DeltaReader, take: (bytes: number) => void) {
+  const { hostId, schemaId, timestampsMs, deltas } = frame;
+  if (!deltas?.length) return frame;
+  const times = timestampsMs ?? [];
+  const packed = pack(reader.read(deltas, times.length, take));
+  return { hostId: hostId ?? '', schemaId: schemaId ?? 0, timestampsMs: times, packed };
 }
 
 /** Agents drop the rows that are rejected. So while the clock is in doubt, a row is accepted if its time may be right. */
@@ -70,10 +82,8 @@ export function acceptedTimes(clock: Clock, config: ClusterConfig): AcceptedTime
 }
 
 export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): BatchCheck {
-  const schemas = new Map<number, AnnouncedSchema>();
-  /** The reasons why schemas were rejected. They explain why the frames that use them are rejected, too. */
-  const badSchemas = new Map<number, string>();
-  let schemaBytes = 0;
+  const schemas = createSessionSchemas(ports.schemas.intern);
+  const deltas = new DeltaReader();
   let areLabelsAdded = false;
 
   function hintOf(hostId: string, labels: Readonly<Record<string, string>>, sessionHost: string): HostHint {
@@ -85,40 +95,8 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
     return { host, labels };
   }
 
-  /** Returns the reason if the schema is rejected. */
-  function addSchema(schema: vedette.v1.ISchema): RejectedFrame | null {
-    const id = schema.schemaId ?? 0;
-    if (id === 0) throw invalidArgument('batch.schemas.schema_id', 'schema ids must start at 1');
-    const checked = checkSchema(schema, ports.schemas.intern);
-    if ('verdict' in checked) {
-      if (badSchemas.size < schemasPerSessionMax) badSchemas.set(id, shortReason(checked.reason));
-      return checked;
-    }
-    badSchemas.delete(id);
-    const existing = schemas.get(id);
-    if (existing !== undefined) {
-      if (existing.host === checked.host && existing.schema.hash === checked.schema.hash) return null;
-      const reason = `schema ${id} was announced before with different series. Use a new id when the series change`;
-      throw invalidArgument('batch.schemas.schema_id', reason);
-    }
-    schemas.set(id, checked);
-    schemaBytes += seriesBytes(checked.schema.series);
-    if (schemas.size > schemasPerSessionMax || schemaBytes > schemaBytesPerSessionMax)
-      throw new VedetteError(
-        'RESOURCE_EXHAUSTED',
-        `a session can announce at most ${schemasPerSessionMax} schemas, with a total size of ${sizeText(schemaBytesPerSessionMax)}`,
-      );
-    return null;
-  }
-
-  function retireSchema(id: number): void {
-    const retired = schemas.get(id);
-    if (retired !== undefined) schemaBytes -= seriesBytes(retired.schema.series);
-    schemas.delete(id);
-    badSchemas.delete(id);
-  }
-
   return {
+    announce: (id, schema) => schemas.keep(id, { host: '', schema }),
     check(batch, hello) {
       const config = ports.config();
       const sessionHost = hello.hostId ?? '';
@@ -126,8 +104,9 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
       const unknownSchemas = new Set<number>();
       const reject = ({ host, code, reason, samples }: RejectedFrame) =>
         rejections.push({ sequence: batch.sequence ?? 0, hostId: host, code, reason, samples });
+      const take = createChangeBudget();
       for (const schema of batch.schemas ?? []) {
-        const rejected = addSchema(schema);
+        const rejected = schemas.announce(schema, take);
         if (rejected !== null) reject(rejected);
       }
       const split = createBatchSplit(ports.shardOf);
@@ -140,14 +119,14 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
       }
       const times = acceptedTimes(ports.clock, config);
       for (const frame of batch.frames ?? []) {
-        const checked = checkFrame(frame, {
+        const checked = checkFrame(withPacked(frame, deltas, take), {
           sessionHost: sessionHost,
-          schema: (id) => schemas.get(id),
+          schema: schemas.get,
           intern: ports.schemas.intern,
           ...times,
         });
         if (checked.verdict === 'rejected') {
-          const cause = checked.code === 'unknown_schema' ? badSchemas.get(frame.schemaId ?? 0) : undefined;
+          const cause = checked.code === 'unknown_schema' ? schemas.whyRejected(frame.schemaId ?? 0) : undefined;
           reject({ ...checked, reason: cause ?? checked.reason });
           if (checked.code === 'unknown_schema') unknownSchemas.add(frame.schemaId ?? 0);
           continue;
@@ -163,7 +142,7 @@ export function createBatchCheck({ checkHost, ...ports }: BatchCheckPorts): Batc
         rows += timestamps.length;
         bytes += recordBytes(checked.rows);
       }
-      for (const id of batch.retiredSchemaIds ?? []) retireSchema(id);
+      for (const id of batch.retiredSchemaIds ?? []) schemas.retire(id);
       return { parts: split.finish(), rows, bytes, rejections, unknownSchemas };
     },
   };

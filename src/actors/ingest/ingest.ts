@@ -127,6 +127,7 @@ export function createIngest(ports: IngestPorts): Ingest {
         router,
         shardOf: (host) => directory.shardOf(host),
         schemas: ports.schemas,
+        directory,
         queue: ports.queue,
         clock,
         inspector,

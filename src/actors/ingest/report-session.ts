@@ -25,9 +25,11 @@ import type { RowQueue } from './row-queue.ts';
 import type { RowProposal } from '../shard/row-proposal.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { createAgentQuestions } from './agent-questions.ts';
-import { type CheckedBatch, createBatchCheck, shortReason } from './batch-check.ts';
+import { type CheckedBatch, createBatchCheck } from './batch-check.ts';
 import type { Router } from './router.ts';
+import { createSchemaOffer, type SchemaOfferPorts } from './schema-offer.ts';
 import { SendWindow } from './send-window.ts';
+import { shortReason } from './session-schemas.ts';
 
 export type ReceivedHeartbeat = Omit<HostHeartbeat, 'ageMs'>;
 
@@ -47,7 +49,7 @@ export interface ReportSession {
   close(error: VedetteError): void;
 }
 
-export interface ReportSessionPorts {
+export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory'> {
   /** The id of the session's statechart: BROKER/session/N. */
   readonly machineId: string;
   readonly call: ReportCall;
@@ -110,6 +112,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const requests = new Subscription();
   const checkHost = hostCheck(ports.context.hosts ?? []);
   const batchCheck = createBatchCheck({ ...ports, checkHost });
+  const offer = createSchemaOffer(ports, batchCheck.announce, answer);
 
   const machine = runMachine<typeof reportSessionMachine, ReportSessionEffect>(reportSessionMachine, {
     id: ports.machineId,
@@ -118,7 +121,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     clock,
     inspector: ports.inspector,
     onEffect: ({ type }) => {
-      if (type === 'greet') answer({ serverTimeMs: clock.now() });
+      if (type === 'greet') answer({ serverTimeMs: clock.now(), ...offer.open(hello ?? {}) });
       if (type === 'pause') pausedAt = Math.min(pausedAt, clock.monotonic());
       if (type === 'pause') call.pause();
       if (type === 'resume') call.resume();
@@ -136,6 +139,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       ackedSequence: ackedSequence,
       sendWindow: ports.isOverloaded() ? 1 : sendWindow.batches,
       heartbeatIntervalMs: heartbeatMs,
+      ...(offer.isPending() && { sendWindow: 0 }),
       ...extra,
     });
   }
@@ -146,6 +150,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     ports.addWaitingBytes(-waitingBytes);
     for (const cancel of cancels) cancel();
     questions.end();
+    offer.end();
     sendEvent('closed');
     machine.stop();
     requests.unsubscribe();
@@ -215,6 +220,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     if (sequence !== nextSequence)
       throw invalidArgument('batch.sequence', `the next batch must have sequence ${nextSequence}, not ${sequence}`);
     nextSequence++;
+    offer.end();
     const { parts, ...checked } = batchCheck.check(batch, greeting);
     for (const { hostId, code, reason } of checked.rejections) {
       const host = greeting.hostId || (code === 'bad_host_id' ? '' : hostId);

@@ -2,21 +2,15 @@
 // leader drops rows that it already has. So if the leader changes, the router retries without waiting for the old leader's response.
 import { type Subscription, take } from 'rxjs';
 import { unavailable, VedetteError } from '../../core/errors.ts';
-import type { Schema } from '../../core/frame.ts';
-import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
+import type { Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { consume } from '../../streams/channel.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import type { Directory } from '../shard/directory.ts';
-import {
-  encodeProposal,
-  type ProposalOutcome,
-  type RefusedSamples,
-  type RowProposal,
-  schemasOf,
-} from '../shard/row-proposal.ts';
+import type { ProposalOutcome, RefusedSamples, RowProposal } from '../shard/row-proposal.ts';
+import { ProposalEncoder, type SentSchemas } from './proposal-encoder.ts';
 
 export interface Router {
   /**
@@ -37,18 +31,6 @@ const { batchDeadlineMs, retryBaseMs, retryMaxMs, forwardTimeoutMs, fullDiskMs }
 /** After this many attempts in which the replica on this broker knew no leader, other brokers are asked. They may know one. */
 const ELECTION_ATTEMPTS = 4;
 
-/** The brokers that were sent the series of a schema. A broker that has forgotten them refuses the rows, and gets the series again. */
-type SentSchemas = WeakMap<Schema, Set<BrokerId>>;
-
-/** Notes that the broker knows the schema from now on. @returns true if it was sent the series before. */
-function noteSchemaSent(sent: SentSchemas, broker: BrokerId, schema: Schema): boolean {
-  const brokers = sent.get(schema) ?? new Set();
-  sent.set(schema, brokers);
-  const wasSent = brokers.has(broker);
-  brokers.add(broker);
-  return wasSent;
-}
-
 export function createRouter(directory: Directory, clock: Clock, random: Random): Router {
   const sent: SentSchemas = new WeakMap();
 
@@ -61,16 +43,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
       let fullTimer: Timer | null = null;
       let ended = false;
       let lastKnownLeader = directory.leaderOf(shard);
-      let forRetries: Uint8Array | null = null;
-
-      /** Retries include all series, in case the broker has forgotten them. So every retry can reuse the same encoded bytes. */
-      function encodedFor(broker: BrokerId | null): Uint8Array {
-        const knows = (schema: Schema) => broker !== null && noteSchemaSent(sent, broker, schema);
-        if (attempt === 0) return encodeProposal(proposal, knows);
-        for (const schema of schemasOf(proposal)) knows(schema);
-        forRetries ??= encodeProposal(proposal, () => false);
-        return forRetries;
-      }
+      const encoder = new ProposalEncoder(proposal, directory.shards.get(shard), sent);
 
       function tryNow(): void {
         timer?.cancel();
@@ -86,7 +59,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         const replicas = directory.replicasOf(shard);
         const target = leader ?? (local === undefined ? (replicas[attempt % replicas.length] ?? null) : null);
         const thisAttempt = attempt;
-        directory.forward(target, shard, encodedFor(target), forwardTimeoutMs, (result) => {
+        directory.forward(target, shard, encoder.bytesFor(target), forwardTimeoutMs, (result) => {
           // A late response to an earlier attempt counts only if the rows are stored.
           if (thisAttempt === attempt || result.outcome === 'done') settle(result);
         });
@@ -111,6 +84,7 @@ export function createRouter(directory: Directory, clock: Clock, random: Random)
         leaderChange?.unsubscribe();
         if (result.outcome === 'done') return end(null, result.value ?? undefined);
         if (result.outcome === 'notDone') lastKnownLeader = result.leader;
+        encoder.failed(result);
         if (clock.monotonic() - startedAt >= batchDeadlineMs) {
           const code = result.outcome === 'notDone' ? result.code : 'UNAVAILABLE';
           return end(new VedetteError(code, `shard ${shard}: ${result.message}`, { retryAfterMs: 500 }));

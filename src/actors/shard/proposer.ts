@@ -87,7 +87,7 @@ const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out befo
 export function createProposer(ports: ProposerPorts): Proposer {
   const { raft, window, schemas, clock } = ports;
   const inflight = createInflightRows<PendingEntry>();
-  const isLogged = (schema: Schema) => schemas.isKnown(schema, ports.appliedIndex());
+  const isLogged = (schema: Pick<Schema, 'hash'>) => schemas.isKnown(schema, ports.appliedIndex());
   const sampleFilter = new SampleFilter<PendingEntry>({ ...ports, isLogged });
   const records = createHostRecords<PendingEntry>(ports.hosts, () => timeRange(clock).latestMs);
   const pendingEntries = new Set<PendingEntry>();
@@ -130,7 +130,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       refuseAll();
       return;
     }
-    const draft = new EntryDraft();
+    const draft = new EntryDraft(isLogged);
     const entry: PendingEntry = { outcome: null, overdue: false, waiters: [] };
     for (const [host, update] of announcements) {
       if (draft.bytes >= batchBytes) break;

@@ -3,8 +3,8 @@ import type { HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import { vedette } from '../../core/proto.ts';
-import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 import { decodeHead, decodeRecords, encodeRecords } from './rows-codec.ts';
+import { changeToProto, schemaFromProto, schemaToProto } from './schema-codec.ts';
 import type { SchemaCache } from './schemas.ts';
 
 /** The data that an agent reported about its host. */
@@ -32,12 +32,21 @@ export type ProposalOutcome = Outcome<RefusedSamples | null>;
 export const schemasOf = ({ rows, samples = [] }: Pick<RowProposal, 'rows' | 'samples'>): ReadonlySet<Schema> =>
   new Set([...rows, ...samples].map(({ schema }) => schema));
 
-/** @param isKnown whether the receiver knows the series of a schema. If not, they are included. */
-export function encodeProposal(proposal: RowProposal, isKnown: (schema: Schema) => boolean): Uint8Array {
+/**
+ * @param isKnown whether the receiver knows the series of a schema. If not, they are included.
+ * @param asChanges true to expect that it knows the bases of changes.
+ */
+export function encodeProposal(
+  proposal: RowProposal,
+  isKnown: (schema: Schema) => boolean,
+  asChanges = false,
+): Uint8Array {
   const { rows, samples = [], hosts } = proposal;
   const unknownSchemas = [...schemasOf(proposal)].filter((schema) => !isKnown(schema));
   const head = vedette.v1.ShardProposal.encode({
-    schemas: unknownSchemas.map(({ series }) => ({ series: series.map(seriesToProto) })),
+    schemas: unknownSchemas.map((schema) =>
+      asChanges && schema.change ? changeToProto(schema.change) : schemaToProto(schema),
+    ),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
   }).finish();
   return encodeRecords(head, { rows, samples });
@@ -51,14 +60,14 @@ export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): 
 export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
   const { schemas: includedSchemas, hosts } = vedette.v1.ShardProposal.decode(head);
-  const included = new Map(
-    includedSchemas.map(({ series }) => {
-      const schema = schemas.intern((series ?? []).map(seriesFromProto));
-      return [schema.hash, schema];
-    }),
-  );
+  const included = new Map<string, Schema>();
+  const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
+  for (const given of includedSchemas) {
+    const schema = schemaFromProto(given, find, schemas.intern);
+    included.set(schema.hash, schema);
+  }
   return {
-    ...decodeRecords(bytes, rowsOffset, (hash) => included.get(hash) ?? schemas.find(hash)),
+    ...decodeRecords(bytes, rowsOffset, find),
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
   };
 }

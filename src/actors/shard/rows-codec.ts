@@ -135,7 +135,7 @@ function readSamples(host: HostId, schema: Schema, bytes: Uint8Array, hasOneTime
 }
 
 /** The receiver does not know a schema. The sender must include its series. */
-class UnknownSchema extends Error {
+export class UnknownSchema extends Error {
   constructor(hash: string) {
     super(`unknown schema ${Buffer.from(hash, 'latin1').toString('hex')}`);
   }

@@ -3,14 +3,17 @@
 //   an entry includes the series of a schema ─▶ later entries use only its hash ─▶ … unused for long ─▶ the next entry includes them again
 //
 // A schema leaves the table only after its entries have left the log, which may take hours. So one that is no longer used is packed into
-// bytes, and the objects of its series can leave the heap.
+// bytes, and the objects of its series can leave the heap. Of one that is a change of another in the table, only the change is kept.
 //
 // Invariant: a replica that applies an entry knows its schemas. The leader leaves out the series only if one of the last `recentEntries`
 // applied entries used the schema, and replicas remember schemas for at least twice as many entries.
-import type { Schema, SeriesDefinition } from '../../core/frame.ts';
+import { assert } from '../../core/assert.ts';
+import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { seriesKey } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
+import { applyRuns } from '../../core/schema-change.ts';
 import { seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
 import { type SchemaCache, schemaOf } from './schemas.ts';
 
@@ -18,6 +21,8 @@ import { type SchemaCache, schemaOf } from './schemas.ts';
 export interface UsedSchema {
   readonly schema: Schema;
   readonly lastUsedIndex: LogIndex;
+  /** Set if it is a change of one before it in the list. That is much quicker to read than `schema`. */
+  readonly changed?: { readonly hash: string; readonly change: SchemaChange };
 }
 
 export interface SchemaTable {
@@ -25,7 +30,7 @@ export interface SchemaTable {
   /** Notes that the entry at `index` uses this schema. */
   noteUse(schema: Schema, index: LogIndex): void;
   /** True if an entry that is proposed now can use the schema without its series. */
-  isKnown(schema: Schema, appliedIndex: LogIndex): boolean;
+  isKnown(schema: Pick<Schema, 'hash'>, appliedIndex: LogIndex): boolean;
   /** Forgets unused schemas. @param firstReadable the oldest entry that can still be read. */
   forgetUnused(appliedIndex: LogIndex, firstReadable: LogIndex): void;
   /** Packs schemas that have been unused for as long as it takes a series to end. @param now a monotonic time. @returns true if some are left. */
@@ -35,8 +40,13 @@ export interface SchemaTable {
 }
 
 interface Kept {
-  /** The bytes are a SchemaSeries. */
-  schema: Schema | Uint8Array;
+  readonly hash: string;
+  /** The bytes are a SchemaSeries. Null if it has to be made from `from`. */
+  schema: Schema | Uint8Array | null;
+  /** The base comes earlier in the table. */
+  from: { readonly base: Kept; readonly change: SchemaChange } | null;
+  /** True if it is or was the base or the change of another. It is never packed into bytes, because they share their series. */
+  isLinked: boolean;
   lastUsedIndex: LogIndex;
   /** The time of the first `packIdle` after its last use; null until then. */
   idleSince: Millis | null;
@@ -51,51 +61,92 @@ const pack = ({ series }: Schema): Uint8Array =>
 const unpack = (bytes: Uint8Array): SeriesDefinition[] =>
   vedette.v1.SchemaSeries.decode(bytes).series.map(seriesFromProto);
 
+function schemaIn(kept: Kept): Schema {
+  const changes: SchemaChange[] = [];
+  let first = kept;
+  for (; first.schema === null && first.from !== null; first = first.from.base) changes.push(first.from.change);
+  assert(first.schema !== null, 'a schema has its series or a base');
+  const whole = first.schema instanceof Uint8Array ? schemaOf(unpack(first.schema)) : first.schema;
+  return changes.reduceRight(
+    ({ series, keys }, change) => ({
+      hash: kept.hash,
+      series: applyRuns(series, change.added, change.runs),
+      keys: applyRuns(keys, change.added.map(seriesKey), change.runs),
+      change,
+    }),
+    whole,
+  );
+}
+
 /** @param cache keeps schemas that were unpacked for readers of the log. */
 export function createSchemaTable(cache: SchemaCache = { find: () => undefined, intern: schemaOf }): SchemaTable {
   const byHash = new Map<string, Kept>();
+
+  function add(schema: Schema, lastUsedIndex: LogIndex): void {
+    const { hash, change } = schema;
+    const base = change && byHash.get(change.baseHash);
+    const from = change && base && !(base.schema instanceof Uint8Array) ? { base, change } : null;
+    if (from !== null) from.base.isLinked = true;
+    byHash.set(hash, { hash, schema, from, isLinked: from !== null, lastUsedIndex, idleSince: null });
+  }
+
   return {
     find(hash) {
-      const schema = byHash.get(hash)?.schema;
-      return schema instanceof Uint8Array ? (cache.find(hash) ?? cache.intern(unpack(schema))) : schema;
+      const kept = byHash.get(hash);
+      if (kept === undefined) return undefined;
+      if (kept.schema instanceof Uint8Array) return cache.find(hash) ?? cache.intern(unpack(kept.schema));
+      if (kept.schema !== null) return kept.schema;
+      // Readers of the log go on to the next change, which is then one step from here.
+      kept.idleSince = null;
+      return (kept.schema = schemaIn(kept));
     },
     noteUse(schema, index) {
       const before = byHash.get(schema.hash);
-      if (before === undefined) byHash.set(schema.hash, { schema, lastUsedIndex: index, idleSince: null });
+      if (before === undefined) add(schema, index);
       else if (before.lastUsedIndex < index) {
         before.lastUsedIndex = index;
         before.idleSince = null;
-        if (before.schema instanceof Uint8Array) before.schema = schema;
+        if (before.schema === null || before.schema instanceof Uint8Array) before.schema = schema;
       }
     },
     isKnown: ({ hash }, appliedIndex) =>
       (byHash.get(hash)?.lastUsedIndex ?? Number.NEGATIVE_INFINITY) > appliedIndex - recentEntries,
     forgetUnused(appliedIndex, firstReadable) {
       const before = Math.min(appliedIndex - 2 * recentEntries, firstReadable);
-      for (const [hash, { lastUsedIndex }] of byHash) if (lastUsedIndex < before) byHash.delete(hash);
+      for (const kept of byHash.values()) {
+        if (kept.lastUsedIndex < before) byHash.delete(kept.hash);
+        else if (kept.from !== null && kept.from.base.lastUsedIndex < before) {
+          kept.schema ??= schemaIn(kept);
+          kept.from = null;
+        }
+      }
     },
     packIdle(now) {
       let packed = 0;
       for (const kept of byHash.values()) {
-        if (kept.schema instanceof Uint8Array || now - (kept.idleSince ??= now) < idleMs) continue;
-        if (packed >= sweepSeriesMax) return true;
-        packed += kept.schema.series.length;
-        kept.schema = pack(kept.schema);
+        if (kept.schema === null || kept.schema instanceof Uint8Array) continue;
+        if (now - (kept.idleSince ??= now) < idleMs) continue;
+        if (kept.from !== null) kept.schema = null;
+        else if (!kept.isLinked) {
+          if (packed >= sweepSeriesMax) return true;
+          packed += kept.schema.series.length;
+          kept.schema = pack(kept.schema);
+        }
       }
       return false;
     },
     all: () =>
-      Array.from(byHash.values(), ({ schema, lastUsedIndex }) => ({
+      Array.from(byHash.values(), (kept) => ({
         // Unpacked when a snapshot gets to it, and not kept.
         get schema() {
-          return schema instanceof Uint8Array ? schemaOf(unpack(schema)) : schema;
+          return schemaIn(kept);
         },
-        lastUsedIndex,
+        lastUsedIndex: kept.lastUsedIndex,
+        ...(kept.from !== null && { changed: { hash: kept.hash, change: kept.from.change } }),
       })),
     replace(schemas) {
       byHash.clear();
-      for (const { schema, lastUsedIndex } of schemas)
-        byHash.set(schema.hash, { schema, lastUsedIndex, idleSince: null });
+      for (const { schema, lastUsedIndex } of schemas) add(schema, lastUsedIndex);
     },
   };
 }

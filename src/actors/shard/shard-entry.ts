@@ -1,24 +1,35 @@
 // The entries in the log of a shard: | format (1 byte) | rows as in rows-codec.ts, with a ShardEntry as the head |
 import { assert } from '../../core/assert.ts';
-import type { AppliedEntry, HostChange, HostRows, SampleRecord, Schema, SeriesDefinition } from '../../core/frame.ts';
+import type { InternSchema } from '../../core/frame-check.ts';
+import type { AppliedEntry, HostChange, HostRows, SampleRecord, Schema } from '../../core/frame.ts';
 import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
 import type { HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
-import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { seriesBytes } from '../../core/series-codec.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes, sampleRecordBytes } from './rows-codec.ts';
+import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 
 const FORMAT = 2;
 /** Only entries that have records of samples get this format, so release 0.1.0 can read all others. */
 const FORMAT_WITH_SAMPLES = 3;
+/** Likewise for entries with a schema as a change, which release 0.2.0 cannot read. They may have samples, too. */
+const FORMAT_WITH_CHANGES = 4;
 
 /** An entry that the leader is building. */
 export class EntryDraft {
   readonly #rows: HostRows[] = [];
   readonly #samples: SampleRecord[] = [];
-  readonly #schemas = new Map<string, Schema>();
+  readonly #schemas = new Map<string, vedette.v1.ISchemaSeries>();
   readonly #hosts = new Map<HostId, vedette.v1.IHostChange>();
+  readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
   #bytes = 0;
+  #hasChanges = false;
+
+  /** @param isLogged true if every replica knows this schema, so that it can be the base of a change. */
+  constructor(isLogged: (schema: Pick<Schema, 'hash'>) => boolean = () => false) {
+    this.#isLogged = isLogged;
+  }
 
   /** The approximate size in the log. */
   get bytes(): number {
@@ -45,8 +56,10 @@ export class EntryDraft {
 
   #addSchema(schema: Schema): void {
     if (this.#schemas.has(schema.hash)) return;
-    this.#schemas.set(schema.hash, schema);
-    this.#bytes += seriesBytes(schema.series);
+    const change = usableChange(schema, (hash) => this.#schemas.has(hash) || this.#isLogged({ hash }));
+    this.#schemas.set(schema.hash, change === undefined ? schemaToProto(schema) : changeToProto(change));
+    this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
+    this.#hasChanges ||= change !== undefined;
   }
 
   /** Replaces an earlier record of the same host in this entry. */
@@ -59,11 +72,12 @@ export class EntryDraft {
   finish(stampMs: Millis): Uint8Array {
     const head = vedette.v1.ShardEntry.encode({
       stampMs,
-      schemas: Array.from(this.#schemas.values(), ({ series }) => ({ series: series.map(seriesToProto) })),
+      schemas: [...this.#schemas.values()],
       hosts: [...this.#hosts.values()],
     }).finish();
     const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
-    entry[0] = this.#samples.length === 0 ? FORMAT : FORMAT_WITH_SAMPLES;
+    if (this.#hasChanges) entry[0] = FORMAT_WITH_CHANGES;
+    else entry[0] = this.#samples.length === 0 ? FORMAT : FORMAT_WITH_SAMPLES;
     return entry;
   }
 }
@@ -76,15 +90,21 @@ export function decodeEntry(
   index: LogIndex,
   payload: Uint8Array,
   schemas: SchemaTable,
-  intern: (series: readonly SeriesDefinition[]) => Schema,
+  intern: InternSchema,
 ): AppliedEntry {
   assert(
-    payload[0] === FORMAT || payload[0] === FORMAT_WITH_SAMPLES,
-    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} and ${FORMAT_WITH_SAMPLES}`,
+    payload[0] === FORMAT || payload[0] === FORMAT_WITH_SAMPLES || payload[0] === FORMAT_WITH_CHANGES,
+    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} to ${FORMAT_WITH_CHANGES}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
   const { stampMs, schemas: included, hosts } = vedette.v1.ShardEntry.decode(head);
-  for (const { series } of included) schemas.noteUse(intern((series ?? []).map(seriesFromProto)), index);
+  // A base counts as used, so that it stays in the table as long as this entry can be read.
+  const useBase = (hash: string) => {
+    const base = schemas.find(hash);
+    if (base !== undefined) schemas.noteUse(base, index);
+    return base;
+  };
+  for (const schema of included) schemas.noteUse(schemaFromProto(schema, useBase, intern), index);
   const { rows, samples } = decodeRecords(payload, rowsOffset, (hash) => schemas.find(hash));
   let last: Schema | null = null;
   for (const { schema } of rows) {

@@ -6,13 +6,15 @@
 // schemas are never changed, only replaced, and rows that were added later are left out.
 import { assert } from '../../core/assert.ts';
 import { refuseNewerFormat } from '../../core/errors.ts';
-import type { HostRecord, HostRows, SeriesDefinition, Schema } from '../../core/frame.ts';
+import type { InternSchema } from '../../core/frame-check.ts';
+import type { HostRecord, HostRows, Schema, SchemaChange } from '../../core/frame.ts';
 import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
-import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { seriesBytes } from '../../core/series-codec.ts';
 import type { CapturedHost, WritableWindow } from './window/hot-window.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes } from './rows-codec.ts';
+import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';
 import { SERIES_FORMAT } from './series/series-snapshot.ts';
 import type { UsedSchema } from './schema-table.ts';
 import type { Stamp } from './window/stamp-index.ts';
@@ -80,14 +82,22 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
   };
   for (const mark of stamps) yield { size: RECORD_BYTES, put: ({ state }) => void state.stamps.push(mark) };
   const encodedSchemas = new Set<string>();
-  const schemaPiece = ({ hash, series }: Schema, lastUsedIndex: number): Piece => {
+  const changePiece = (hash: string, change: SchemaChange, usedAt: number): Piece => {
     encodedSchemas.add(hash);
-    return {
-      size: seriesBytes(series),
-      put: ({ state }) => void state.schemas.push({ series: series.map(seriesToProto), usedAt: lastUsedIndex }),
-    };
+    const put = ({ state }: Draft) => void state.schemas.push({ ...changeToProto(change), usedAt });
+    return { size: changeBytes(change), put };
   };
-  for (const { schema, lastUsedIndex } of schemas) yield schemaPiece(schema, lastUsedIndex);
+  const schemaPiece = (schema: Schema, usedAt: number): Piece => {
+    const change = usableChange(schema, (hash) => encodedSchemas.has(hash));
+    if (change !== undefined) return changePiece(schema.hash, change, usedAt);
+    encodedSchemas.add(schema.hash);
+    const put = ({ state }: Draft) => void state.schemas.push({ ...schemaToProto(schema), usedAt });
+    return { size: seriesBytes(schema.series), put };
+  };
+  for (const used of schemas) {
+    const { changed, lastUsedIndex } = used;
+    yield changed ? changePiece(changed.hash, changed.change, lastUsedIndex) : schemaPiece(used.schema, lastUsedIndex);
+  }
   for (const record of hosts) {
     const labels = Object.entries(record.labels).reduce((sum, [key, value]) => sum + key.length + value.length, 0);
     yield { size: RECORD_BYTES + labels, put: ({ state }) => void state.hosts.push(hostToProto(record)) };
@@ -114,9 +124,10 @@ function encode({ state, rows }: Draft): Uint8Array {
 /** Restores a state from its chunks. Rows are added to `window` as they are read. */
 export function createShardDecoder(
   window: WritableWindow,
-  intern: (series: readonly SeriesDefinition[]) => Schema,
+  intern: InternSchema,
 ): { take(chunk: Uint8Array): void; parts(): ShardParts } {
   const schemas = new Map<string, UsedSchema>();
+  const find = (hash: string) => schemas.get(hash)?.schema;
   const hosts: HostRecord[] = [];
   const stamps: Stamp[] = [];
   let totals: ShardTotals = { lastStamp: 0, rowsApplied: 0, samplesApplied: 0 };
@@ -138,14 +149,14 @@ export function createShardDecoder(
         };
       }
       for (const { index, stampMs } of part.stamps) stamps.push({ index: index ?? 0, stampMs: stampMs ?? 0 });
-      for (const { series, usedAt } of part.schemas) {
-        const schema = intern((series ?? []).map(seriesFromProto));
-        schemas.set(schema.hash, { schema, lastUsedIndex: usedAt ?? 0 });
+      for (const saved of part.schemas) {
+        const schema = schemaFromProto(saved, find, intern);
+        schemas.set(schema.hash, { schema, lastUsedIndex: saved.usedAt ?? 0 });
       }
       for (const record of part.hosts) hosts.push(hostFromProto(record));
       for (const { hostId, newestMs, hasLeft, floorMs } of part.windows)
         window.begin((hostId ?? '') as HostId, newestMs ?? 0, hasLeft === true ? (floorMs ?? 0) : null);
-      for (const rows of decodeRecords(chunk, rowsOffset, (hash) => schemas.get(hash)?.schema).rows) window.add(rows);
+      for (const rows of decodeRecords(chunk, rowsOffset, find).rows) window.add(rows);
     },
     parts: () => ({ totals, stamps, schemas: [...schemas.values()], hosts }),
   };

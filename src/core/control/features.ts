@@ -7,8 +7,9 @@ import { VedetteError } from '../errors.ts';
  * `token-labels`: tokens that are bound to labels. Release 0.2.0 would ignore them, and give such a token the secrets of all checks.
  * `pagerduty-keys`: the former keys of a receiver, for which release 0.2.0 would ignore it; and the key of each delivery (alerts/former-keys.ts).
  * `matchers`: the fields `matchers` and `fallback`. Release 0.2.0 would ignore a silence or a receiver that has one.
+ * `schema-changes`: schemas as changes of others, in proposals, log entries and snapshots (shard/schema-codec.ts).
  */
-export const FEATURES = ['samples', 'alerts', 'token-labels', 'pagerduty-keys', 'matchers'] as const;
+export const FEATURES = ['samples', 'alerts', 'token-labels', 'pagerduty-keys', 'matchers', 'schema-changes'] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

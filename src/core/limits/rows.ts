@@ -105,6 +105,10 @@ export const ingest = {
   /** Schemas that one session has announced and not retired, and their size. Beyond this, the session ends with RESOURCE_EXHAUSTED. */
   schemasPerSessionMax: 10_000,
   schemaBytesPerSessionMax: 64 * MIB,
+  /** The values and schemas that one batch sends as changes, at their whole size. Beyond this, the session ends with INVALID_ARGUMENT. */
+  changedBytesMax: 2 * MIB,
+  /** An agent that returns waits at most this long for the broker to find its schema in the log. Then it sends the series again. */
+  schemaSearchMs: 10_000,
   /** Hosts in one heartbeat of a forwarder, which reports many hosts. Beyond this, the session ends with INVALID_ARGUMENT. */
   hostsPerHeartbeatMax: 10_000,
   /** Rows and their series in one proposal to a shard's leader. A larger batch is split. */

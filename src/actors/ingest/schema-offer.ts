@@ -1,0 +1,66 @@
+// Looks for the schema that a Hello names by its hash, so that an agent that returns need not send its series again.
+//
+// A replica finds it in the log of the host's shard. After a start, it must first apply that log, while all its agents return. So the search
+// goes on until the replica is current, and the agent has a send window of 0 meanwhile.
+import { fitsFrame } from '../../core/frame-check.ts';
+import type { Schema } from '../../core/frame.ts';
+import type { HostId } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { vedette } from '../../core/proto.ts';
+import type { Clock, Timer } from '../../streams/clock.ts';
+import type { Directory } from '../shard/directory.ts';
+import type { SchemaCache } from '../shard/schemas.ts';
+
+export interface SchemaOfferPorts {
+  readonly schemas: SchemaCache;
+  /** Without it, only the cache is searched. */
+  readonly directory?: Pick<Directory, 'shardOf' | 'shards' | 'isCurrent'>;
+  readonly clock: Clock;
+}
+
+export interface SchemaOffer {
+  /** Returns the fields for the response to this valid Hello. */
+  open(hello: vedette.v1.IHello): vedette.v1.IReportResponse;
+  isPending(): boolean;
+  end(): void;
+}
+
+const HASH_BYTES = 8;
+const SEARCH_EVERY_MS = 200;
+
+/** @param announce adds a schema to the session. @param answer sends the result of a search that was pending. */
+export function createSchemaOffer(
+  { schemas, directory, clock }: SchemaOfferPorts,
+  announce: (id: number, schema: Schema) => void,
+  answer: (response: vedette.v1.IReportResponse) => void,
+): SchemaOffer {
+  let timer: Timer | null = null;
+
+  function search(id: number, hash: string, host: string, until: number): boolean {
+    timer = null;
+    const replica = host === '' ? undefined : directory?.shards.get(directory.shardOf(host as HostId));
+    const schema = replica?.findSchema(hash) ?? schemas.find(hash);
+    const isKnown = schema !== undefined && fitsFrame(schema);
+    if (isKnown) announce(id, schema);
+    else if (replica !== undefined && directory?.isCurrent(replica.id) === false && clock.monotonic() < until)
+      timer = clock.after(SEARCH_EVERY_MS, () => {
+        const knowsSchema = search(id, hash, host, until);
+        if (timer === null) answer({ knowsSchema });
+      });
+    return isKnown;
+  }
+
+  return {
+    open({ hostId, schemaId, schemaHash }) {
+      if (!schemaId || schemaHash?.length !== HASH_BYTES) return { readsChanges: true };
+      const until = clock.monotonic() + limits.ingest.schemaSearchMs;
+      const knowsSchema = search(schemaId, Buffer.from(schemaHash).toString('latin1'), hostId ?? '', until);
+      return { readsChanges: true, knowsSchema };
+    },
+    isPending: () => timer !== null,
+    end() {
+      timer?.cancel();
+      timer = null;
+    },
+  };
+}

@@ -1,0 +1,43 @@
+// Schemas in proposals, log entries and snapshots (SchemaSeries in log.proto). One that has a `change` is written as that if the reader knows
+// its base. Only a cluster with the format `schema-changes` has such schemas (schemas.ts).
+import type { InternSchema } from '../../core/frame-check.ts';
+import type { Schema, SchemaChange } from '../../core/frame.ts';
+import { limits } from '../../core/limits.ts';
+import { seriesKey } from '../../core/names.ts';
+import type { vedette } from '../../core/proto.ts';
+import { applyRuns, lengthOfRuns } from '../../core/schema-change.ts';
+import { seriesBytes, seriesFromProto, seriesToProto } from '../../core/series-codec.ts';
+import { UnknownSchema } from './rows-codec.ts';
+
+/** The change of a schema if `isKnown` says that the reader has its base. */
+export const usableChange = ({ change }: Schema, isKnown: (hash: string) => boolean): SchemaChange | undefined =>
+  change !== undefined && isKnown(change.baseHash) ? change : undefined;
+
+export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(seriesToProto) });
+
+export const changeToProto = ({ baseHash, added, runs }: SchemaChange): vedette.v1.ISchemaSeries => ({
+  baseHash: Buffer.from(baseHash, 'latin1'),
+  series: added.map(seriesToProto),
+  runs: [...runs],
+});
+
+/** The approximate size in a message; never too low. */
+export const changeBytes = ({ added, runs }: SchemaChange): number => 16 + seriesBytes(added) + 2 * runs.length;
+
+/** @throws UnknownSchema if `find` does not know the base of a change, Error if the change does not fit it. */
+export function schemaFromProto(
+  { series, baseHash: hashBytes, runs: given }: vedette.v1.ISchemaSeries,
+  find: (hash: string) => Schema | undefined,
+  intern: InternSchema,
+): Schema {
+  const added = (series ?? []).map(seriesFromProto);
+  if (!hashBytes?.length) return intern(added);
+  const baseHash = Buffer.from(hashBytes.subarray(0, 8)).toString('latin1');
+  const base = find(baseHash);
+  if (base === undefined) throw new UnknownSchema(baseHash);
+  const runs = given ?? [];
+  const length = lengthOfRuns(runs, base.series.length + added.length);
+  if (length === null || length > limits.frames.seriesPerHostMax) throw new Error('a change does not fit its schema');
+  const keys = applyRuns(base.keys, added.map(seriesKey), runs);
+  return intern(applyRuns(base.series, added, runs), { keys, change: { baseHash, added, runs } });
+}
