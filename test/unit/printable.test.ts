@@ -1,4 +1,5 @@
 // Untrusted text, such as the labels from an agent, cannot control the terminal that displays it.
+import { execFileSync } from 'node:child_process';
 import { PassThrough } from 'node:stream';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -38,6 +39,13 @@ test("a guarded stream passes the program's colours, but not the same codes in t
   const json = String(stream.read());
   assert.not.match(json, UNSAFE);
   assert.equal(JSON.parse(json), { HOSTILE });
+});
+
+test('every write of a command is guarded', () => {
+  const prepare = new URL('../../src/cli/common/process.ts', import.meta.url).href;
+  const script = `(await import('${prepare}')).prepareProcess(); console.log(process.argv[1])`;
+  const args = ['--import', 'tsx', '--input-type=module', '-e', script, 'a\x1b[2J'];
+  assert.is(execFileSync(process.execPath, args, { encoding: 'utf8' }), 'a\\u001b[2J\n');
 });
 
 test.run();
