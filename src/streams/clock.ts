@@ -17,6 +17,8 @@ export interface Clock {
   after(delay: Millis, fire: () => void): Timer;
   /** Calls `run` in a later turn of the event loop, after pending I/O. */
   defer(run: () => void): void;
+  /** Only a real clock has this: the delay of a periodic timer, changed a little so that such timers fire together. Use `repeat`. */
+  aligned?(interval: Millis): Millis;
   /** Only the clock of a broker has this. Use `timeRange`. */
   range?(): TimeRange;
 }

@@ -2,12 +2,19 @@
 //
 // Timers of Node.js may fire slightly early, overflow after 25 days, and do not keep the order of different delays. So we use just one of
 // them, to wake our own timer queue, which meets the contract of clock.ts.
+import { createHistogram } from 'node:perf_hooks';
 import type { Millis } from '../core/ids.ts';
 import type { Clock } from './clock.ts';
 import { TimerQueue } from './timer-queue.ts';
 
 /** The maximum delay of setTimeout; with a longer one it fires at once. */
 const WAIT_MAX: Millis = 2 ** 31 - 1;
+
+/** Periodic timers fire at multiples of this, if their interval divides it or is a multiple of it. */
+const GRID_MS: Millis = 1_000;
+
+/** How late the timers of all real clocks have fired, in microseconds. Its reader resets it. */
+export const timerDelays = createHistogram({ figures: 2 });
 
 export interface RealClock extends Clock {
   /** After this, timers neither fire nor keep the process alive. */
@@ -36,6 +43,7 @@ export function createRealClock(): RealClock {
   function wake(): void {
     waker = null;
     const now = performance.now();
+    if (now > wakesAt) timerDelays.record(Math.ceil(1000 * (now - wakesAt)));
     try {
       for (let next = queue.first(); next !== undefined && next.due <= now; next = queue.first()) queue.take()?.fire();
     } finally {
@@ -51,6 +59,12 @@ export function createRealClock(): RealClock {
       const timer = queue.start(performance.now() + Math.max(0, delay), fire);
       arm(timer.due);
       return timer;
+    },
+    aligned(interval) {
+      const grid = Math.min(interval, GRID_MS);
+      if (GRID_MS % grid !== 0 || interval % grid !== 0) return interval;
+      const now = performance.now();
+      return Math.round((now + interval) / grid) * grid - now;
     },
     defer(run) {
       setImmediate(run);

@@ -1,12 +1,18 @@
 import type { Millis } from '../core/ids.ts';
 import type { Clock, Timer } from './clock.ts';
 
-/** Calls `run` after every `interval` ms, until the timer is cancelled. Calls that were missed while the process was paused are skipped. */
+/** The delay until the next round of periodic work. Waking an idle process costs more than most of that work, so rounds fall together. */
+export const alignedDelay = (clock: Clock, interval: Millis): Millis => clock.aligned?.(interval) ?? interval;
+
+/**
+ * Calls `run` every `interval` ms, until the timer is cancelled. Calls that were missed while the process was paused are skipped. On a real
+ * clock, the first call, and one after a pause, may move by half of the interval or half a second, whichever is less.
+ */
 export function repeat(clock: Clock, interval: Millis, run: () => void): Timer {
   let cancelled = false;
   let timer: Timer;
   const again = () => {
-    timer = clock.after(interval, () => {
+    timer = clock.after(alignedDelay(clock, interval), () => {
       run();
       if (!cancelled) again();
     });

@@ -1,5 +1,8 @@
+import { strict as assert } from 'node:assert';
+import { test } from 'uvu';
 import { createClockView } from '../../src/streams/clock-view.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
+import { alignedDelay } from '../../src/streams/repeat.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { until } from '../support/until.ts';
 import { clockContract } from './clock-contract.ts';
@@ -28,3 +31,19 @@ clockContract('view that runs fast', () =>
 clockContract('view that runs slow', () =>
   withVirtualClock((clock) => createClockView(clock, { skewMs: -5000, driftPpm: -77_777 })),
 ).run();
+
+test('on a real clock, periodic work falls on the same moments, and keeps its pace', () => {
+  const clock = createRealClock();
+  for (const [interval, grid] of [
+    [250, 250],
+    [1_000, 1_000],
+    [15_000, 1_000],
+  ] as const) {
+    const [before, delay, after] = [clock.monotonic(), alignedDelay(clock, interval), clock.monotonic()];
+    assert.ok(Math.abs(delay - interval) <= grid / 2, `${delay} for ${interval}`);
+    assert.ok(Math.ceil((before + delay) / grid) * grid <= after + delay, `${delay} for ${interval}`);
+  }
+  assert.equal(alignedDelay(clock, 300), 300);
+});
+
+test.run();

@@ -89,4 +89,22 @@ test('a group is notified once when heartbeats no longer confirm its leader, wha
   assert.equal(clock.pending, 0, 'after stop() it sends no heartbeats');
 });
 
+test('a broker that is alone wakes its groups once a second, and greets its first peer at once', () => {
+  const clock = createVirtualClock();
+  const [a, b] = ['a', 'b'] as [BrokerId, BrokerId];
+  let [isAlone, beats, sent] = [true, 0, 0];
+  const group = { ...createFakeRaft('control', [a], { apply() {} }), beat: () => void beats++ };
+  const heartbeats = createBrokerHeartbeats({
+    ...{ self: a, groups: new Map<GroupId, RaftGroup>([['control', group]]), clock, random: createRandom(1) },
+    ...{ heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500, isAlone: () => isAlone, send: () => void sent++ },
+  });
+  clock.advance(9_100);
+  assert.equal(beats, 10);
+  isAlone = false;
+  heartbeats.opened(b);
+  assert.equal(sent, 1);
+  clock.advance(500);
+  assert.equal(sent, 11);
+});
+
 test.run();

@@ -5,7 +5,7 @@ import { limits } from '../../core/limits.ts';
 import { advanceTrusted, rangeBetween, type TimeRange, trustedAt } from '../../core/trusted-time.ts';
 import { ageText, HOUR_MS } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { alignedDelay, repeat } from '../../streams/repeat.ts';
 import type { HistoryStore } from '../history/history-store.ts';
 import type { ClockFile } from '../stores/clock-file.ts';
 
@@ -72,6 +72,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
     now: () => clock.now(),
     monotonic: () => clock.monotonic(),
     after: (delay, fire) => clock.after(delay, fire),
+    aligned: (interval) => alignedDelay(clock, interval),
     defer: (run) => clock.defer(run),
     range,
     beginWith(clusterMs) {

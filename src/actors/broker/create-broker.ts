@@ -136,6 +136,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     heartbeats: messages.open('brokerHeartbeat'),
     send: (to, envelope) => peers.sendRaft(to, envelope),
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
+    isAlone: () => peers.views.length === 0,
     options: ports.raft,
     snapshots,
     warn,

@@ -31,6 +31,7 @@ import { arrived, type FailureDetector, newDetector, normalSilenceMs } from '../
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { BrokerHeartbeat, LedGroup } from '../../streams/envelope.ts';
 import type { Random } from '../../streams/random.ts';
+import { alignedDelay } from '../../streams/repeat.ts';
 import type { PeerState, RaftGroup } from '../raft/raft-group.ts';
 import { createProcessPauses } from './process-pauses.ts';
 import { createRoundTrip, type RoundTrip } from './round-trip.ts';
@@ -61,6 +62,8 @@ export interface BrokerHeartbeatsPorts {
   readonly electionMaxMs: Millis;
   /** True if the disk of this broker has no space for proposals. */
   readonly isFull?: () => boolean;
+  /** True if the cluster has no other broker. */
+  readonly isAlone?: () => boolean;
   readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
 }
 
@@ -102,6 +105,8 @@ const REMEMBERED = 512;
 const CONFIRMED_FOR_INTERVALS = 4;
 /** A broker that follows another one's timing waits this much longer than the interval, and then sends by itself. */
 const FOLLOWER_INTERVAL_FACTOR = 1.1;
+/** A broker without peers has nobody to tell that it lives. Its groups only look at their disk, together with its other periodic work. */
+const ALONE_MS: Millis = 1_000;
 const NEVER: Millis = Number.NEGATIVE_INFINITY;
 const RUN_ID_MAX = 0x7fff_ffff;
 
@@ -151,7 +156,7 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   function tick(): void {
     const at = clock.monotonic();
     const pausedMs = pauses.ticked(dueAt, at);
-    const wait = pacemaker() === null ? heartbeatMs : heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
+    const wait = nextWait();
     dueAt = at + wait;
     timer = clock.after(wait, tick);
     let longestNormalSilenceMs = 0;
@@ -174,6 +179,11 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
     seq++;
     sentAt[seq % REMEMBERED] = at;
     for (const [peer, link] of links) if (link.open) ports.send(peer, heartbeatFor(peer, link));
+  }
+
+  function nextWait(): Millis {
+    if (ports.isAlone?.() === true) return alignedDelay(clock, ALONE_MS);
+    return pacemaker() === null ? heartbeatMs : heartbeatMs * FOLLOWER_INTERVAL_FACTOR;
   }
 
   const roundTripTo = (peer: BrokerId): Millis => peers.get(peer)?.roundTripMs ?? 0;
@@ -322,6 +332,9 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   return {
     opened(peer) {
       linkTo(peer).open = true;
+      if (stopped || dueAt - clock.monotonic() <= 2 * heartbeatMs) return;
+      timer.cancel();
+      tick();
     },
     closed(peer) {
       const link = linkTo(peer);

@@ -44,6 +44,8 @@ export interface RaftGroupsPorts {
   readonly heartbeats: Observable<FromPeer<'brokerHeartbeat'>>;
   readonly send: (to: BrokerId, envelope: RaftEnvelope) => void;
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
+  /** True if the cluster has no other broker. */
+  readonly isAlone?: () => boolean;
   readonly options: RaftGroupOptions;
   readonly snapshots?: SnapshotPorts;
   readonly warn?: (message: string) => void;
@@ -97,6 +99,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     electionMinMs: options.electionMinMs,
     electionMaxMs: options.electionMaxMs,
     isFull: () => log.full,
+    isAlone: () => ports.isAlone?.() === true,
     send(to, heartbeat) {
       showHeartbeat('sent', self, to, heartbeat);
       ports.sendHeartbeat(to, heartbeat);

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
-import { experimental } from '@grpc/grpc-js';
+import type { experimental } from '@grpc/grpc-js';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -60,9 +60,9 @@ export function openCertificates({ directory, role, say, warn }: CertificatesOpt
 
   function reload(): void {
     try {
-      const found = load(directory, role);
+      const found = isUnchanged(directory, role, current) ? current : load(directory, role);
       problem = '';
-      if (isSame(found, current)) return;
+      if (found === current) return;
       current = found;
       const { serialNumber } = new X509Certificate(found.own?.cert ?? found.ca);
       say(`the new certificates in ${directory} are in use (serial number ${serialNumber})`);
@@ -140,6 +140,12 @@ export function expiryText(leftMs: Millis): string {
   return days === 0 ? 'expires today' : `expires in ${countText(days, 'day')}`;
 }
 
+/** Only compares the bytes, because parsing a key takes a millisecond or two. */
+function isUnchanged(directory: string, name: string | null, { ca, own }: Loaded): boolean {
+  const has = (file: string, bytes: Buffer) => read(join(directory, file)).equals(bytes);
+  return has('ca.crt', ca) && (own === null || (has(`${name}.crt`, own.cert) && has(`${name}.key`, own.key)));
+}
+
 function load(directory: string, name: string | null): Loaded {
   const path = join(directory, 'ca.crt');
   const ca = read(path);
@@ -178,10 +184,6 @@ function read(path: string): Buffer {
     throw new VedetteError('FAILED_PRECONDITION', message, { field: 'certs' });
   }
 }
-
-const isSame = (a: Loaded, b: Loaded): boolean =>
-  a.ca.equals(b.ca) &&
-  (a.own === null || b.own === null || (a.own.cert.equals(b.own.cert) && a.own.key.equals(b.own.key)));
 
 /** grpc-js expects that listeners are called later, not while they are added. */
 function providerOf(follow: Certificates['follow']): experimental.CertificateProvider {

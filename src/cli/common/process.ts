@@ -2,12 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProcessFigures } from '../../actors/api/metrics-text.ts';
 import { errorText } from '../../actors/stores/error-text.ts';
 import { packageRoot } from '../../actors/stores/package-root.ts';
 import { describeFileError, fileProblem, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { timerDelays } from '../../streams/real-clock.ts';
 import { isLogging, logLine, warn } from './log.ts';
 import { guardOutput, printableLines } from './printable.ts';
 
@@ -32,23 +32,18 @@ export function processFigures(): ProcessFigures {
   };
 }
 
-const TIMER_MS = 50;
 /** The delay is measured over at least this time. */
 const DELAY_WINDOW_MS = 5_000;
-const timers = monitorEventLoopDelay({ resolution: TIMER_MS });
 let delay: ProcessFigures['eventLoopDelaySeconds'] = { p99: 0, max: 0 };
 let delayAt = Number.NEGATIVE_INFINITY;
 
 /** The delay since the last measurement ended. Readers within the same window get the same numbers. */
 function eventLoopDelay(): ProcessFigures['eventLoopDelaySeconds'] {
-  timers.enable();
   const now = performance.now();
   if (now - delayAt < DELAY_WINDOW_MS) return delay;
-  // The histogram has the intervals of a timer, so subtract its period to get the delay. An empty histogram gives 0.
-  const late = (nanoseconds: number) => Math.max(0, nanoseconds / 1e9 - TIMER_MS / 1000);
-  delay = { p99: late(timers.percentile(99)), max: late(timers.max) };
+  delay = { p99: timerDelays.percentile(99) / 1e6, max: timerDelays.max / 1e6 };
   delayAt = now;
-  timers.reset();
+  timerDelays.reset();
   return delay;
 }
 
