@@ -167,13 +167,13 @@ function nativeStep() {
   step('native', 'building the native addon', inputs, ['dist/native/vedette.node'], () => native(compiler));
 }
 
-/** Compiles the program. The generated messages are copied without comments and indentation, which saves 3 MB in each process. */
+/** Compiles and bundles the program. The generated messages are copied without comments and indentation, which saves 3 MB in each process. */
 function program() {
   fs.mkdirSync(join(root, 'dist/gen'), { recursive: true });
   const messages = fs.readFileSync(join(root, 'gen/proto.js'), 'utf8');
   const short = messages.replace(/^\s*\/\*\*[\s\S]*?\*\/\n/gm, '').replace(/^ +/gm, '');
   fs.writeFileSync(join(root, 'dist/gen/proto.js'), short);
-  return compile('tsconfig.build.json');
+  return compile('tsconfig.build.json') || outcome(run(process.execPath, ['scripts/bundle.mjs']));
 }
 
 function compile(config) {
@@ -270,7 +270,13 @@ withLock(() => {
   step('generate', 'generating messages', ['proto'].concat(tools), ['gen/proto.js', 'gen/proto.d.ts'], generate);
   nativeStep();
   const sources = ['src', 'scenarios/engine', 'bench', 'test/fuzz', 'proto', 'tsconfig.json', 'tsconfig.build.json'];
-  step('program', 'compiling', sources.concat(tools), ['dist/src/cli/main.js'], program);
+  step(
+    'program',
+    'compiling',
+    sources.concat(tools, 'scripts/bundle.mjs'),
+    ['dist/src/cli/main.js', 'dist/bundle/main.cjs'],
+    program,
+  );
   const client = ['src/client', 'src/actors/api/table', 'tsconfig.client.json'].concat(tools);
   step('types', "writing the client's types", client, ['dist/src/client/node.d.ts'], () =>
     compile('tsconfig.client.json'),

@@ -2,15 +2,21 @@
 //
 //   BENCH_SMALL_FILES=1   files are written all the time, with the smallest size that there is
 //   BENCH_HOURS_BACK=N    the broker's clock is N hours behind, and SIGUSR2 advances it by one hour
+import { createRequire } from 'node:module';
 import { limits } from '../../src/core/limits.ts';
+
+/** A broker has the limits of the bundle, and its history process those of dist/src. */
+const bundled = createRequire(import.meta.url)('../../bundle/limits.cjs') as { readonly limits: typeof limits };
 
 const HOUR_MS = 3_600_000;
 const TIDY_MS = 2_000;
 const { tidyMs, scrubBytes, partValuesMin } = limits.history;
 
-// The search for damaged files keeps its usual pace.
-Object.assign(limits.history, { tidyMs: TIDY_MS, scrubBytes: (scrubBytes * TIDY_MS) / tidyMs });
-if (process.env['BENCH_SMALL_FILES'] !== undefined) Object.assign(limits.history, { partValuesMax: partValuesMin });
+for (const { history } of [limits, bundled.limits]) {
+  // The search for damaged files keeps its usual pace.
+  Object.assign(history, { tidyMs: TIDY_MS, scrubBytes: (scrubBytes * TIDY_MS) / tidyMs });
+  if (process.env['BENCH_SMALL_FILES'] !== undefined) Object.assign(history, { partValuesMax: partValuesMin });
+}
 
 let hoursBack = Number(process.env['BENCH_HOURS_BACK'] ?? 0);
 if (hoursBack > 0) {

@@ -49,7 +49,7 @@ import { checkExposure, insecureFlag } from './common/check-exposure.ts';
 import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
 import { httpOptionsOf, remoteWriteHttpFlags } from './common/http-flags.ts';
-import { limitHeapGrowth } from './common/heap-growth.ts';
+import { sizeHeapByLoad } from './common/heap-growth.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
 import { checkNames, warnOfMissingNames } from './common/check-names.ts';
@@ -116,7 +116,6 @@ export const brokerCommand: Command = {
 };
 
 async function runBroker(values: Values): Promise<number> {
-  limitHeapGrowth();
   const directory = values.text('data');
   const realDisk = createNodeDisk();
   const stored = readIdentity(realDisk, directory);
@@ -179,6 +178,7 @@ async function runBroker(values: Values): Promise<number> {
       })
     : null;
   const clock = faults?.clock ?? createRealClock();
+  sizeHeapByLoad(clock);
   const inspector = createInspector({ clock });
   const failureListeners: ((error: VedetteError) => void)[] = [];
   const failed = (error: VedetteError): void => failureListeners.forEach((listener) => listener(error));

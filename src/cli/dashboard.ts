@@ -26,7 +26,7 @@ import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../c
 import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import { createRealClock } from '../streams/real-clock.ts';
-import { checkExposure, insecureFlag } from './common/check-exposure.ts';
+import { checkExposure, insecureFlag, isLocal } from './common/check-exposure.ts';
 import { isFromOtherAuthority, warnOfMissingNames } from './common/check-names.ts';
 import { checkFree } from './common/check-free.ts';
 import { credentialFlags, credentialsOf } from './common/connect.ts';
@@ -41,6 +41,7 @@ import {
   seedBrokersFlag,
   type Values,
 } from './common/flags.ts';
+import { sizeHeapByLoad } from './common/heap-growth.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import {
   announce,
@@ -113,6 +114,7 @@ async function runDashboard(values: Values): Promise<number> {
   if (values.switch('check')) return 0;
   await checkFree(address, 'listen');
   const clock = createRealClock();
+  sizeHeapByLoad(clock);
   if (certificates !== null) warnOfMissingNames(certificates, [address]);
   const clients = createMonitorClients(credentials);
   const fetchJson = createFetchJson(credentials);
@@ -147,7 +149,8 @@ async function runDashboard(values: Values): Promise<number> {
   });
   const files = openStaticFiles(fileURLToPath(new URL('dist/web', packageRoot)), PAGES, basePath);
   const faults = createFaults(supervisor);
-  const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, clock, warn });
+  const isBrokerLocal = seeds.every((seed) => isLocal(splitAddress(seed).host));
+  const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, isBrokerLocal, clock, warn });
   const gate = createGate({ tokens, needsTokens: certificates !== null, warn });
   const login = loginRoutes({ check: gate.check, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({

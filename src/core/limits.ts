@@ -65,6 +65,8 @@ export const limits = {
     countSharesEveryMs: 5_000,
     /** The time for which a broker holds a dashboard's request for the tokens, if they do not change. */
     longPollMs: 1_000,
+    /** The same, if it is the only broker, and on the dashboard's host. */
+    longestPollMs: 10_000,
     /** After that, the broker has this time to check that its tokens are up to date. */
     catchUpMs: 500,
     /** The interval at which a dashboard asks again after a failure. */

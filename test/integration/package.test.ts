@@ -63,7 +63,13 @@ test('every packed file can be imported by its path, as in a package without "ex
   const require = createRequire(join(directory, 'program.js'));
   const files = run('find', ['.', '-type', 'f', '-printf', '%P\n'], home).trim().split('\n');
   for (const file of files) assert.is(require.resolve(`vedette/${file}`), join(home, file));
-  for (const file of ['package.json', 'scenarios/schema.json', 'dist/gen/proto.js', 'dist/src/cli/main.js'])
+  for (const file of [
+    'package.json',
+    'scenarios/schema.json',
+    'dist/gen/proto.js',
+    'dist/src/cli/main.js',
+    'dist/bundle/main.cjs',
+  ])
     assert.is(require.resolve(`vedette/${file.replace(/\.\w+$/, '')}`), join(home, file));
 });
 

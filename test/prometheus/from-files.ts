@@ -13,6 +13,7 @@ import { drawRequests } from './untidy-samples.ts';
 
 const HOUR = 3_600_000;
 const LIMITS = new URL('../../dist/src/core/limits.js', import.meta.url);
+const BUNDLED_LIMITS = new URL('../../dist/bundle/limits.cjs', import.meta.url);
 
 export interface Comparison {
   readonly hours: number;
@@ -66,7 +67,8 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
 
   async function start(...flags: string[]): Promise<void> {
     const [grpc, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
-    const code = `import { limits } from '${LIMITS.href}'; Object.assign(limits.history, ${JSON.stringify(limits)});`;
+    const code = `import * as own from '${LIMITS.href}'; import bundled from '${BUNDLED_LIMITS.href}';
+      for (const { limits } of [own, bundled]) Object.assign(limits.history, ${JSON.stringify(limits)});`;
     const { NODE_OPTIONS = '' } = process.env;
     process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --import=data:text/javascript,${encodeURIComponent(code)}`;
     broker = startVedette(

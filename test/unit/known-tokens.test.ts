@@ -49,4 +49,29 @@ test('if the brokers refuse the token of the dashboard itself, its callers are t
   });
 });
 
+test('only the single broker of its own host may keep a dashboard waiting long, because it has no other to ask', async () => {
+  async function secondRequest(ids: readonly string[], isBrokerLocal: boolean) {
+    const clock = createVirtualClock();
+    const requests: [string, number | undefined][] = [];
+    const tokens = createKnownTokens({
+      pool: { brokers: ids.map((id) => ({ id, grpcAddress: `${id}:1`, httpAddress: `${id}:2` })) },
+      fetchJson(_address, path, _change, waitMs) {
+        requests.push([path, waitMs]);
+        return Promise.resolve({ status: 200, body: { version: 'one', tokens: [], isCurrent: true } });
+      },
+      isBrokerLocal,
+      clock,
+      warn() {},
+    });
+    await setImmediate();
+    clock.advance(1);
+    tokens.stop();
+    return requests[1];
+  }
+  const path = '/api/v1/tokens/known?version=one';
+  assert.deepEqual(await secondRequest(['b1'], true), [`${path}&long=true`, limits.access.longestPollMs]);
+  assert.deepEqual(await secondRequest(['b1'], false), [path, 0]);
+  assert.deepEqual(await secondRequest(['b1', 'b2', 'b3'], true), [path, 0]);
+});
+
 test.run();

@@ -46,7 +46,7 @@ export async function startOwnCluster(
   const base = await freePortBase(VIEWED_OFFSET);
   const dashboard = `127.0.0.1:${base + DASHBOARD_OFFSET}`;
   const program = fileURLToPath(
-    new URL(`../../../src/cli/main${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url),
+    new URL(import.meta.url.endsWith('.ts') ? '../../../src/cli/main.ts' : '../../../bundle/main.cjs', import.meta.url),
   );
   const flags = {
     brokers: cluster.brokers,

@@ -22,7 +22,8 @@ export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | '
     }),
     route('GET /api/v1/tokens/known', async ({ query }) => {
       const callerVersion = query.get('version');
-      if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock);
+      const waitMs = query.get('long') === 'true' ? limits.access.longestPollMs : limits.access.longPollMs;
+      if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock, waitMs);
       const { complete: isCurrent } = await completenessOf({ caughtUp: tokens.caughtUp, clock });
       const version = versionOf(tokens);
       return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent, index: tokens.index() };
@@ -34,10 +35,10 @@ export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | '
 /** The ids are enough for a version, because tokens are only added or revoked, never changed. */
 const versionOf = ({ areLoaded, all }: Tokens): string => (areLoaded ? hashOf(all.map(({ id }) => id).join()) : '');
 
-/** Resolves when the tokens change, or after `longPollMs`. */
-async function untilChanged(tokens: Tokens, clock: Clock): Promise<void> {
+/** Resolves when the tokens change, or after `waitMs`. */
+async function untilChanged(tokens: Tokens, clock: Clock, waitMs: number): Promise<void> {
   const timeout = new Subject<void>();
-  const timer = clock.after(limits.access.longPollMs, () => timeout.next());
+  const timer = clock.after(waitMs, () => timeout.next());
   await firstValueFrom(race(tokens.changes, timeout), { defaultValue: undefined });
   timer.cancel();
 }

@@ -29,6 +29,8 @@ export type FetchJson = (
   address: string,
   path: string,
   change?: ChangeRequest,
+  /** How much longer than usual the broker may hold the request. */
+  waitMs?: number,
 ) => Promise<{ readonly status: number; readonly body: unknown }>;
 
 const FORBIDDEN = 403;

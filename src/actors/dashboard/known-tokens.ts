@@ -1,6 +1,9 @@
 // The dashboard's copy of the cluster's tokens. It long-polls a broker, and the next one if that fails. The broker answers as soon as the
 // tokens change, or after a second. So a revoked token stops working here at once, too. While no broker knows the latest tokens, the newest known
 // ones stay valid.
+//
+// The short wait shows a broker that hangs, or a connection that is lost unnoticed. Neither matters if the only broker is on this host: no
+// other one could revoke a token. That broker may wait much longer.
 import { Subject } from 'rxjs';
 import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
@@ -12,6 +15,8 @@ import type { FetchJson } from './cluster-routes.ts';
 export interface KnownTokensPorts {
   readonly pool: Pick<BrokerPool, 'brokers'>;
   readonly fetchJson: FetchJson;
+  /** True if the dashboard reaches its brokers only over the loopback. */
+  readonly isBrokerLocal?: boolean;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
@@ -19,7 +24,8 @@ export interface KnownTokensPorts {
 const OK = 200;
 const REFUSALS = new Set([401, 403]);
 
-export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensPorts): Tokens & { stop(): void } {
+export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): void } {
+  const { pool, fetchJson, isBrokerLocal = false, clock, warn } = ports;
   const changes = new Subject<void>();
   let latest: Json<'KnownTokens'> | null = null;
   let areRefused = false;
@@ -31,8 +37,10 @@ export function createKnownTokens({ pool, fetchJson, clock, warn }: KnownTokensP
     const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
     const broker = brokers[turn % brokers.length];
     if (broker === undefined) return false;
-    const query = latest === null ? '' : `?version=${latest.version}`;
-    const { status, body } = await fetchJson(broker.httpAddress, `/api/v1/tokens/known${query}`);
+    const isLong = isBrokerLocal && pool.brokers.length === 1;
+    const query = latest === null ? '' : `?version=${latest.version}${isLong ? '&long=true' : ''}`;
+    const waitMs = isLong ? limits.access.longestPollMs : 0;
+    const { status, body } = await fetchJson(broker.httpAddress, `/api/v1/tokens/known${query}`, undefined, waitMs);
     areRefused = REFUSALS.has(status);
     if (areRefused) warn(REFUSED_DASHBOARD);
     if (status !== OK) return false;

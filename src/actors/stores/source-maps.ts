@@ -2,14 +2,18 @@
 // reads them all at the start, which takes a tenth of a broker's start-up time.
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
-const PLACE = /(file:\/\/[^\s()]+\.js):(\d+):(\d+)/g;
+/** A module is named by its URL. A file of the bundle is named by its path, which may have spaces and parentheses. */
+const PLACE = /(file:\/\/[^\s()]+\.js|(?<=^\s+at (?:async )?|^\s+at [^(]* \()\/.+\.cjs):(\d+):(\d+)/gm;
 
 export function mapStackToSources(stack: string): string {
   return stack.replace(PLACE, (place, file: string, line: string, column: string) => {
     try {
-      return sourcePlace(file, Number(line) - 1, Number(column) - 1) ?? place;
+      return (
+        sourcePlace(file.startsWith('/') ? pathToFileURL(file).href : file, Number(line) - 1, Number(column) - 1) ??
+        place
+      );
     } catch {
       // Files of other packages have no source map.
       return place;

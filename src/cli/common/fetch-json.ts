@@ -32,8 +32,8 @@ export function createFetchJson({ token, certificates }: Credentials): FetchJson
   });
   const [scheme, request] = certificates === null ? ['http', http.request] : ['https', requestHttps];
 
-  return async (broker, path, change) => {
-    const timeout = change === undefined ? TIMEOUT_MS : CHANGE_MS;
+  return async (broker, path, change, waitMs = 0) => {
+    const timeout = change === undefined ? TIMEOUT_MS + waitMs : CHANGE_MS;
     const sentToken = change?.token === undefined ? token : change.token;
     const [status, body] = await new Promise<[number, string]>((resolve, reject) => {
       let isConnected = false;

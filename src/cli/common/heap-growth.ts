@@ -1,23 +1,46 @@
-// By default, V8 lets the heap grow to four times its live size before a full collection, and dead buffers stay as long. A fixed lower factor
-// saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second under load.
+// Sizes the heap of a server by its load. V8 reads both flags that are set here each time it resizes the heap.
+//
+// The young generation may reach the size that bin/vedette allows, but it grows only while the process is busy. V8 itself shrinks it when
+// the load has passed. Left alone, V8 would grow it in any process that runs long enough.
+//
+// By default, V8 lets the old generation grow to four times its live size before a full collection, and dead buffers stay as long. A fixed
+// lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
+// under load.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import type { Clock } from '../../streams/clock.ts';
+import { repeat } from '../../streams/repeat.ts';
 
 const PERCENT_MIN = 40;
 /** With this much room, full collections take less than a tenth of a broker's time in `bench ingest`. */
 const ROOM_MIN_BYTES = 80 * 1024 * 1024;
 /** V8's own factor. */
 const PERCENT_MAX = 300;
-const ADJUST_EVERY_MS = 5_000;
+/** An idle server takes a few percent of a core. Below this share, a large young generation saves less than 3 % of a core. */
+const BUSY_CORES = 0.1;
+/** The young generation reaches its full size in two steps, instead of V8's five. */
+const BUSY_FACTOR = 8;
+const ADJUST_EVERY_MS = 1_000;
 
-function adjust(): void {
+function setGrowth(isBusy: boolean): void {
   const oldSpaces = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
   const used = oldSpaces.reduce((sum, space) => sum + space.space_used_size, 0);
   const percent = Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  setFlagsFromString(`--heap-growing-percent=${percent} --semi-space-growth-factor=${isBusy ? BUSY_FACTOR : 1}`);
 }
 
-/** Lets the heap grow by 40 % between two full collections, or by 80 MB if that is more. */
-export function limitHeapGrowth(): void {
-  adjust();
-  setInterval(adjust, ADJUST_EVERY_MS).unref();
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
+/** The process counts as busy from the second busy interval in a row, so that its start or a single query does not. */
+export function sizeHeapByLoad(clock: Clock): void {
+  let [before, beforeMs, busyFor] = [cpuMs(), clock.monotonic(), 0];
+  setGrowth(false);
+  repeat(clock, ADJUST_EVERY_MS, () => {
+    const [used, atMs, wasBusy] = [cpuMs(), clock.monotonic(), busyFor > 0];
+    busyFor = used - before > BUSY_CORES * (atMs - beforeMs) ? busyFor + 1 : 0;
+    [before, beforeMs] = [used, atMs];
+    if (busyFor > 0 || wasBusy) setGrowth(busyFor > 1);
+  });
 }

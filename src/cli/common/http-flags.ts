@@ -1,7 +1,7 @@
 // The flags that say how to reach the servers of --scrape and --remote-write.
 import { createSecureContext } from 'node:tls';
 import type { HttpOptions } from '../../actors/transports/outgoing/http-client.ts';
-import { isProxyUrl } from '../../core/alerts/receiver.ts';
+import { isProxyUrl } from '../../core/http-url.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../core/url-login.ts';
 import type { Flags, Values } from './flags.ts';

@@ -272,7 +272,7 @@ async function supervise(plan: Plan, hasLeft: (id: string) => boolean): Promise<
   const clock = createRealClock();
   const inspector = createInspector({ clock });
   const program = fileURLToPath(
-    new URL(import.meta.url.endsWith('.ts') ? '../main.ts' : '../main.js', import.meta.url),
+    new URL(import.meta.url.endsWith('.ts') ? '../main.ts' : '../../../bundle/main.cjs', import.meta.url),
   );
   const supervisor: Supervisor = createSupervisor({
     specs: plan.specs,

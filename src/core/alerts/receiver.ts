@@ -11,6 +11,7 @@
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
+import { decoded, isHttp, isProxyUrl } from '../http-url.ts';
 import { checkLogin } from '../url-login.ts';
 import { unusedFieldsOf } from './receiver-fields.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
@@ -165,12 +166,6 @@ function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'c
   return { ...(proxy !== '' && { proxy }), ...(ca !== '' && { ca }) };
 }
 
-export function isProxyUrl(text: string): boolean {
-  if (!isHttp(text)) return false;
-  const { username, password } = new URL(text);
-  return decoded(`${username}:${password}`) !== null;
-}
-
 const NEW_KINDS: readonly ReceiverKind[] = ['ntfy', 'pagerduty', 'heartbeat'];
 
 /** The field for which the cluster needs the feature `alerts` (core/control/features.ts); undefined if release 0.1.0 can read them all. */
@@ -200,8 +195,6 @@ export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
     .replace(/,\+(?=[^@,]*[a-z])/gi, ',');
 }
 
-const isHttp = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
-
 /** Returns the URL without the part that gives access: `https://hooks.slack.com/…`. */
 export function maskedUrl(url: string): string {
   if (url === NO_PROXY) return url;
@@ -221,12 +214,4 @@ export function withoutSecrets(text: string, { kind, url, secret, proxy = '' }: 
   return [...tokens, password, secret.trim().replace(/^Bearer +/i, ''), ...login]
     .flatMap((part) => [part, decoded(part) ?? ''])
     .reduce((hidden, part) => (part === '' ? hidden : hidden.replaceAll(part, '…')), text);
-}
-
-function decoded(part: string): string | null {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return null;
-  }
 }

@@ -24,7 +24,10 @@ export const access = {
     summary: 'Gives a dashboard the hashes of all tokens.',
     at: 'broker',
     access: 'dashboard',
-    query: { version: { about: 'The version that the caller has. The broker then waits a moment for a change.' } },
+    query: {
+      version: { about: 'The version that the caller has. The broker then waits a moment for a change.' },
+      long: { about: 'The broker waits for up to ten seconds.', type: 'boolean' },
+    },
     answer: 'KnownTokens',
   },
   'GET /api/v1/audit': {

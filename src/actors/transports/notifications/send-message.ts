@@ -2,9 +2,10 @@
 import { createHmac } from 'node:crypto';
 import { type Answer, failureOf } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
-import { isProxyUrl, type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
+import { type Receiver, withoutSecrets } from '../../../core/alerts/receiver.ts';
 import { bearerTokenOf } from '../../../core/alerts/receiver-fields.ts';
 import { describeError } from '../../../core/errors.ts';
+import { isProxyUrl } from '../../../core/http-url.ts';
 import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
 import { NotSent, type SendMessage } from '../../alerts/send-message.ts';

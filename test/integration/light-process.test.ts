@@ -1,0 +1,74 @@
+// level: full
+// What a process loads and holds, as bin/vedette starts it.
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { tempDirectory } from '../support/temp.ts';
+
+/** Runs the program after `code`. */
+function runAfter(code: string, args: readonly string[], home = '.') {
+  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(code)}`;
+  return spawnSync(`${home}/bin/vedette`, args, {
+    encoding: 'utf8',
+    env: { ...process.env, NODE_OPTIONS, VEDETTE_STACK: '1' },
+  });
+}
+
+/** The sources of the files that a command has loaded. */
+function sourcesOf(...args: string[]): string {
+  const code = `import { createRequire } from 'node:module';
+    process.on('exit', () => console.error(Object.keys(createRequire('/').cache).join('\\n')));`;
+  const { status, stderr } = runAfter(code, args);
+  assert.is(status, 0, stderr);
+  const files = stderr.trim().split('\n');
+  return files.map((file) => (existsSync(`${file}.map`) ? readFileSync(`${file}.map`, 'utf8') : file)).join();
+}
+
+test('the list of commands loads none of them, and an agent loads no code of a broker', () => {
+  const [help, agent] = [sourcesOf('--help'), sourcesOf('agent', '--help')];
+  assert.match(help, 'src/cli/summaries.ts');
+  for (const part of ['cli/hosts.ts', 'cli/broker.ts', 'grpc-js', 'gen/proto']) assert.not.match(help, part);
+  assert.match(agent, 'src/cli/agent.ts');
+  for (const part of ['actors/raft/', 'node_modules/zod/', 're2js', 'lezer']) assert.not.match(agent, part);
+});
+
+test('a stack trace names functions and their places in the source code, wherever the program is', () => {
+  const home = join(tempDirectory('bundle'), 'my programs (old)');
+  for (const path of ['bin', 'package.json', 'dist/bundle']) cpSync(path, join(home, path), { recursive: true });
+  const { stderr } = runAfter(`String.prototype.padEnd = () => null.x;`, ['--help'], home);
+  const [, file, line] = /\n +at overview \((.*):(\d+):\d+\)\n/.exec(stderr) ?? [];
+  assert.is(file, join(home, 'src/cli/main.ts'), stderr);
+  assert.match(readFileSync('src/cli/main.ts', 'utf8').split('\n')[Number(line) - 1] ?? '', 'SUMMARIES');
+});
+
+test('the young generation stays small until the process is busy', () => {
+  const built = pathToFileURL(resolve('dist/src')).href;
+  const program = `
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { sizeHeapByLoad } from '${built}/cli/common/heap-growth.js';
+    import { createVirtualClock } from '${built}/streams/virtual-clock.js';
+    const clock = createVirtualClock();
+    let usedMs = 0;
+    process.cpuUsage = () => ({ user: 1000 * usedMs, system: 0 });
+    sizeHeapByLoad(clock);
+    const kept = new Array(100_000);
+    function live(seconds, cores) {
+      for (let second = 0; second < seconds; second++) {
+        usedMs += 1000 * cores;
+        clock.advance(1000);
+        for (let at = 0; at < 500_000; at++) kept[at % kept.length] = { at };
+      }
+      return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size / 2 ** 20;
+    }
+    console.log(JSON.stringify([live(3, 0.03), live(1, 1), live(2, 0.03), live(6, 0.5)]));`;
+  const flags = ['--max-semi-space-size=32', '--input-type=module', '--eval', program];
+  const { stdout, stderr } = spawnSync(process.execPath, flags, { encoding: 'utf8' });
+  assert.is(stderr, '');
+  const [idle, duringQuery, afterQuery, busy] = JSON.parse(stdout) as [number, number, number, number];
+  assert.ok(Math.max(idle, duringQuery, afterQuery) <= 4 && busy >= 32, stdout);
+});
+
+test.run();
