@@ -94,6 +94,7 @@ export function createEndlessShard(
   return {
     id,
     raft: { id: shardGroup(id), status, statusChanges: new BehaviorSubject(status) } as unknown as RaftGroup,
+    changes: { mark: () => 0, changedFromMs: () => Number.NEGATIVE_INFINITY },
     series: new SeriesStore(new SeriesMemory(() => 0)),
     window: {
       bytes: 0,

@@ -107,14 +107,14 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
   const loaded: Loaded[] = [];
   for (const file of files) loaded.push(await load(file, options.seed));
   const raftBug = bug === null || isWorldBug(bug) ? null : bug;
-  const aroundHistory = bug !== null && isWorldBug(bug) ? worldBugs[bug] : undefined;
+  const planted = bug !== null && isWorldBug(bug) ? worldBugs[bug] : undefined;
   const other = loaded.find(({ kind }) => kind !== 'raft');
   if (raftBug !== null && other !== undefined)
     throw invalidArgument(
       'bug',
       `--bug ${bug} is for runs of Raft groups, which fuzz has saved; ${other.file} is a scenario`,
     );
-  if (aroundHistory !== undefined && (options.mode === 'live' || loaded.some(({ kind }) => kind === 'raft')))
+  if (planted !== undefined && (options.mode === 'live' || loaded.some(({ kind }) => kind === 'raft')))
     throw invalidArgument('bug', `--bug ${bug} is for scenarios in simulated time`);
   if (isDryRun) {
     console.log(
@@ -149,7 +149,7 @@ export async function runFiles(files: readonly string[], options: RunFilesOption
       continue;
     }
     const report =
-      live === null ? await simulate(entry.scenario, { recorder, aroundHistory }) : await live.run(entry.scenario);
+      live === null ? await simulate(entry.scenario, { recorder, ...planted }) : await live.run(entry.scenario);
     if (!isJson)
       console.log(`${reports.length === 0 ? '' : '\n'}${reportText(printableValue(report, printableLines), paint)}`);
     reports.push(report);

@@ -8,7 +8,7 @@ import { annotations, dashboards } from './limits/dashboards.ts';
 import { http } from './limits/http.ts';
 import { protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
-import { compute, explain, promql, queries, subscriptions, webTransport } from './limits/reading.ts';
+import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
 import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, rowQueue, schemas, shard } from './limits/rows.ts';
@@ -34,6 +34,7 @@ export const limits = {
   annotations,
   webTransport,
   promql,
+  stepCache,
   supervisor,
   health,
   memory,

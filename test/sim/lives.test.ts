@@ -12,7 +12,12 @@ import { simulate } from '../../scenarios/engine/world/simulate.ts';
 import { readYaml } from '../../scenarios/engine/yaml-file.ts';
 
 /** The first seed that finds each bug. Without the bug, these seeds pass. */
-const FOUND_BY: Readonly<Record<WorldBug, number>> = { doubledSeries: 2, thinnedSamples: 2, deletingClock: 23 };
+const FOUND_BY: Readonly<Record<WorldBug, number>> = {
+  doubledSeries: 2,
+  thinnedSamples: 2,
+  deletingClock: 23,
+  outdatedSteps: 2,
+};
 
 for (const seed of new Set(Object.values(FOUND_BY)))
   test(`the life of seed ${seed} equals the model, also in answers from files`, async () => {
@@ -21,7 +26,7 @@ for (const seed of new Set(Object.values(FOUND_BY)))
     assert.ok((counts['historyReads'] ?? 0) > 0);
   });
 
-for (const bug of ['doubledSeries', 'thinnedSamples'] as const)
+for (const bug of ['doubledSeries', 'thinnedSamples', 'outdatedSteps'] as const)
   test(`seed ${FOUND_BY[bug]} finds ${bug}`, async () => {
     const { failure } = await fuzzLife(FOUND_BY[bug], { bug, shrinkRuns: 0 });
     assert.match(failure?.rule ?? 'nothing', 'promql');
@@ -31,7 +36,7 @@ test('a life that finds deletingClock is shrunk to a file that fails in the same
   const { failure } = await fuzzLife(FOUND_BY.deletingClock, { bug: 'deletingClock', shrinkRuns: 6 });
   assert.ok(failure !== null && failure.left < failure.drawn, failure?.scenario);
   const saved = readYaml(failure.scenario, 'saved.yaml', (value, path) => scenario.read(value, path));
-  const { expectations } = await simulate(saved, { aroundHistory: worldBugs.deletingClock });
+  const { expectations } = await simulate(saved, worldBugs.deletingClock);
   assert.is(expectations[0]?.evidence.split('\n')[0], failure.message);
 });
 

@@ -113,6 +113,7 @@ export function createFakeReplica({ log, clock, members }: FakeReplicaOptions): 
     hosts,
     applied,
     restored: new Subject<void>(),
+    changes: { mark: () => 0, changedFromMs: () => Number.NEGATIVE_INFINITY },
     firstReadable: 1,
     load: () => 0,
     readMs: 0,

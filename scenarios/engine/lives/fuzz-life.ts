@@ -10,7 +10,7 @@ import { settlePromises } from '../world/promises.ts';
 import { simulate } from '../world/simulate.ts';
 import { printYaml } from '../yaml-file.ts';
 import { drawLife, type Life } from './draw-life.ts';
-import { type WorldBug, worldBugs } from './planted.ts';
+import { type Planted, type WorldBug, worldBugs } from './planted.ts';
 import { smallerLives } from './shrink-life.ts';
 
 export interface LifeOptions {
@@ -27,6 +27,7 @@ interface Outcome {
 }
 
 async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
+  const planted: Planted = bug === null ? {} : worldBugs[bug];
   let historyReads = 0;
   const counted =
     <Query extends unknown[], Result>(read: (...query: Query) => Result) =>
@@ -35,7 +36,7 @@ async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
       return read(...query);
     };
   const aroundHistory = (plain: HistoryStore): HistoryStore => {
-    const store = bug === null ? plain : worldBugs[bug](plain);
+    const store = planted.aroundHistory?.(plain) ?? plain;
     const { read, reduce, samples } = store;
     return { ...store, read: counted(read), reduce: counted(reduce), samples: counted(samples) };
   };
@@ -44,7 +45,7 @@ async function live(life: Scenario, bug: WorldBug | null): Promise<Outcome> {
   const note = (error: unknown) => void uncaught.push(error);
   process.on('uncaughtException', note);
   try {
-    const report = await simulate(life, { aroundHistory });
+    const report = await simulate(life, { ...planted, aroundHistory });
     if (uncaught.length > 0) throw uncaught[0];
     const unmet = report.expectations.find(({ isMet }) => !isMet);
     // The evidence of `matches-model` begins with the kind of mistake.

@@ -1,20 +1,39 @@
-// Known bugs of the whole product, which random lives must find. Each is wrapped around the history of a simulated broker.
+// Known bugs of the whole product, which random lives must find. Each is wrapped around the history or the shards of a simulated broker.
+import type { Broker } from '../../../src/actors/broker/broker.ts';
 import type { HistoryStore } from '../../../src/actors/history/history-store.ts';
+import type { Shard } from '../../../src/actors/shard/shard.ts';
 import type { SeriesDefinition } from '../../../src/core/frame.ts';
 import type { FoundSamples } from '../../../src/core/history/found-series.ts';
 import { VERBATIM } from '../../../src/core/names.ts';
 import { labelsOf } from '../../../src/core/prometheus/selector.ts';
 import { MINUTE_MS } from '../../../src/core/units.ts';
+import type { Clock } from '../../../src/streams/clock.ts';
+import { repeat } from '../../../src/streams/repeat.ts';
+import type { WorldOptions } from '../world/world.ts';
 
-const aroundSamples =
-  (change: (found: FoundSamples) => FoundSamples) =>
-  (store: HistoryStore): HistoryStore => ({
+export type Planted = Pick<WorldOptions, 'aroundHistory' | 'onStart'>;
+
+const aroundSamples = (change: (found: FoundSamples) => FoundSamples): Planted => ({
+  aroundHistory: (store) => ({
     ...store,
     async samples(...query) {
       const found = await store.samples(...query);
       return found.kind === 'found' ? change(found) : found;
     },
+  }),
+});
+
+/** Each shard believes that no sample is more than a few seconds late. */
+function overlookLateSamples(broker: Broker, clock: Clock): void {
+  const changed = new WeakSet<Shard>();
+  repeat(clock, 100, () => {
+    for (const shard of [...broker.shards.values()].filter((one) => !changed.has(one))) {
+      const { changedFromMs } = shard.changes;
+      shard.changes.changedFromMs = (mark) => Math.max(changedFromMs(mark), shard.stampMs - 5_000);
+      changed.add(shard);
+    }
   });
+}
 
 /** Another definition with the same labels in PromQL. */
 function disguised(definition: SeriesDefinition): SeriesDefinition {
@@ -46,11 +65,15 @@ export const worldBugs = {
   /** The files give one sample a minute, without a warning. */
   thinnedSamples: aroundSamples(lastOfEachMinute),
   /** Retention believes a clock that has jumped ahead. */
-  deletingClock: (store: HistoryStore): HistoryStore => ({
-    ...store,
-    tidy: (now, latestMs = now) => store.tidy(latestMs, latestMs),
-  }),
-};
+  deletingClock: {
+    aroundHistory: (store: HistoryStore): HistoryStore => ({
+      ...store,
+      tidy: (now, latestMs = now) => store.tidy(latestMs, latestMs),
+    }),
+  },
+  /** Late samples do not change the steps that a broker has kept. */
+  outdatedSteps: { onStart: overlookLateSamples },
+} satisfies Record<string, Planted>;
 
 export type WorldBug = keyof typeof worldBugs;
 

@@ -2,6 +2,8 @@
 //
 //   while faults last   an answer equals the model, or says that it is incomplete, or the broker refuses to answer
 //   after healing       every broker answers completely, and each kind of question has had values that the model knows
+//
+// It also asks as a dashboard does: the same few range queries again and again, so that the brokers answer from the steps that they keep.
 import { describeError, VedetteError } from '../../../src/core/errors.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { createClockView } from '../../../src/streams/clock-view.ts';
@@ -14,7 +16,7 @@ import type { Stage, StageBroker } from '../run/stage.ts';
 import { eventually } from '../run/waiting.ts';
 import type { Comparison } from './cells.ts';
 import type { Model, Series } from './model.ts';
-import { drawPromql, EVERYTHING, samplesOf } from './promql-questions.ts';
+import { drawPanel, drawPromql, EVERYTHING, samplesOf } from './promql-questions.ts';
 import { PREFIX, type Question, type QuestionKind, wholeRange } from './question.ts';
 import { drawAggregate, drawRows, drawTopK, rowsOf } from './row-questions.ts';
 import { type Allowances, startSubscriber } from './subscriber.ts';
@@ -32,6 +34,7 @@ const DRAWS = { rows: drawRows, aggregates: drawAggregate, topk: drawTopK, promq
 const KINDS: readonly QuestionKind[] = ['promql', 'aggregates', 'promql', 'rows', 'promql', 'topk', 'aggregates'];
 const REFUSALS: readonly string[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'RESOURCE_EXHAUSTED'];
 const EVERY_MS = 600;
+const PANELS = 3;
 /** The age that docs/protocol.md allows an eventual answer. */
 const EVENTUAL_MS = 3_000;
 /** A broker tries to copy missing files at least once a minute. */
@@ -48,6 +51,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
   const compared = { rows: 0, aggregates: 0, topk: 0, promql: 0, subscription: 0 };
   const others = { unknown: 0, complete: 0, incomplete: 0, refused: 0 };
   const asked: Promise<unknown>[] = [];
+  const panels: (() => Question)[] = [];
   let wrong: string | null = null;
   let from: Millis = 0;
   let timer: { cancel(): void } | null = null;
@@ -93,6 +97,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
     const hosts = [...new Set(all.map(({ host }) => host))].filter((_, at) => at % length === place);
     await insist(samplesOf(EVERYTHING, wholeRange(all)), broker);
     for (const host of hosts) await insist(rowsOf(host, wholeRange(all), true), broker);
+    for (const panel of panels) await insist(panel(), broker);
     for (const kind of KINDS) await insist(DRAWS[kind](all, own), broker);
     for (const kind of KINDS)
       for (let extra = 0; extra < EXTRA_QUESTIONS && compared[kind] === 0; extra++)
@@ -123,9 +128,13 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
     begin() {
       from = clock.monotonic();
       const own = random.fork('meanwhile');
+      const ofPanels = random.fork('panels');
       timer = repeat(clock, EVERY_MS, () => {
         const all = series();
-        if (all.length > 0) asked.push(ask(DRAWS[pick(own, KINDS)](all, own), pick(own, stage.brokers)));
+        if (all.length === 0) return;
+        asked.push(ask(DRAWS[pick(own, KINDS)](all, own), pick(own, stage.brokers)));
+        if (panels.length < PANELS) panels.push(drawPanel(all, ofPanels));
+        asked.push(ask(pick(ofPanels, panels)(), pick(ofPanels, stage.brokers)));
       });
     },
     async finish(allowances) {

@@ -19,6 +19,7 @@ const OF_GAUGES = [
   ...(['max_over_time', 'stddev_over_time', 'last_over_time', 'present_over_time'] as const),
 ];
 const STEPS_MAX = 12;
+const PANEL_STEPS_MS = [1_000, 1_000, 5_000, 60_000];
 /** A deviation loses digits. */
 const TOLERANCE = 1e-8;
 
@@ -149,6 +150,19 @@ function drawExpression(selector: Selector, isCounter: boolean, { startMs, endMs
     // A subquery has steps all through the range, and wrong clocks spread samples over months.
     endMs - startMs < DAY_MS ? highestOver(inner, 100_000, 30_000) : inner,
   ]);
+}
+
+/** Returns a function that gives the question of a panel: always the same query, over a range that ends with the newest sample. */
+export function drawPanel(series: readonly Series[], random: Random): () => Question {
+  const example = pick(random, series);
+  const stepMs = pick(random, PANEL_STEPS_MS);
+  const spanMs = stepMs * random.integer(STEPS_MAX, 2 * STEPS_MAX);
+  const isCounter = example.promql['__name__']?.endsWith('_total') === true;
+  const expression = drawExpression(drawSelector(example, random), isCounter, { startMs: 0, endMs: spanMs }, random);
+  return () => {
+    const endMs = Math.ceil((example.samples.at(-1)?.time ?? 0) / stepMs) * stepMs;
+    return stepsOf(expression, { startMs: endMs - spanMs, endMs }, stepMs);
+  };
 }
 
 export function drawPromql(series: readonly Series[], random: Random): Question {

@@ -123,6 +123,7 @@ export function createWorld(options: WorldOptions): World {
       });
     });
     node.running = process;
+    options.onStart?.(broker, process.clock);
   }
 
   /** The process is gone, and its connections break. */

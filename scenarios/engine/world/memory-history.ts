@@ -217,6 +217,8 @@ export function createMemoryHistory(
       progress.delete(shard);
     },
     files: filesOf,
+    hasAll: (shards, startMs) =>
+      partsOf(shards).every(({ expiredMs }) => expiredMs === undefined || expiredMs < startMs),
     lacks: (shard, level, { first, last }) =>
       !filesOf(shard, level).some((own) => own.first <= last && own.last >= first),
     async readFile(shard, _, name, offset) {

@@ -27,7 +27,8 @@ export function checkSimulated(scenario: Scenario, file: string): void {
 /** Runs a scenario in simulated time: the same program, file and seed give the same report. */
 export async function simulate(
   scenario: Scenario,
-  options: RunOptions & Pick<WorldOptions, 'aroundHistory'> & { readonly recorder?: Recorder | undefined } = {},
+  options: RunOptions &
+    Pick<WorldOptions, 'aroundHistory' | 'onStart'> & { readonly recorder?: Recorder | undefined } = {},
 ): Promise<Report> {
   const { cluster, seed, steps, expect } = scenario;
   const { startMs, heartbeatMs, retentionMs, logBytes, freeBytes, lostFiles } = scenario.simulation;
@@ -42,6 +43,7 @@ export async function simulate(
     latency: LATENCY,
     history: true,
     aroundHistory: (store) => withLostFiles(options.aroundHistory?.(store) ?? store, lostFiles),
+    onStart: options.onStart,
     heartbeatMs,
     ...(startMs === null ? {} : { startMs }),
     ...(retentionMs === null ? {} : { retentionMs }),

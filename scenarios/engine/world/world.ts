@@ -53,6 +53,8 @@ export interface WorldOptions {
   readonly freeBytes?: number;
   /** Changes the history of each process that starts. */
   readonly aroundHistory?: ((store: HistoryStore) => HistoryStore) | undefined;
+  /** Gets each broker that starts, and the clock of its process. */
+  readonly onStart?: ((broker: Broker, clock: ClockView) => void) | undefined;
   /** The heartbeat interval of Raft; default: 50. Election timeouts are five to ten times as long. */
   readonly heartbeatMs?: Millis;
   /** The zone of each broker, in order. */

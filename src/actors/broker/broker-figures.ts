@@ -8,6 +8,7 @@ import type { BrokerId } from '../../core/ids.ts';
 import { type BrokerHistory, NO_HISTORY } from '../history/broker-history.ts';
 import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
+import type { Promql } from '../promql/promql.ts';
 import type { RaftGroups } from '../peers/raft-groups.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { Ingest } from '../ingest/ingest.ts';
@@ -27,6 +28,7 @@ export interface FigurePorts {
   readonly seriesLimits: () => SeriesLimits;
   readonly compute: Pick<ReducePool, 'figures'>;
   readonly aggregates: Pick<Aggregates, 'shared'>;
+  readonly promql: Pick<Promql, 'stepCache'>;
   readonly log: Pick<BrokerLog, 'pendingBytes'>;
   readonly raft: Pick<RaftGroups, 'groups'>;
   readonly peers: Pick<Peers, 'views' | 'dropped'>;
@@ -55,6 +57,7 @@ export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }:
     compute: ports.compute.figures,
     /** Aggregate queries that shared the result of an equal query (`hits`), and the others (`misses`). */
     sharedResults: ports.aggregates.shared,
+    stepCache: ports.promql.stepCache.figures(),
     logPendingBytes: log.pendingBytes,
     groups: raft.groups.size,
     groupsLed: [...raft.groups.values()].filter(({ status }) => status.role === 'leader').length,

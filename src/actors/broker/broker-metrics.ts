@@ -11,6 +11,7 @@ import {
 } from '../api/metrics-text.ts';
 import type { HistoryFigures } from '../history/broker-history.ts';
 import { storageMetrics } from './storage-metrics.ts';
+import type { StepCacheFigures } from '../promql/step-cache.ts';
 import { failingRules } from '../promql/rule-runs.ts';
 import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
 
@@ -129,6 +130,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
         [{ operation: 'redis' }, broker.storage()?.failedCommands ?? 0],
       ],
     ],
+    ...stepCacheMetrics(figures.stepCache),
     ...ruleMetrics(broker),
     ...remoteWriteMetrics(broker),
     ...storageMetrics(broker),
@@ -143,6 +145,17 @@ export function prometheusText(broker: Broker, process: BrokerProcessFigures): s
     histogramText('vedette_query_duration_seconds', 'Time that queries of clients took.', queries),
   ].join('');
 }
+
+const stepCacheMetrics = ({ bytes, hits, misses }: StepCacheFigures): Metric[] => [
+  [
+    'vedette_step_cache_bytes',
+    'gauge',
+    'Estimated bytes of the steps that are kept for repeated range queries.',
+    bytes,
+  ],
+  ['vedette_step_cache_hits_total', 'counter', 'Steps of selectors in range queries that were reused.', hits],
+  ['vedette_step_cache_misses_total', 'counter', 'Steps of selectors in range queries that had to be read.', misses],
+];
 
 function ruleMetrics({ alerts, recordingRules }: Broker): Metric[] {
   const kinds = Object.entries({ alert: alerts.runs, recording: recordingRules.runs });

@@ -108,7 +108,9 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const aggregates = createAggregates({ directory, clock, reach, reader, hasSamples: ports.takesRecords });
   const queries = createQueries({ directory, clock, reach, reader });
   const explain = createExplain({ directory, clock, reach, reader });
-  const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts });
+  const memoryBytes = () => guard.rowBytes(config()['memory.windowBytes'] || broker.memoryBytes);
+  const promql = createPromql({ directory, clock, reach, reader, warn, alerts: ports.alerts, memoryBytes });
+  stops.add(promql.stepCache);
   const prometheus = createPrometheusApi(promql, clock, ports.rules);
   const tsdbStatus = createTsdbStatus({ directory, clock, reach });
   const subscriptions = createSubscriptions({

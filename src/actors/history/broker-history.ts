@@ -51,6 +51,7 @@ export interface BrokerHistory extends HistoryQueries {
   acceptLoss(): Promise<number>;
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
   storedThroughMs(shard: ShardId): Millis;
+  readonly hasAll: HistoryStore['hasAll'];
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
   hasHistory(shard: ShardId, broker: BrokerId): boolean;
   /** Answers another broker that copies files. */
@@ -243,6 +244,7 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     acceptLoss: () => store.acceptLoss([...directory.shards.keys()]),
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
+    hasAll: store.hasAll,
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
     answer: exchange.answer,
     stop() {

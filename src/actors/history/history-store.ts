@@ -120,6 +120,8 @@ export interface HistoryStore {
    * reaches back as far as rollups do. @throws like `samples`.
    */
   series(query: HistorySeries, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
+  /** False if rows of the range have expired, or are in damaged files. Both ends are inclusive. */
+  hasAll(shards: readonly ShardId[], startMs: Millis, endMs: Millis): boolean;
   /** Returns the shards that have files. */
   shards(): readonly ShardId[];
   /** Removes all files of a shard. */

@@ -265,6 +265,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
         .filter((shard) => Number.isInteger(shard) && storedThrough(shard) > 0),
     drop: (shard) => foldersOf(shard).drop(),
     files: filesOf,
+    hasAll: (...range) => LEVELS.every((level) => missingThrough(level, ...range) === null),
     missing: (shard, level) => foldersOf(shard)[level].missing,
     markMissing(shard, level, file, reason) {
       const folder = foldersOf(shard)[level];

@@ -64,7 +64,7 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
   return { isEstimate: rows?.isEstimate() ?? false };
 }
 
-function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
+export function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
   return (yield* metric('target_info')) || (yield* metric('up'));
 }
 

@@ -56,7 +56,7 @@ export function createPartialAggregates(grouping: Grouping, steps: number): Part
         labels,
         values: counts.map((count, step) => (count === 0 ? 0 : (accumulator?.result(step) ?? 0))),
         has: new Uint8Array(steps).map((_, step) => Math.min(1, counts[step] ?? 0)),
-        counts,
+        ...((grouping.op === 'count' || grouping.op === 'avg') && { counts }),
       })),
   };
 }

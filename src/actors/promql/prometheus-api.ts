@@ -20,7 +20,8 @@ import { checkAnswerBytes, encodeResult } from './encode-result.ts';
 import { federate, FEDERATE_PATH } from './federate.ts';
 import { asLabelList } from './label-lists.ts';
 import { keepLargest } from './largest-series.ts';
-import { instantFrom, limitFrom, rangeFrom, selectorsFrom, timeFrom, timeoutFrom } from './prometheus-parameters.ts';
+import { instantFrom, limitFrom, mayReuseFrom, rangeFrom, selectorsFrom } from './prometheus-parameters.ts';
+import { timeFrom, timeoutFrom } from './prometheus-parameters.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
 import { ownRuleErrors, RULE_ERRORS_PATH } from './rule-errors.ts';
 import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
@@ -171,8 +172,8 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
         signal,
       });
     const read = Object.hasOwn(reading, path) ? reading[path] : undefined;
-    const timeoutMs = timeoutFrom(path, parameters);
-    if (read !== undefined) return promql.run((warnings) => read(parameters, warnings), { signal, timeoutMs });
+    const options = { signal, timeoutMs: timeoutFrom(path, parameters), mayReuse: mayReuseFrom(path, parameters) };
+    if (read !== undefined) return promql.run((warnings) => read(parameters, warnings), options);
     const other = Object.hasOwn(others, path) ? others[path] : undefined;
     if (other === undefined) throw new VedetteError('NOT_FOUND', `/prometheus/api/v1/${path} is not supported`);
     return runWork(other(parameters), clock, signal);

@@ -83,6 +83,10 @@ export function rangeFrom(parameters: URLSearchParams): PromqlRange {
   return { startMs, endMs, stepMs, ...lookbackFrom(parameters) };
 }
 
+/** True for a range query without `nocache`. As in VictoriaMetrics, any value but a word for no turns that on. */
+export const mayReuseFrom = (path: string, parameters: URLSearchParams): boolean =>
+  path === 'query_range' && /^(0|f|false|no|)$/i.test(parameters.get('nocache') ?? '');
+
 /** Infinity if there is no limit. @param mayBeNegative true if a negative number stands for no limit, too. */
 export function limitFrom(parameters: URLSearchParams, mayBeNegative = false, name = 'limit'): number {
   const text = parameters.get(name) || '0';

@@ -15,6 +15,7 @@ import {
 } from '../../core/promql/codec.ts';
 import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
 import { parseQuery } from '../../core/promql/parse.ts';
+import { sortedByLabels } from '../../core/promql/samples.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
 import { estimatesIn, type Warning } from '../../core/promql/warnings.ts';
 import { durationText } from '../../core/units.ts';
@@ -23,13 +24,14 @@ import { runWork, withDeadline } from '../../streams/run-work.ts';
 import { createQueryQueue } from '../../streams/concurrency.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Directory } from '../shard/directory.ts';
-import { createGathering } from '../queries/gather.ts';
+import { createGathering, type Gathered } from '../queries/gather.ts';
 import { missingRows } from '../queries/check-request.ts';
 import { missingReason } from '../queries/list-hosts.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
 import { createReadShards } from './read-shards.ts';
+import { createStepCache, type StepCache, type StepCachePorts } from './step-cache.ts';
 
 export interface PromqlRange {
   readonly startMs: Millis;
@@ -60,6 +62,8 @@ export interface QueryOptions {
   readonly timeoutMs?: Millis | null;
   /** Rules have a queue of their own, so that the queries of viewers cannot keep alerts from firing. */
   readonly isRule?: boolean;
+  /** True if brokers may keep the steps of the query, and reuse those of earlier ones (step-cache.ts). */
+  readonly mayReuse?: boolean;
 }
 
 export interface Promql {
@@ -75,6 +79,7 @@ export interface Promql {
   run<T>(job: (warnings: Warning[]) => Evaluation<T>, options?: QueryOptions): Promise<T>;
   /** Answers another broker: takes a PartRequest for a selection, and returns a Part with series (core/promql/codec.ts). */
   answer(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
+  readonly stepCache: Pick<StepCache, 'figures' | 'stop'>;
 }
 
 /** @param parsed is called when the query is known to be valid. */
@@ -98,7 +103,19 @@ function* advance<T>(evaluation: Evaluation<T>, series: readonly SelectedSeries[
   }
 }
 
-export interface PromqlPorts {
+function warningsOf({ partials, missing, unconfirmed }: Gathered<FoundSeries>): Warning[] {
+  const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
+  const gaps = [
+    ...(missing.length === 0 ? [] : [missingReason(missing)]),
+    ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
+    ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
+  ];
+  const warnings = gaps.map((message): Warning => ({ kind: 'missing', message }));
+  if (partials.some(({ isThinned }) => isThinned)) warnings.unshift({ kind: 'estimate', message: THINNED });
+  return warnings;
+}
+
+export interface PromqlPorts extends StepCachePorts {
   readonly directory: Directory;
   readonly clock: Clock;
   readonly reach: ReachShard;
@@ -109,13 +126,14 @@ export interface PromqlPorts {
 
 export function createPromql(ports: PromqlPorts): Promql {
   const { clock } = ports;
+  const stepCache = createStepCache(ports, createReadShards(ports));
   const gathering = createGathering<Selection, FoundSeries>(ports, {
     empty: { series: [], missingThroughMs: null, isThinned: false },
     timeoutFactor: limits.promql.timeoutFactor,
     patienceMs: limits.promql.deadlineMs,
     hostsOf: ({ matchers }) => hostsOf(matchers),
     startOf: (selection) => spanOf(selection).fromMs,
-    read: createReadShards(ports),
+    read: stepCache.read,
     ask: async (client, shardRequest, options) =>
       runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
   });
@@ -123,16 +141,12 @@ export function createPromql(ports: PromqlPorts): Promql {
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
   async function select(selection: Selection, signal: AbortSignal): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
-    const { partials, missing, unconfirmed } = await gathering.gather(selection, true, signal);
-    const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
-    const gaps = [
-      ...(missing.length === 0 ? [] : [missingReason(missing)]),
-      ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
-      ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
-    ];
-    const warnings = gaps.map((message): Warning => ({ kind: 'missing', message }));
-    if (partials.some(({ isThinned }) => isThinned)) warnings.unshift({ kind: 'estimate', message: THINNED });
-    return { value: partials.flatMap(({ series }) => series), warnings };
+    const gathered = await gathering.gather(selection, true, signal);
+    const series = gathered.partials.flatMap((partial) => partial.series);
+    // The order decides ties of `topk`. It must not depend on which steps were kept.
+    const needsOrder = selection.steps.count > 1 && series.length > 1;
+    const value = needsOrder ? await runWork(sortedByLabels(series), clock, signal) : series;
+    return { value, warnings: warningsOf(gathered) };
   }
 
   function limited<T>(
@@ -147,14 +161,18 @@ export function createPromql(ports: PromqlPorts): Promql {
     return withDeadline(clock, { timeoutMs, timedOut, signal }, run);
   }
 
-  async function complete<T>(job: (warnings: Warning[]) => Evaluation<T>, signal: AbortSignal): Promise<T> {
+  async function complete<T>(
+    job: (warnings: Warning[]) => Evaluation<T>,
+    { mayReuse = false }: QueryOptions,
+    signal: AbortSignal,
+  ): Promise<T> {
     const warnings: Warning[] = [];
     const evaluation = job(warnings);
     let series: readonly SelectedSeries[] = [];
     for (;;) {
       const next: IteratorResult<Selection, T> = await runWork(advance(evaluation, series), clock, signal);
       if (next.done === true) return next.value;
-      const found = await select(next.value, signal);
+      const found = await select({ ...next.value, mayReuse }, signal);
       warnings.push(...found.warnings);
       series = found.value;
       if (maySelectAlerts(next.value))
@@ -173,10 +191,13 @@ export function createPromql(ports: PromqlPorts): Promql {
   }
 
   const run: Promql['run'] = (job, options = {}) =>
-    limited(options, (signal) => (options.isRule === true ? rules : viewers)(() => complete(job, signal), signal));
+    limited(options, (signal) =>
+      (options.isRule === true ? rules : viewers)(() => complete(job, options, signal), signal),
+    );
 
   return {
     run,
+    stepCache,
     query: (text, range, options) =>
       run(function* (warnings) {
         const value = yield* evaluateText(text, { ...range, allowsDuplicates: options?.isRule === true }, warnings);

@@ -9,21 +9,28 @@ import { instanceOf } from '../../core/prometheus/series.ts';
 import type { FoundSeries } from '../../core/promql/codec.ts';
 import type { SelectedSeries } from '../../core/promql/evaluate.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
-import { isInstant, type Selection } from '../../core/promql/select.ts';
-import { endsOf } from '../../core/promql/staleness.ts';
+import { isInstant, type Selection, windowsFit } from '../../core/promql/select.ts';
+import { endsFollowFromWindows, endsOf } from '../../core/promql/staleness.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createPace, runPaced } from '../../streams/run-work.ts';
 import type { HostSamples, HostSeries, ReadableShard, Reader } from '../reader/reader.ts';
 import type { SampleSet, SeriesSet, SummarizedSamples } from '../reader/reader.ts';
-import { addHostSeries } from './host-series.ts';
+import { addHostSeries, matchesEither } from './host-series.ts';
 import { isLabelList, readLabelList } from './label-lists.ts';
 import { createPartialAggregates } from './partial-aggregates.ts';
-import { rangeOf, samplesFor, selectSummarized } from './thinning.ts';
+import { GUESS_LEAD_MS, rangeOf, samplesFor, selectSummarized } from './thinning.ts';
 
 export interface ReadShardsPorts {
   readonly clock: Clock;
   readonly reader: Reader;
+}
+
+export interface ShardsResult extends FoundSeries {
+  /** True if the selection may be reused, and each of its steps follows from the stored samples in its own window. */
+  readonly mayKeep: boolean;
+  /** The samples that were read: of all series, and of the one that had most. */
+  readonly cost: { readonly samples: number; readonly longest: number };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT if the selector matches too much. */
@@ -31,14 +38,14 @@ export type ReadShards = (
   shards: readonly ReadableShard[],
   selection: Selection,
   signal?: AbortSignal,
-) => Promise<FoundSeries>;
+) => Promise<ShardsResult>;
 
 export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards {
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);
     const request = { shards, selection, selector, reader, pace, signal, now: clock.now() };
-    if (isLabelList(selection)) return readLabelList(request);
+    if (isLabelList(selection)) return { ...(await readLabelList(request)), mayKeep: false, cost: NO_COST };
     const results = createResults(selection, (host) => lastRowOf(reader, shards, host));
     function* addAll(batch: readonly (HostSeries | HostSamples)[]): Work<void> {
       for (const series of batch) yield* results.add(series.host, series.labels, 'times' in series ? series : NOTHING);
@@ -48,12 +55,21 @@ export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards
       ? await reader.series(shards, { selector, signal, ...rangeOf(selection) }, pace)
       : await reader.samples(shards, { selector, signal, ...samplesFor(selection) }, pace);
     for await (const batch of read.batches) await runPaced(addAll(batch), pace);
-    return {
-      series: await runPaced(results.series(), pace),
-      missingThroughMs: read.missingThroughMs(),
-      isThinned: ofHosts.isEstimate || read.isEstimate?.() === true,
-    };
+    const missingThroughMs = read.missingThroughMs();
+    const isThinned = ofHosts.isEstimate || read.isEstimate?.() === true;
+    const isExact = missingThroughMs === null && !isThinned;
+    const mayKeep = isExact && results.mayKeep() && !(await runPaced(matchesEither(selector), pace));
+    return { series: await runPaced(results.series(), pace), missingThroughMs, isThinned, mayKeep, cost: results.cost };
   };
+}
+
+const NO_COST = { samples: 0, longest: 0 };
+
+/** True if a read with so many series and samples would not be refused. */
+export function isWithinLimits(selection: Selection, series: number, cost: ShardsResult['cost']): boolean {
+  const { seriesMax, samplesMax, valuesMax } = limits.promql;
+  const fits = series <= seriesMax && series * selection.steps.count <= valuesMax && cost.samples <= samplesMax;
+  return fits && windowsFit(selection, cost.longest);
 }
 
 export interface Results {
@@ -75,20 +91,25 @@ function lastRowOf(reader: Reader, shards: readonly ReadableShard[], host: HostI
 function createResults(
   selection: Selection,
   lastRowTime: (host: HostId) => Millis,
-): Results & { series(): Work<SelectedSeries[]> } {
+): Results & Pick<ShardsResult, 'cost'> & { series(): Work<SelectedSeries[]>; mayKeep(): boolean } {
   const found: SelectedSeries[] = [];
   const { fn, grouping, steps } = selection;
   const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);
   const { startMs } = rangeOf(selection);
-  let [series, samples, values] = [0, 0, 0];
+  let [series, values] = [0, 0];
+  const cost = { ...NO_COST };
+  let mayKeep = selection.mayReuse === true;
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
   return {
     listsOnly: selection.fn === 'series',
+    cost,
+    mayKeep: () => mayKeep,
     *series() {
       return groups === null ? found : yield* groups.series();
     },
     *add(host, labels, all) {
-      samples += all.times.length;
+      cost.samples += all.times.length;
+      cost.longest = Math.max(cost.longest, all.times.length);
       const own = () => ({ ...labels, ...instanceOf(host) });
       if (fn === 'samples' || fn === 'series') {
         const first = fn === 'series' ? all.times.length : firstAtLeast(all.times, startMs);
@@ -100,6 +121,7 @@ function createResults(
       } else {
         const withEnds =
           isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
+        if (withEnds !== all) mayKeep &&= endsFollowFromWindows(all.times, selection, GUESS_LEAD_MS);
         const selected = yield* selectSummarized(withEnds, selection);
         if (selected === null) return;
         if (groups === null) found.push({ labels: own(), values: selected.values, has: selected.has });
@@ -110,7 +132,7 @@ function createResults(
       }
       if (series > seriesMax)
         throw tooMuch(selection, `more than ${seriesMax} series`, 'add matchers, such as instance="…"');
-      if (samples > samplesMax)
+      if (cost.samples > samplesMax)
         throw tooMuch(selection, `more than ${samplesMax} samples`, 'add matchers, or query a shorter time');
       if (values > valuesMax)
         throw tooMuch(

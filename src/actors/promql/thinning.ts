@@ -30,7 +30,7 @@ const SERIES_VALUES = 2_000;
 /** Rollups are not worth a second read if more of the minutes have an edge. */
 const CUT_SHARE_MAX = 1 / 4;
 /** The end of an agent's series is guessed from its last intervals, which may be before the window. */
-const GUESS_LEAD_MS = MINUTE_MS;
+export const GUESS_LEAD_MS = MINUTE_MS;
 
 const needsOneValue = (fn: string): boolean => isInstant(fn) || Object.hasOwn(SUMMARIES, fn);
 

@@ -55,6 +55,12 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       const [rowMs, sampleMs = Number.NEGATIVE_INFINITY] = [window.newest(host), series.hosts.get(host)?.newest];
       return sampleMs > (rowMs ?? Number.NEGATIVE_INFINITY) ? sampleMs : rowMs;
     },
+    hasAll: (shards, range) =>
+      sources.files?.hasAll(
+        shards.map(({ id }) => id),
+        range.startMs,
+        range.endMs,
+      ) ?? evictedThrough(shards, () => true, range) === null,
     series: (shards, query, pace) => listSeries(sources, shards, query, pace),
     labels: (shards, query, name, pace) => listLabels(sources, shards, query, name, pace),
     samples: (shards, query, pace) => readSamples(sources, shards, query, pace),

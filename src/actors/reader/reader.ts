@@ -90,6 +90,8 @@ export interface Reader {
   newestRow(shard: ReadableShard, host: HostId, metrics: readonly string[], pace: Pace): Promise<Millis | undefined>;
   /** The time of the host's newest row or sample. */
   newest(shard: ReadableShard, host: HostId): Millis | undefined;
+  /** False if samples of the range have expired, are in lost files, or have left the memory of a broker that has no files. */
+  hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean;
   /** The series that have samples in the range, or shortly before or after it. */
   series(shards: readonly ReadableShard[], query: SeriesQuery, pace: Pace): Promise<SeriesSet<HostSeries>>;
   /** The values that these series have for a label, `instance` included, each once. @param name null gives the names of their labels. */

@@ -11,7 +11,7 @@ import type { StoredHost } from '../history/history-store.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import type { ReadableShard, TimeRange } from './reader.ts';
 
-export type Files = Pick<BrokerHistory, 'read' | 'reduce' | 'samples' | 'series' | 'storedThroughMs'>;
+export type Files = Pick<BrokerHistory, 'read' | 'reduce' | 'samples' | 'series' | 'storedThroughMs' | 'hasAll'>;
 
 export interface Sources {
   /** The memory for recent rows, which all shards share. */

@@ -24,6 +24,7 @@ import { createHostTable } from './hosts/host-table.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
 import { createProposer } from './proposer.ts';
+import { createChangeRecorder } from './sample-changes.ts';
 import { createSchemaTable } from './schema-table.ts';
 import type { SchemaCache } from './schemas.ts';
 import type { SeriesLimits } from './series/series-limits.ts';
@@ -70,6 +71,7 @@ export function createShard(ports: ShardPorts): Shard {
     window.forget(host);
     if (series.forget(host)) sweepSoon();
   });
+  const recorder = createChangeRecorder({ window, series: () => series, hosts: hosts.records });
   const applied = new Subject<AppliedEntry>();
   const restored = new Subject<void>();
   const stamps = createStampIndex(limits.shard.stampEvery, limits.shard.stampsMax);
@@ -161,11 +163,13 @@ export function createShard(ports: ShardPorts): Shard {
     if (entry.kind === 'configuration') return applied.next(decoded);
     if (Math.floor(decoded.stampMs / MINUTE_MS) !== Math.floor(lastStamp / MINUTE_MS)) {
       const latestMs = Math.max(decoded.stampMs, timeRange(clock).latestMs);
+      recorder.noteClock(latestMs);
       window.forgetFuture(latestMs);
       series.forgetFuture(latestMs);
     }
     lastStamp = decoded.stampMs;
     stamps.note(entry.index, decoded.stampMs);
+    recorder.noteEntry(decoded);
     const changes = decoded.hosts.map((change) => hosts.apply(change, entry.index, decoded.stampMs));
     for (const change of changes) hostStates.applied(change);
     const samplesBefore = samplesApplied;
@@ -196,6 +200,7 @@ export function createShard(ports: ShardPorts): Shard {
   /** The snapshot already includes this entry, but readers of the log have not seen it. */
   function replay(entry: LogEntry): void {
     appliedIndex = entry.index;
+    recorder.noteEverything();
     if (entry.kind !== 'noop') applied.next(decode(entry));
   }
 
@@ -241,6 +246,7 @@ export function createShard(ports: ShardPorts): Shard {
         appliedIndex = position;
         // Series that had ended in silence are active again, and would count against the limits.
         sweepSoon();
+        recorder.noteEverything();
         restored.next();
       },
       abandon() {
@@ -266,6 +272,7 @@ export function createShard(ports: ShardPorts): Shard {
       return lastStamp;
     },
     restored,
+    changes: recorder,
     get firstReadable() {
       return raft.status.firstIndex;
     },

@@ -6,6 +6,7 @@ import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { Outcome } from '../../core/outcome.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { ProposalOutcome, RowProposal } from './row-proposal.ts';
+import type { SampleChanges } from './sample-changes.ts';
 import type { SeriesStore } from './series/series-store.ts';
 import type { SampledSeries } from './window/read-series.ts';
 
@@ -79,6 +80,7 @@ export interface Shard {
   readonly applied: Observable<AppliedEntry>;
   /** Emits when a snapshot replaced the state. `applied` may skip the entries that it covers. */
   readonly restored: Observable<void>;
+  readonly changes: SampleChanges;
   readonly appliedIndex: LogIndex;
   /** The timestamp of the newest applied entry. */
   readonly stampMs: Millis;

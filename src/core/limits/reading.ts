@@ -216,3 +216,18 @@ export const promql = {
   recordEveryMinMs: 5_000,
   recordPollMs: 1_000,
 } as const;
+
+/** The steps of range queries that a broker keeps, so that a repeated query reads only its new ones. What is not kept is read again. */
+export const stepCache = {
+  /** The size of the cache, as a share of the memory for rows (`--memory`), and at least. It comes on top of that memory. */
+  memoryShare: 1 / 16,
+  bytesMin: 1 * MIB,
+  /** One selector may take this share of the cache. */
+  entryShare: 1 / 4,
+  /** Steps that no query has used for this time are removed. Dashboards rarely refresh less often. */
+  keptMs: 16 * 60_000,
+  /** Steps that were used within this time do not make room for others. Otherwise a dashboard that does not fit would never find any. */
+  protectedMs: 70_000,
+  /** A shard notes the times of its changes to this precision. So up to this much is read again without need. */
+  grainMs: 10_000,
+} as const;

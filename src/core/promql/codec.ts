@@ -22,7 +22,7 @@ export interface FoundSeries {
 }
 
 export function encodeSelection({ request, shards, readFrom }: PartRequest<Selection>): Uint8Array {
-  const { matchers, fn, parameters, rangeMs, offsetMs, atMs, steps, grouping } = request;
+  const { matchers, fn, parameters, rangeMs, offsetMs, atMs, steps, grouping, mayReuse = false } = request;
   return vedette.v1.SelectRequest.encode({
     matchers: [...matchers],
     fn,
@@ -36,6 +36,7 @@ export function encodeSelection({ request, shards, readFrom }: PartRequest<Selec
     steps: steps.count,
     shards: [...shards],
     readFrom: READ_FROM.indexOf(readFrom),
+    ...(mayReuse && { mayReuse }),
     ...(grouping === undefined
       ? {}
       : { aggregation: grouping.op, groupsWithout: grouping.without, groupLabels: [...grouping.labels] }),
@@ -63,6 +64,7 @@ export function decodeSelection(bytes: Uint8Array): PartRequest<Selection> {
       atMs: hasAt ? atMs : null,
       steps: { startMs, stepMs, count: steps },
       ...(IN_PARTS.has(op) ? { grouping: { op, without, labels } } : {}),
+      ...(message.mayReuse && { mayReuse: true }),
     },
     shards,
     readFrom: READ_FROM[readFrom] ?? 'confirmed',

@@ -24,6 +24,8 @@ export interface Selection {
   readonly steps: Steps;
   /** The aggregation that takes the series. A broker may then answer with one series for each group. */
   readonly grouping?: Grouping | undefined;
+  /** True if a broker may answer with steps that it has kept from an earlier selection. */
+  readonly mayReuse?: boolean;
 }
 
 /** True if a selection needs only the newest sample of each step. */
@@ -44,16 +46,27 @@ export interface Selected {
   readonly has: Uint8Array;
 }
 
+function visitsOf(selection: Selection, samples: number): readonly [visited: number, visitedMax: number] {
+  const { fn, rangeMs, steps } = selection;
+  const { fromMs, toMs } = spanOf(selection);
+  const visited = Math.round(steps.count * samples * (rangeMs / (toMs - fromMs)));
+  return [visited, Math.floor(limits.promql.windowUnitsMax / unitsPerSample(fn))];
+}
+
+/** True if `checkWindows` would pass. */
+export function windowsFit(selection: Selection, samples: number): boolean {
+  const [visited, visitedMax] = visitsOf(selection, samples);
+  return visited <= visitedMax;
+}
+
 /**
  * Refuses a function that could not go through all its windows before the deadline.
  * @param samples the number of samples of all series. They are taken to be spread evenly over the span of the selection.
  * @throws VedetteError INVALID_ARGUMENT
  */
 export function checkWindows(selection: Selection, samples: number): void {
-  const { fn, rangeMs, steps } = selection;
-  const { fromMs, toMs } = spanOf(selection);
-  const visited = Math.round(steps.count * samples * (rangeMs / (toMs - fromMs)));
-  const visitedMax = Math.floor(limits.promql.windowUnitsMax / unitsPerSample(fn));
+  const { fn } = selection;
+  const [visited, visitedMax] = visitsOf(selection, samples);
   if (visited > visitedMax)
     throw tooManySteps(
       `${fn} would read about ${visited} samples (series × steps × samples in the range); at most ${visitedMax} are allowed: use a longer step, a shorter range in the brackets, or fewer series`,

@@ -1,5 +1,7 @@
 // Finds the end of a series. Prometheus marks the end when a scrape fails or lacks the series. Here it is inferred from the sample times.
 import type { Millis } from '../ids.ts';
+import { timeOf as timeOfStep } from './samples.ts';
+import type { Selection } from './select.ts';
 
 /** A series ends when it has no sample for this time, and for this many of its intervals. Hosts become stale by the same rule (limits.shard). */
 const AFTER_MS = 15_000;
@@ -25,4 +27,29 @@ export function endsOf(times: Float64Array, seenMs: Millis): Float64Array {
     if (gap > staleAfterMs) ends.push(timeOf(at) + staleAfterMs);
   }
   return Float64Array.from(ends);
+}
+
+/**
+ * True if each step would find the series ended or not, whichever earlier samples were read with it. That is not so after a series that had
+ * only a few samples, or rare ones: a query that begins earlier knows more of its intervals.
+ * @param leadMs the time before the window of a step whose samples are always read.
+ */
+export function endsFollowFromWindows(
+  times: Float64Array,
+  { steps, offsetMs, rangeMs }: Selection,
+  leadMs: Millis,
+): boolean {
+  const timeOf = (at: number): Millis => times[at] ?? Number.NaN;
+  for (let step = 0, last = -1; step < steps.count; step++) {
+    const endMs = timeOfStep(steps, step) - offsetMs;
+    while (timeOf(last + 1) <= endMs) last++;
+    const [startMs, ageMs] = [endMs - rangeMs, endMs - timeOf(last)];
+    if (!(ageMs >= AFTER_MS && ageMs < rangeMs)) continue;
+    let [known, longest] = [0, 0];
+    for (; known < INTERVALS && timeOf(last - known - 1) > startMs - leadMs; known++)
+      longest = Math.max(longest, timeOf(last - known) - timeOf(last - known - 1));
+    // An interval that is not known began before the window.
+    if (known < INTERVALS && ageMs >= AFTER_SAMPLES * (known === 0 ? timeOf(last) - startMs : longest)) return false;
+  }
+  return true;
 }

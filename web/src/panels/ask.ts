@@ -11,7 +11,7 @@ const POINTS_MIN = 8;
 /** Each metric costs a request for its metadata. */
 const METRICS_MAX = 20;
 
-/** The last step is at most a minute before the end, so that even a month shows a series that has just begun. */
+/** The last step is at most a minute before the end. */
 export function gridOf([from, to]: Range, leastStep = 1): Grid {
   const least = Math.max(leastStep, (to - from) / POINTS);
   const step = STEPS.find((seconds) => seconds >= least) ?? Math.ceil(least / 86_400) * 86_400;
@@ -81,4 +81,16 @@ export async function askAll(queries: readonly string[], grid: Grid, largest: nu
   if (step > 0 && (end - start) / step > POINTS_MIN && errors.some(hasTooManySteps))
     return askAll(queries, gridOf([start, end], 2 * step), largest);
   return { grid, results, mayRecover: errors.some(isTransient) };
+}
+
+/**
+ * Like `askAll`, for a range that moves with the time. Its steps are whole multiples of their length, so the brokers reuse those of the last
+ * answer. If they show nothing, the given ones are asked for, so that even a month shows a series that has just begun.
+ */
+export async function askLive(queries: readonly string[], grid: Grid, largest: number): Promise<Answer> {
+  const { start, end, step } = grid;
+  const pastStep = step === 0 ? 0 : end % step;
+  const answer = await askAll(queries, { start: start - pastStep, end: end - pastStep, step }, largest);
+  const isEmpty = answer.results.every(({ series, problem }) => series.length === 0 && problem === '');
+  return isEmpty && pastStep > 0 ? askAll(queries, grid, largest) : answer;
 }

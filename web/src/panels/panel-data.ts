@@ -1,7 +1,7 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
 import type { TimeView } from '../charts/time-view.ts';
-import { type Answer, askAll, gridOf } from './ask.ts';
+import { type Answer, askAll, askLive, gridOf } from './ask.ts';
 import type { PanelKind, PanelSpec } from './panel-spec.ts';
 
 /** The number of series that each query gets. A chart has six colours and three patterns. */
@@ -23,6 +23,12 @@ export interface PanelData {
   readonly reload: () => void;
 }
 
+interface Loaded extends PanelAnswer {
+  readonly question: string;
+  /** The end of the range that was asked for. The last step may be earlier. */
+  readonly end: number;
+}
+
 const isDrawn = (kind: PanelKind) => kind === 'chart' || kind === 'stack';
 
 export function createPanelData(
@@ -30,7 +36,7 @@ export function createPanelData(
   view: TimeView,
   isWanted: Accessor<boolean> = () => true,
 ): PanelData {
-  const [loaded, setLoaded] = createSignal<(PanelAnswer & { readonly question: string }) | null>(null);
+  const [loaded, setLoaded] = createSignal<Loaded | null>(null);
   const queries = createMemo(() => spec().queries.filter(({ promql }) => promql.trim() !== ''));
   const [turn, setTurn] = createSignal(0);
   const question = createMemo(() =>
@@ -57,11 +63,11 @@ export function createPanelData(
       const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
       const grid = isDrawn(kind) ? gridOf([view.range()[0], end], before?.grid.step) : { start: end, end, step: 0 };
       const beganMs = Date.now();
-      if (before === null || before.mayRecover || (before.grid.end !== grid.end && !document.hidden)) {
+      if (before === null || before.mayRecover || (before.end !== grid.end && !document.hidden)) {
         const texts = queries().map(({ promql }) => promql);
-        const answer = await askAll(texts, grid, LARGEST[kind]);
+        const answer = await (view.isLive() ? askLive : askAll)(texts, grid, LARGEST[kind]);
         if (isOver) return;
-        setLoaded({ ...answer, kind, question: asked });
+        setLoaded({ ...answer, kind, question: asked, end: grid.end });
       }
       const { mayRecover = false, results = [] } = loaded() ?? {};
       // A wrong query stays wrong.

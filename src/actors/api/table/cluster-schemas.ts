@@ -133,6 +133,9 @@ const BrokerFigures = z.object({
     seconds: z.number(),
   }),
   sharedResults: z.object({ hits: count, misses: count }),
+  stepCache: z
+    .object({ bytes: z.number(), hits: count, misses: count })
+    .describe('The kept steps of range queries: their size, and the steps that were reused or read.'),
   logPendingBytes: z.number(),
   groups: count,
   groupsLed: count,
