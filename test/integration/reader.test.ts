@@ -119,6 +119,7 @@ const files: Files = {
   samples: (query) => store.samples({ ...query, recent }),
   series: (query) => store.series({ ...query, recent }),
   storedThroughMs: () => STORED,
+  hasAll: () => true,
 };
 const [whole, split] = [open(0, null), open(EVICTED, files)];
 const GO_ON: Pace = () => null;

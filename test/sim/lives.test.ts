@@ -16,7 +16,7 @@ const FOUND_BY: Readonly<Record<WorldBug, number>> = {
   doubledSeries: 2,
   thinnedSamples: 2,
   deletingClock: 23,
-  outdatedSteps: 2,
+  outdatedSteps: 3,
 };
 
 for (const seed of new Set(Object.values(FOUND_BY)))

@@ -109,6 +109,7 @@ const FILES: Files = {
   samples: (query) => history.samples({ ...query, recent: recentOf(query.shards) }),
   series: (query) => history.series({ ...query, recent: recentOf(query.shards) }),
   storedThroughMs: () => 0,
+  hasAll: () => true,
 };
 
 function open(floorMs: number | null, files: Files | null = FILES) {

@@ -23,13 +23,13 @@ const aroundSamples = (change: (found: FoundSamples) => FoundSamples): Planted =
   }),
 });
 
-/** Each shard believes that no sample is more than a few seconds late. */
+/** Each shard believes that no sample is more than two seconds late. */
 function overlookLateSamples(broker: Broker, clock: Clock): void {
   const changed = new WeakSet<Shard>();
   repeat(clock, 100, () => {
     for (const shard of [...broker.shards.values()].filter((one) => !changed.has(one))) {
       const { changedFromMs } = shard.changes;
-      shard.changes.changedFromMs = (mark) => Math.max(changedFromMs(mark), shard.stampMs - 5_000);
+      shard.changes.changedFromMs = (mark) => Math.max(changedFromMs(mark), shard.stampMs - 2_000);
       changed.add(shard);
     }
   });

@@ -49,7 +49,7 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
   const clients = stage.clientsOf({ name: 'examiner', clock: createClockView(clock) });
   const subscriber = startSubscriber(stage);
   const compared = { rows: 0, aggregates: 0, topk: 0, promql: 0, subscription: 0 };
-  const others = { unknown: 0, complete: 0, incomplete: 0, refused: 0 };
+  const others: Others = { unknown: 0, complete: 0, incomplete: 0, refused: 0 };
   const asked: Promise<unknown>[] = [];
   const panels: (() => Question)[] = [];
   let wrong: string | null = null;
@@ -112,18 +112,6 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
     if (!allowances.gaps && subscriber.gaps.length > 0) wrong ??= `a gap in the subscription: ${subscriber.gaps[0]}`;
   }
 
-  function finding(): Finding {
-    if (wrong !== null) return missed(wrong);
-    const [idle] = Object.entries(compared).find(([, values]) => values === 0) ?? [];
-    if (idle !== undefined) return missed(`nothing compared: the model knew no value of the ${idle}`);
-    const text = (number: number) => number.toLocaleString('en');
-    const values = Object.entries(compared).map(([kind, number]) => `${kind} ${text(number)}`);
-    return met(
-      `equal values: ${values.join(', ')}; the model could not know ${text(others.unknown)}\n` +
-        `${others.complete} answers were complete, ${others.incomplete} said that they were not, ${others.refused} were refused`,
-    );
-  }
-
   return {
     begin() {
       from = clock.monotonic();
@@ -142,11 +130,25 @@ export function startExaminer(stage: Stage, model: Model, random: Random): Exami
       await Promise.all([...asked, sleep(clock, EVENTUAL_MS)]);
       if (series().length > 0) await Promise.all(stage.brokers.map(examine));
       if (wrong === null) await checkSubscriber(allowances);
-      return { ...finding(), counts: { ...compared, ...others } };
+      return { ...findingOf(wrong, compared, others), counts: { ...compared, ...others } };
     },
     stop() {
       timer?.cancel();
       subscriber.stop();
     },
   };
+}
+
+type Others = Record<'unknown' | 'complete' | 'incomplete' | 'refused', number>;
+
+function findingOf(wrong: string | null, compared: Readonly<Record<string, number>>, others: Others): Finding {
+  if (wrong !== null) return missed(wrong);
+  const [idle] = Object.entries(compared).find(([, values]) => values === 0) ?? [];
+  if (idle !== undefined) return missed(`nothing compared: the model knew no value of the ${idle}`);
+  const text = (number: number) => number.toLocaleString('en');
+  const values = Object.entries(compared).map(([kind, number]) => `${kind} ${text(number)}`);
+  return met(
+    `equal values: ${values.join(', ')}; the model could not know ${text(others.unknown)}\n` +
+      `${others.complete} answers were complete, ${others.incomplete} said that they were not, ${others.refused} were refused`,
+  );
 }

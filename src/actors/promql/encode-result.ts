@@ -4,22 +4,24 @@ import { limits } from '../../core/limits.ts';
 import { sortedLabels } from '../../core/names.ts';
 import type { QueryValue } from '../../core/promql/evaluate.ts';
 import { numberText } from '../../core/promql/literals.ts';
+import { PointOutput } from '../../core/promql/point-output.ts';
 import {
   type Labels,
   labelUnits,
   sortedByLabels,
+  type Steps,
   stepsBetween,
   timeOf,
   tooManySteps,
 } from '../../core/promql/samples.ts';
 import { warningTexts } from '../../core/promql/warnings.ts';
-import { TextOutput } from '../../core/text-output.ts';
 import { SLICE, type Work } from '../../core/work.ts';
 import type { PromqlAnswer, PromqlRange } from './promql.ts';
 
 const { answerValuesMax, answerBytesMax } = limits.promql;
 /** The units of work for writing one number. */
-const SAMPLE_UNITS = 40;
+const SAMPLE_UNITS = 20;
+const SLICE_SAMPLES = Math.ceil(SLICE / SAMPLE_UNITS);
 
 /** @throws VedetteError INVALID_ARGUMENT if the result has more values than an answer may have. */
 export function checkAnswerValues(value: QueryValue): void {
@@ -44,6 +46,22 @@ interface Series {
   readonly times?: Float64Array;
 }
 
+/** Writes one slice of a series. It is no generator, because V8 makes the loops of plain functions faster. */
+function writePoints(
+  output: PointOutput,
+  { values, has, times }: Series,
+  steps: Steps,
+  from: number,
+  hasEarlier: boolean,
+): void {
+  const to = Math.min(values.length, from + SLICE_SAMPLES);
+  for (let at = from, needsComma = hasEarlier; at < to; at++) {
+    if (has?.[at] === 0) continue;
+    output.writePoint(times?.[at] ?? timeOf(steps, at), values[at] ?? Number.NaN, needsComma);
+    needsComma = true;
+  }
+}
+
 /** @param limit how many series to return at most. */
 export function* encodeResult(
   { value, warnings: found, omitted = 0 }: PromqlAnswer<QueryValue> & { readonly omitted?: number },
@@ -53,25 +71,21 @@ export function* encodeResult(
   checkAnswerValues(value);
   const isRange = stepMs !== 0;
   const steps = isRange ? stepsBetween(startMs, endMs, stepMs) : { startMs, stepMs: 1, count: 1 };
-  const stepTimes = Array.from({ length: steps.count }, (_, step) => String(timeOf(steps, step) / 1000));
   const warnings = warningTexts(found);
-  const output = new TextOutput();
+  const output = new PointOutput();
 
   function* writeSeries(all: readonly Series[], isMatrix: boolean): Work<void> {
     if (all.length > limit) warnings.push('results truncated due to limit');
     output.write(`"${isMatrix ? 'matrix' : 'vector'}","result":[`);
     for (const [index, series] of all.slice(0, limit).entries()) {
-      const { labels, values, has, times } = series;
+      const { labels, values } = series;
       // Labels are sorted by name, as in Prometheus. Regular expressions in Grafana's variables may depend on this order.
       const metric = JSON.stringify(sortedLabels(labels));
       output.write(`${index === 0 ? '' : ','}{"metric":${metric},${isMatrix ? '"values":[' : '"value":'}`);
-      let separator = '';
-      for (let at = 0; at < values.length; at++) {
-        if ((at + 1) % (SLICE / SAMPLE_UNITS) === 0) yield SLICE;
-        if (has?.[at] === 0) continue;
-        const time = times === undefined ? stepTimes[at] : (times[at] ?? 0) / 1000;
-        output.write(`${separator}[${time},"${numberText(values[at] ?? Number.NaN)}"]`);
-        separator = ',';
+      const firstAt = output.length;
+      for (let from = 0; from < values.length; from += SLICE_SAMPLES) {
+        if (from > 0) yield SLICE;
+        writePoints(output, series, steps, from, output.length > firstAt);
       }
       output.write(isMatrix ? ']}' : '}');
       checkAnswerBytes(output.length);
@@ -81,12 +95,12 @@ export function* encodeResult(
   }
 
   output.write('{"status":"success","data":{"resultType":');
-  if (value.type === 'string') output.write(`"string","result":[${stepTimes[0]},${JSON.stringify(value.value)}]`);
+  if (value.type === 'string') output.write(`"string","result":[${startMs / 1000},${JSON.stringify(value.value)}]`);
   else if (value.type === 'matrix') yield* writeSeries(value.series, true);
   else if (value.type === 'vector')
     yield* writeSeries(isRange ? yield* sortedByLabels(value.series) : value.series, isRange);
   else if (isRange) yield* writeSeries([{ labels: {}, values: value.values }], true);
-  else output.write(`"scalar","result":[${stepTimes[0]},"${numberText(value.values[0] ?? Number.NaN)}"]`);
+  else output.write(`"scalar","result":[${startMs / 1000},"${numberText(value.values[0] ?? Number.NaN)}"]`);
   output.write(omitted === 0 ? '}' : `},"omitted":${omitted}`);
   output.write(`${warnings.length === 0 ? '' : `,"warnings":${JSON.stringify(warnings)}`}}`);
   return yield* output.bytes();
