@@ -108,6 +108,16 @@ test('a range that moves on reads only its new steps, whatever the query does wi
   assert.is((await ask(cluster, 'jobs_total', [61, 1])).reused, 0, 'a range that moves back is read anew');
 });
 
+test('a query whose range follows its step is parsed for each step', async () => {
+  const cluster = await started();
+  await write(cluster, { instance: 'a' }, [20, 0]);
+  for (const step of [60, 120])
+    assert.match(
+      (await ask(cluster, 'count_over_time(jobs_total[step()])', [4, 0], `${step}`)).text,
+      `"${step / 15}"]]`,
+    );
+});
+
 test('late samples and corrections change the steps from their time on', async () => {
   const cluster = await started();
   await write(cluster, { instance: 'a' }, [60, 0]);

@@ -10,6 +10,7 @@ export function compilePath(pattern: string): (path: string) => Record<string, s
     names.push(name);
     return '([^/]+)';
   });
+  if (names.length === 0) return (path) => (path === pattern ? {} : null);
   const matcher = new RegExp(`^${expression.join('/')}$`);
   return (path) => {
     const match = matcher.exec(path);

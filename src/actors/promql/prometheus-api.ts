@@ -24,7 +24,7 @@ import { instantFrom, limitFrom, mayReuseFrom, rangeFrom, selectorsFrom } from '
 import { timeFrom, timeoutFrom } from './prometheus-parameters.ts';
 import { createPrometheusRules, type RuleSources } from './prometheus-rules.ts';
 import { ownRuleErrors, RULE_ERRORS_PATH } from './rule-errors.ts';
-import { evaluateText, type Promql, type PromqlRange } from './promql.ts';
+import type { Promql, PromqlRange } from './promql.ts';
 
 export interface PrometheusError {
   readonly status: number;
@@ -74,7 +74,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   function* query(parameters: Parameters, range: PromqlRange, warnings: Warning[]): Evaluation<Uint8Array> {
     const limit = limitFrom(parameters);
     const largest = limitFrom(parameters, false, 'largest');
-    const whole = yield* evaluateText(textFrom(parameters), range, warnings, () => (parameters.isRunning = true));
+    const whole = yield* promql.evaluate(textFrom(parameters), range, warnings, () => (parameters.isRunning = true));
     return yield* encodeResult({ ...(yield* keepLargest(whole, largest)), warnings }, range, limit);
   }
 

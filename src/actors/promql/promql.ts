@@ -14,7 +14,7 @@ import {
   type FoundSeries,
 } from '../../core/promql/codec.ts';
 import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from '../../core/promql/evaluate.ts';
-import { parseQuery } from '../../core/promql/parse.ts';
+import { createQueryParser } from '../../core/promql/parsed-queries.ts';
 import { sortedByLabels } from '../../core/promql/samples.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
 import { estimatesIn, type Warning } from '../../core/promql/warnings.ts';
@@ -77,21 +77,20 @@ export interface Promql {
    * belongs into it. @param job gets the list to which the warnings of its selections are added.
    */
   run<T>(job: (warnings: Warning[]) => Evaluation<T>, options?: QueryOptions): Promise<T>;
+  /** The job for `run` that evaluates a query. @param parsed is called when the query is known to be valid. */
+  evaluate(text: string, range: PromqlRange, warnings: Warning[], parsed?: () => void): Evaluation<QueryValue>;
   /** Answers another broker: takes a PartRequest for a selection, and returns a Part with series (core/promql/codec.ts). */
   answer(request: Uint8Array, signal?: AbortSignal): Promise<Uint8Array>;
   readonly stepCache: Pick<StepCache, 'figures' | 'stop'>;
 }
 
-/** @param parsed is called when the query is known to be valid. */
-export function* evaluateText(
-  text: string,
-  range: PromqlRange,
-  warnings: Warning[],
-  parsed?: () => void,
-): Evaluation<QueryValue> {
-  const expr = yield* parseQuery(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
-  parsed?.();
-  return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
+function createEvaluateText(): Promql['evaluate'] {
+  const parse = createQueryParser();
+  return function* (text, range, warnings, parsed) {
+    const expr = yield* parse(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
+    parsed?.();
+    return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
+  };
 }
 
 /** Continues an evaluation with the series that it has asked for, until it asks again or is done. */
@@ -137,6 +136,7 @@ export function createPromql(ports: PromqlPorts): Promql {
     ask: async (client, shardRequest, options) =>
       runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
   });
+  const evaluateText = createEvaluateText();
   const estimatedRules = new Set<string>();
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
@@ -197,6 +197,7 @@ export function createPromql(ports: PromqlPorts): Promql {
 
   return {
     run,
+    evaluate: evaluateText,
     stepCache,
     query: (text, range, options) =>
       run(function* (warnings) {

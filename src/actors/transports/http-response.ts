@@ -1,13 +1,15 @@
 // Sends the answer to an HTTP request, or its error in the common format.
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Duplex, pipeline, Readable } from 'node:stream';
-import { gzip } from 'node:zlib';
+import { gzip, gzipSync } from 'node:zlib';
 import { type ErrorCode, errorJson, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Route } from '../api/http-route.ts';
 import { http } from './node-http.ts';
 
 const COMPRESS_BYTES_MIN = 2 * 1024;
+/** Compressing this much takes about a millisecond. For less, the way through another thread costs as much as the work, or more. */
+const COMPRESS_AT_ONCE_BYTES = 128 * 1024;
 
 const STATUS: Record<ErrorCode, number> = {
   INVALID_ARGUMENT: 400,
@@ -46,6 +48,7 @@ export function send(
   if (plain.length < COMPRESS_BYTES_MIN || !/\bgzip\b/.test(String(request.headers['accept-encoding'] ?? '')))
     return finish(plain);
   response.setHeader('Content-Encoding', 'gzip');
+  if (plain.length <= COMPRESS_AT_ONCE_BYTES) return finish(gzipSync(plain, { level: 1 }));
   // Compressed in the background, so that live streams do not wait for it.
   gzip(plain, { level: 1 }, (error, zipped) => (error === null ? finish(zipped) : response.destroy()));
 }

@@ -86,13 +86,9 @@ export async function startHttpServer({
     }
     if (url === null) throw invalidArgument('path', 'the request has no valid path');
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
-    const matching = patterns.flatMap(({ route, match }) => {
-      const params = match(url.pathname);
-      return params === null ? [] : [{ route, params }];
-    });
-    const found = matching.find(({ route }) => route.method === method);
-    if (found !== undefined) {
-      const { route, params } = found;
+    for (const { route, match } of patterns) {
+      const params = route.method === method ? match(url.pathname) : null;
+      if (params === null) continue;
       return callRoute(route, params, url, request, response).catch((error: unknown) =>
         sendError(request, response, error, route.describeError),
       );
@@ -101,6 +97,7 @@ export async function startHttpServer({
       if (!files.isOpen(url.pathname) && (await askToLogIn(url, request, response))) return;
       if (files.serve(url.pathname, request, response)) return;
     }
+    const matching = patterns.filter(({ match }) => match(url.pathname) !== null);
     if (matching.length > 0) {
       response.setHeader('Allow', matching.map(({ route }) => route.method).join(', '));
       const error = new VedetteError(

@@ -169,6 +169,8 @@ export const webTransport = {
 export const promql = {
   /** Characters in a query. The length is limited because locating a syntax error is slow. */
   lengthMax: 32 * KIB,
+  /** Characters in all queries whose syntax is remembered: about 500 of a dashboard, in a megabyte or two. Others are parsed again. */
+  parsedLengthMax: 64 * KIB,
   /** Characters in all parameters of a request. An HTTP body has 1 MiB, and escapes make it up to three times as long. */
   parametersLengthMax: 4 * MIB,
   /** Steps of a range query, as in Prometheus, and of a subquery. */
