@@ -84,13 +84,16 @@ export interface Promql {
   readonly stepCache: Pick<StepCache, 'figures' | 'stop'>;
 }
 
-function createEvaluateText(): Promql['evaluate'] {
-  const parse = createQueryParser();
-  return function* (text, range, warnings, parsed) {
-    const expr = yield* parse(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
-    parsed?.();
-    return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
-  };
+export function* evaluateText(
+  text: string,
+  range: PromqlRange,
+  warnings: Warning[],
+  parsed?: () => void,
+  parse = createQueryParser(),
+): Evaluation<QueryValue> {
+  const expr = yield* parse(text, { stepMs: range.stepMs, rangeMs: range.endMs - range.startMs });
+  parsed?.();
+  return yield* evaluate({ ...range, text, expr, warn: (warning) => warnings.push(warning) });
 }
 
 /** Continues an evaluation with the series that it has asked for, until it asks again or is done. */
@@ -136,7 +139,9 @@ export function createPromql(ports: PromqlPorts): Promql {
     ask: async (client, shardRequest, options) =>
       runWork(decodeFound(await client.select(encodeSelection(shardRequest), options)), clock, options.signal),
   });
-  const evaluateText = createEvaluateText();
+  const parse = createQueryParser();
+  const evaluateOwn: Promql['evaluate'] = (text, range, warnings, parsed) =>
+    evaluateText(text, range, warnings, parsed, parse);
   const estimatedRules = new Set<string>();
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
@@ -197,11 +202,11 @@ export function createPromql(ports: PromqlPorts): Promql {
 
   return {
     run,
-    evaluate: evaluateText,
+    evaluate: evaluateOwn,
     stepCache,
     query: (text, range, options) =>
       run(function* (warnings) {
-        const value = yield* evaluateText(text, { ...range, allowsDuplicates: options?.isRule === true }, warnings);
+        const value = yield* evaluateOwn(text, { ...range, allowsDuplicates: options?.isRule === true }, warnings);
         if (options?.isRule === true) warnOfEstimate(text, warnings);
         return { value, warnings };
       }, options),
