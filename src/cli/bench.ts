@@ -13,6 +13,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   steadiness: 'stability of a leader on a busy host',
   sim: 'messages per second in the simulator, with all invariants checked',
   agents: 'many agents with a TLS connection each',
+  overload: 'more agents than the brokers can serve, and a restart of all brokers',
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
@@ -42,13 +43,20 @@ const CLUSTER_FLAGS = {
     value: 'N',
     help: 'ingest, query, push, history, explain: metrics of each host (default 60; push and history 10; explain 200)',
   },
-  shards: { value: 'N', help: 'agents, ingest, query, push, history, exporters: shards of the cluster (default 16)' },
+  shards: {
+    value: 'N',
+    help: 'agents, overload, ingest, query, push, history, exporters: shards of the cluster (default 16)',
+  },
 } satisfies Flags;
-const AGENT_FLAGS: Flags = {
-  agents: { value: 'N', help: 'agents: agents (default 300)' },
+const AGENT_FLAGS = {
+  agents: { value: 'N', help: 'agents, overload: agents (default 300; overload 500)' },
   brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents: brokers (default 3)' },
   phase: { value: 'in|out', help: 'agents: whether all hosts sample at the full second (default in)' },
   warm: { value: 'S', help: 'agents: duration of the warm-up (default 20)' },
+} satisfies Flags;
+const OVERLOAD_FLAGS: Flags = {
+  times: { value: 'N', help: 'overload: so many times as many agents report for a while (default 2)' },
+  cores: { value: 'LIST', help: 'overload: the cores of the brokers, such as 0,1; the agents get the others' },
 };
 const INGEST_FLAGS: Flags = {
   subscribers: { value: 'N', help: 'ingest: subscribers that receive every row (default 0)' },
@@ -70,6 +78,7 @@ const CULPRIT_FLAGS: Flags = {
 /** Flags that only some benchmarks take. */
 const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   agents: { shards: CLUSTER_FLAGS.shards, ...AGENT_FLAGS },
+  overload: { shards: CLUSTER_FLAGS.shards, agents: AGENT_FLAGS.agents, ...OVERLOAD_FLAGS },
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS },
@@ -80,7 +89,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
 const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS, ...CULPRIT_FLAGS };
-const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...AGENT_FLAGS, ...EXPLAIN_FLAGS };
+const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...AGENT_FLAGS, ...OVERLOAD_FLAGS, ...EXPLAIN_FLAGS };
 
 export const benchCommand: Command = {
   name: 'bench',

@@ -11,6 +11,7 @@ import { createAgent } from '../../src/actors/agent/agent.ts';
 import type { MonitorClient } from '../../src/actors/api/monitor-client.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
+import { VedetteError } from '../../src/core/errors.ts';
 import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { vedette } from '../../src/core/proto.ts';
@@ -24,7 +25,7 @@ const test = suite('agent');
 interface Session {
   readonly requests: vedette.v1.IReportRequest[];
   answer(response: vedette.v1.IReportResponse): void;
-  lose(): void;
+  lose(error?: Error): void;
 }
 
 const unexpectedCall = () => Promise.reject(new Error('not asked for'));
@@ -55,7 +56,7 @@ function start({
         clock.after(1, () => inbox.error(new Error('connection refused')));
       } else
         sessions.push({
-          lose: () => inbox.error(new Error('it is gone')),
+          lose: (error = new Error('it is gone')) => inbox.error(error),
           requests,
           answer: (response) => inbox.next(vedette.v1.ReportResponse.create(response)),
         });
@@ -187,6 +188,17 @@ test('after all brokers were down, the agent finds the first one that returns wi
       assert.ok(rows.length >= outageMs / 1_000 && rows.length === agent.status.queuedRows, `${rows.length} rows`);
       agent.stop();
     }
+});
+
+test('agents that a busy broker turns away come back spread over the time that it names', () => {
+  const seconds = Array.from({ length: 20 }, (_, seed) => {
+    const { clock, sessions, agent } = start({ brokers: BROKERS, seed });
+    sessions[0]?.lose(new VedetteError('RESOURCE_EXHAUSTED', 'too many', { retryAfterMs: 3_000 }));
+    while (sessions.length === 1) assert.ok(clock.step());
+    agent.stop();
+    return Math.floor(clock.monotonic() / 1_020);
+  });
+  assert.equal([...new Set(seconds)].sort(), [0, 1, 2]);
 });
 
 test('an agent that cannot reach the broker it was sent to returns, and is not sent there again', () => {

@@ -8,6 +8,7 @@ import { createIngest } from '../../src/actors/ingest/ingest.ts';
 import { openReportSession } from '../../src/actors/ingest/report-session.ts';
 import { createRouter } from '../../src/actors/ingest/router.ts';
 import type { RowQueue } from '../../src/actors/ingest/row-queue.ts';
+import { Turns } from '../../src/actors/ingest/turns.ts';
 import type { ReportCall } from '../../src/actors/api/monitor-service.ts';
 import {
   decodeProposal,
@@ -22,16 +23,20 @@ import { limits } from '../../src/core/limits.ts';
 import { notDone } from '../../src/core/outcome.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { unpack } from '../../src/core/series-codec.ts';
+import type { Clock } from '../../src/streams/clock.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom, type Random } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { hostRows } from '../support/rows.ts';
 
+type Queue = Omit<RowQueue, 'stop'>;
+
 const test = suite('report session');
 const NOW = 1_700_000_000_000;
 const shardFor = (host: string) => (host.length % 4) as ShardId;
 /** Does work in order, like the real queue, but always in the same turn. */
-const atOnce = { add: (_: number, work: () => void) => (work(), true) };
+const atOnce: Queue = { add: (_, work) => (work(), true), addUrgent: (work) => work(), urgent: () => 0 };
+const pacingOn = (clock: Clock) => new Turns({ clock, random: createRandom(1), paceMs: () => 0, wake() {} });
 const CONTEXT = { forwarded: false, remoteAddress: 'test' };
 
 function call() {
@@ -66,11 +71,7 @@ function call() {
 }
 
 /** Opens a session and sends a Hello for `hostId`. If `hostId` is null, no Hello is sent. */
-function session(
-  hostId: string | null = 'h',
-  labels: Readonly<Record<string, string>> = {},
-  queue: Pick<RowQueue, 'add'> = atOnce,
-) {
+function session(hostId: string | null = 'h', labels: Readonly<Record<string, string>> = {}, queue: Queue = atOnce) {
   const clock = createVirtualClock({ startMs: NOW });
   const submitted: { shard: ShardId; proposal: RowProposal; done: (error: VedetteError | null) => void }[] = [];
   const wire = call();
@@ -87,6 +88,7 @@ function session(
     shardOf: (host) => shardFor(host),
     schemas: createSchemaCache(),
     queue,
+    pacing: pacingOn(clock),
     clock,
     inspector: createInspector({ clock }),
     config: () => defaultConfig,
@@ -233,9 +235,31 @@ test('rejected batches count towards the limit of unacknowledged ones', () => {
   assert.not.ok(state.held);
 });
 
+test('a heartbeat is answered while the batch before it waits, and a batch never passes its Hello', () => {
+  const [usual, urgent]: [(() => void)[], (() => void)[]] = [[], []];
+  const queue: Queue = { ...atOnce, add: (_, job) => usual.push(job) > 0, addUrgent: (job) => urgent.push(job) };
+  const { say, state, answers } = session('h', {}, queue);
+  say({ batch: { sequence: 1 } });
+  usual.shift()?.();
+  assert.is(answers.at(-1)?.ackedSequence, 1);
+  say({ batch: { sequence: 2 } });
+  say({ heartbeat: { sentAtMs: NOW } });
+  for (const job of urgent) job();
+  assert.equal([answers.at(-1)?.ackedSequence, answers.at(-1)?.echoSentAtMs, state.closed], [1, NOW, false]);
+});
+
+test('an agent is turned away while too many Hellos wait, and is told when to come back', () => {
+  const { state } = session('h', {}, { ...atOnce, urgent: () => limits.pacing.urgentMax });
+  assert.equal([state.error?.code, state.error?.retryAfterMs], ['RESOURCE_EXHAUSTED', limits.pacing.comeBackMs]);
+});
+
 test('a busy broker stops reading from an agent that ignores the send window, and continues later', () => {
   const work: (() => void)[] = [];
-  const { say, state, answers } = session('h', {}, { add: (_, job) => work.push(job) > 0 });
+  const { say, state, answers } = session(
+    'h',
+    {},
+    { ...atOnce, add: (_, job) => work.push(job) > 0, addUrgent: (job) => work.push(job) },
+  );
   for (const job of work.splice(0)) job();
   for (let sent = 0; sent < limits.ingest.arrivedMax; sent++) say({ heartbeat: { sentAtMs: NOW } });
   assert.ok(state.held);
@@ -421,6 +445,7 @@ test('sessions beyond the limit are refused, and all sessions end when the broke
     directory,
     schemas: createSchemaCache(),
     queue: atOnce,
+    pacing: pacingOn(clock),
     clock,
     random: createRandom(1),
     inspector: createInspector({ clock }),

@@ -21,6 +21,7 @@ function create() {
   const queue = createRowQueue(clock);
   const order: string[] = [];
   return {
+    spend: (ms: number) => void (spent += ms),
     loop,
     queue,
     order,
@@ -56,6 +57,28 @@ test('work that is added during a turn does not extend the turn', () => {
   });
   loop.advance(0);
   assert.deepEqual(order, ['more', 'raft', 'still more']);
+});
+
+test('urgent work goes first, but does not stop the rest', () => {
+  const { loop, queue, order, add, spend } = create();
+  add('a', 0);
+  add('b', 0);
+  for (const name of ['x', 'y'])
+    queue.addUrgent(() => {
+      order.push(name);
+      spend(turnMs);
+    });
+  loop.advance(0);
+  assert.deepEqual(order, ['x', 'a', 'y', 'b']);
+});
+
+test('when reading takes long, rows get as much time, so that a busy broker still finishes work', () => {
+  const { loop, order, add, spend } = create();
+  for (const name of 'abcd') add(name, turnMs);
+  spend(3 * turnMs);
+  loop.defer(() => order.push('raft'));
+  loop.advance(0);
+  assert.deepEqual(order, ['a', 'b', 'c', 'raft', 'd']);
 });
 
 test('work beyond the limit is refused until other work is done', () => {

@@ -7,6 +7,7 @@ import { hostSessionMachine } from '../../../src/machines/host-session.ts';
 import { memoryMachine } from '../../../src/machines/memory.ts';
 import { onDemandProcessMachine } from '../../../src/machines/on-demand-process.ts';
 import { overloadMachine } from '../../../src/machines/overload.ts';
+import { paceMachine } from '../../../src/machines/pace.ts';
 import { partWriterMachine } from '../../../src/machines/part-writer.ts';
 import { peerLinkMachine } from '../../../src/machines/peer-link.ts';
 import { raftMachine } from '../../../src/machines/raft/raft-machine.ts';
@@ -34,6 +35,7 @@ const charts: readonly { readonly root: StateNode }[] = [
   memoryMachine,
   onDemandProcessMachine,
   overloadMachine,
+  paceMachine,
   partWriterMachine,
   peerLinkMachine,
   raftMachine,
@@ -66,6 +68,7 @@ const chartsById: readonly (readonly [RegExp, { readonly root: StateNode }])[] =
   [/\/broker$/, brokerMachine],
   [/\/memory$/, memoryMachine],
   [/\/overload$/, overloadMachine],
+  [/\/pace$/, paceMachine],
   [/\/storage$/, redisConnectionMachine],
 ];
 

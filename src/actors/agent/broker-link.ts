@@ -103,6 +103,10 @@ const REJECTION_SILENCE_MS = 60_000;
 const REFUSALS: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
 const { hostsPerHeartbeatMax } = limits.ingest;
 
+/** Only a broker that has too much to do is obeyed. After other errors, the next broker is tried at once. */
+const comeBackWithinMs = (error?: VedetteError): Millis =>
+  error?.code === 'RESOURCE_EXHAUSTED' ? Math.min(error.retryAfterMs || 0, limits.pacing.comeBackMs) : 0;
+
 export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   const { clock, random, rows, say, warn } = ports;
   const options = { ...limits.agent, ...ports.options };
@@ -124,6 +128,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
   let isCutOff = false;
   /** True if a broker has refused the token since a broker last accepted a session. */
   let isTokenRefused = false;
+  /** The time over which a broker that has turned this agent away wants its agents to come back. */
+  let comeBackMs: Millis = 0;
   let stopped = false;
 
   const machine = runMachine<typeof agentMachine, AgentEffect>(agentMachine, {
@@ -170,9 +176,10 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     disconnect();
     const address = candidates.next();
     const wire = ports.clients(address).reportMetrics();
-    const lost = (reason: string, isRefusal = false) => {
+    const lost = (reason: string, error?: VedetteError) => {
       if (session?.wire !== wire) return;
-      isTokenRefused ||= isRefusal;
+      isTokenRefused ||= REFUSALS.has(error?.code ?? '');
+      comeBackMs = comeBackWithinMs(error);
       if (session.accepted) warn(`lost the connection to ${address}: ${reason}`);
       failures.set(address, reason);
       disconnect();
@@ -182,7 +189,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       next: (response) => {
         if (session?.wire === wire) receive(session, response);
       },
-      error: (error: unknown) => lost(describeError(error), error instanceof VedetteError && REFUSALS.has(error.code)),
+      error: (error: unknown) => lost(describeError(error), error instanceof VedetteError ? error : undefined),
       complete: () => lost('the broker closed the session'),
     });
     session = {
@@ -319,7 +326,9 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     }
     const { backoffBaseMs: baseMs, backoffMaxMs: maxMs } = options;
     const delay = nextTargetDelay(attempt, candidates.count, { baseMs, maxMs }, random);
-    retryTimer = clock.after(delay, () => machine.send({ type: 'retry.due', at: clock.monotonic() }));
+    const spreadMs = comeBackMs > 0 ? random.next() * comeBackMs : 0;
+    comeBackMs = 0;
+    retryTimer = clock.after(delay + spreadMs, () => machine.send({ type: 'retry.due', at: clock.monotonic() }));
   }
 
   /** Asks the current broker for the other brokers, now and periodically. */

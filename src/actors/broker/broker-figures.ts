@@ -12,6 +12,7 @@ import type { Promql } from '../promql/promql.ts';
 import type { RaftGroups } from '../peers/raft-groups.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { Ingest } from '../ingest/ingest.ts';
+import type { Pacing } from '../ingest/pacing.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import type { SeriesLimits } from '../shard/series/series-limits.ts';
 import type { SeriesMemory } from '../shard/series/series-memory.ts';
@@ -21,6 +22,7 @@ import type { Subscriptions } from '../subscriptions/subscriptions.ts';
 
 export interface FigurePorts {
   readonly ingest: Pick<Ingest, 'sessions' | 'ackedRows'>;
+  readonly pacing: Pick<Pacing, 'paceMs' | 'waiting'>;
   readonly subscriptions: Pick<Subscriptions, 'count'>;
   readonly shards: Pick<ShardReplicas, 'counters' | 'replicas'>;
   readonly budget: Pick<WindowBudget, 'used'>;
@@ -42,6 +44,8 @@ export type BrokerFigures = ReturnType<typeof figuresOf>;
 export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }: FigurePorts) {
   return {
     sessions: ingest.sessions,
+    paceMs: ports.pacing.paceMs(),
+    sessionsWaiting: ports.pacing.waiting(),
     subscriptions: ports.subscriptions.count,
     ackedRows: ingest.ackedRows,
     ...shards.counters,

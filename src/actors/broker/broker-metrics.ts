@@ -1,5 +1,6 @@
 // The metrics of a broker: process, connections, log, Raft, rows, queries. `/metrics` shows them, and the broker reports them as a
 // host (own-rows.ts), with the same names.
+import type { BrokerFigures } from './broker-figures.ts';
 import type { Broker } from './broker.ts';
 import {
   histogramText,
@@ -19,6 +20,17 @@ export interface BrokerProcessFigures extends ProcessFigures {
   /** Free space for the data directory. */
   readonly diskFreeBytes: number;
 }
+
+const sessionMetrics = ({ sessions, sessionsWaiting, paceMs }: BrokerFigures): readonly Metric[] => [
+  ['vedette_sessions', 'gauge', 'Sessions of agents.', sessions],
+  ['vedette_sessions_waiting', 'gauge', 'Agents that wait for their turn to send.', sessionsWaiting],
+  [
+    'vedette_agent_pace_seconds',
+    'gauge',
+    'Mean time between two batches of an agent while this broker is behind and slows its agents; 0 otherwise.',
+    paceMs / 1000,
+  ],
+];
 
 export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): readonly Metric[] {
   const figures = broker.figures();
@@ -116,7 +128,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       'Samples with a different value than the one stored for the same time.',
       figures.conflicts,
     ],
-    ['vedette_sessions', 'gauge', 'Sessions of agents.', figures.sessions],
+    ...sessionMetrics(figures),
     ['vedette_subscriptions', 'gauge', 'Open subscriptions.', figures.subscriptions],
     ['vedette_acked_rows_total', 'counter', 'Rows acknowledged to agents.', figures.ackedRows],
     ['vedette_queries_total', 'counter', 'Queries of clients.', broker.durations.queries.count],

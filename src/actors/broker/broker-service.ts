@@ -12,6 +12,7 @@ import type { ClusterEvents } from '../control/cluster-events.ts';
 import { createExplain } from '../explain/explain.ts';
 import { type BrokerHistoryPorts, createBrokerHistory } from '../history/broker-history.ts';
 import { createIngest } from '../ingest/ingest.ts';
+import { createPacing, type PacingPorts } from '../ingest/pacing.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
@@ -42,6 +43,7 @@ export interface BrokerServicePorts {
   readonly queue: RowQueue;
   /** The longest time that a request may have waited for this broker's processor. */
   readonly recentWaitMs: () => Millis;
+  readonly isStrained: PacingPorts['isStrained'];
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
@@ -62,15 +64,10 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const readers = createShardReaders(directory, clock);
   const reach = createReachShard(directory, clock);
 
+  const { recentWaitMs, isStrained } = ports;
+  const pacing = stops.add(createPacing({ ...common, self: id, isStrained, random: random.fork('pacing') }));
   const ingest = stops.add(
-    createIngest({
-      ...common,
-      schemas,
-      queue,
-      random: random.fork('ingest'),
-      config,
-      recentWaitMs: ports.recentWaitMs,
-    }),
+    createIngest({ ...common, schemas, queue, pacing, random: random.fork('ingest'), config, recentWaitMs }),
   );
   const samples = createBrokerIntake({
     address: broker.grpcAddress,
@@ -185,6 +182,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     service,
     readers,
     ingest,
+    pacing,
     samples,
     history,
     storage,

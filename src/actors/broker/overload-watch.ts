@@ -4,7 +4,7 @@
 //   own waits, reports, missing reports ─▶ lost time ─▶ statecharts of hosts (machines/host-session.ts), alerts (alerts/excuses.ts)
 //
 // Invariants
-//   1. The probe takes the way of an agent's requests, and a report takes the way of host heartbeats. So they wait when these do.
+//   1. The probe takes the way of an agent's batches, and a report takes the way of host heartbeats. So they wait when these do.
 //   2. Lost time is brought up to date when it is read, because after a pause the timer of a host may fire before the probe's.
 //   3. A broker that stays silent costs only the time that its agents need to leave it.
 import { CoveredTime } from '../../core/covered-time.ts';
@@ -21,6 +21,7 @@ import { repeat } from '../../streams/repeat.ts';
 import { runMachine } from '../../streams/run-machine.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
 import type { Ingest } from '../ingest/ingest.ts';
+import type { Pacing } from '../ingest/pacing.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { Peers } from '../peers/peers.ts';
 
@@ -33,6 +34,8 @@ export interface OverloadWatch {
   missingHistory(): (HistoryGaps & { readonly broker: BrokerId })[];
   /** The longest time that a request which is handled now may have waited for this broker. */
   recentWaitMs(): Millis;
+  /** True if work waits for the processor, here or at another broker. A broker that only slows its agents does not count. */
+  isStrained(): boolean;
   stop(): void;
 }
 
@@ -41,6 +44,7 @@ export interface OverloadWatchPorts {
   readonly peers: Pick<Peers, 'views' | 'send' | 'messages' | 'changes' | 'opened' | 'closed'>;
   readonly queue: Pick<RowQueue, 'add'>;
   readonly sessions: () => Ingest['trouble'];
+  readonly slowingForMs: Pacing['slowingForMs'];
   /** True while this broker tells the receivers of the overload by itself (alerts/unrecorded-alarm.ts). */
   readonly isAnnouncing: () => boolean;
   /** The reports also tell the other brokers of a wrong clock. The broker's own rows cannot, because they have the wrong time. */
@@ -63,7 +67,7 @@ interface Peer {
   reportedAt: Millis;
 }
 
-const { probeEveryMs, probeAgainMs } = limits.overload;
+const { probeEveryMs, probeAgainMs, usualWaitMs } = limits.overload;
 const { stallMs, longStallMs, reconnectMs, silentMs, leaveMs, leaveIntervals, reportValidMs } = limits.overload;
 const { beatMs } = limits.peers;
 const UPDATE_EVERY_MS: Millis = 5;
@@ -73,6 +77,21 @@ const NEVER: Millis = Number.NEGATIVE_INFINITY;
 const catchUpMs = (waitedMs: Millis): Millis => Math.min(2 * waitedMs, reconnectMs);
 const isOverloaded = ({ state }: LoadReport): boolean => state === 'overloaded' || state === 'recovering';
 const isBehind = ({ state }: LoadReport): boolean => state === 'lagging' || state === 'overloaded';
+
+/** The rows of slowed agents are late, although nothing waits in the broker. */
+const SLOWING: Partial<Record<LoadReport['state'], LoadReport['state']>> = {
+  keepingUp: 'lagging',
+  recovering: 'overloaded',
+};
+const stateWith = (state: LoadReport['state'], slowingForMs: Millis | null): LoadReport['state'] =>
+  slowingForMs === null ? state : (SLOWING[state] ?? state);
+
+/** If agents are slowed for long, the broker is overloaded: each probe then counts as a wait. */
+const countedWaitMs = (waitedMs: Millis, slowingForMs: Millis | null): Millis =>
+  (slowingForMs ?? 0) < limits.pacing.overloadedAfterMs ? waitedMs : Math.max(waitedMs, 2 * usualWaitMs);
+
+const delaysAny = (peers: Iterable<Peer>, at: Millis): boolean =>
+  [...peers].some(({ report, reportedAt }) => report?.delaysHeartbeats === true && at - reportedAt < silentMs);
 
 /** Gaps are added only where they are needed, because a broker makes its own report every few milliseconds. */
 const withGaps = (report: LoadReport, historyGaps: HistoryGaps): LoadReport =>
@@ -117,7 +136,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       const waitedMs = at - probeDueAt;
       update(at);
       if (waitedMs >= recentWaitMs()) longestWait = { ms: waitedMs, endedAt: at };
-      machine.send({ type: 'probed', waitedMs, at });
+      machine.send({ type: 'probed', waitedMs: countedWaitMs(waitedMs, ports.slowingForMs()), at });
       const nextMs = waitedMs < probeAgainMs && machine.snapshot.context.debtMs === 0 ? probeEveryMs : probeAgainMs;
       probeDueAt = at + nextMs;
       probeTimer = clock.after(nextMs, probe);
@@ -134,7 +153,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     const { endedAt, forwarderLostAt: lostAt, holdsHeartbeats } = ports.sessions();
     const waitMs = recentWaitMs();
     return {
-      state: machine.snapshot.value,
+      state: stateWith(machine.snapshot.value, ports.slowingForMs()),
       delaysHeartbeats: waitMs >= stallMs || holdsHeartbeats,
       losesAgents: waitMs >= limits.agent.connectTimeoutMs || at - endedAt < 2 * reconnectMs,
       lostForwarder: at - lostAt < reconnectMs,
@@ -258,6 +277,7 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
     missingHistory: () =>
       gapsIn(reports(clock.monotonic()).set(self, withGaps(ownReport(clock.monotonic()), ports.historyGaps()))),
     recentWaitMs,
+    isStrained: () => recentWaitMs() > usualWaitMs || delaysAny(others.values(), clock.monotonic()),
     stop() {
       probeTimer.cancel();
       reporting.cancel();

@@ -16,6 +16,7 @@ import type { RowQueue } from './row-queue.ts';
 import { recordsBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
+import type { Pacing } from './pacing.ts';
 import { createRouter, type Router } from './router.ts';
 import { createSessionRoom } from './session-room.ts';
 
@@ -53,7 +54,8 @@ export interface Ingest {
 export interface IngestPorts {
   readonly directory: Directory;
   readonly schemas: SchemaCache;
-  readonly queue: Pick<RowQueue, 'add'>;
+  readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;
+  readonly pacing: Pick<Pacing, 'join'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly inspector: Inspector;
@@ -64,7 +66,7 @@ export interface IngestPorts {
 }
 
 export function createIngest(ports: IngestPorts): Ingest {
-  const { directory, clock, random, inspector, config, sessionsMax = limits.ingest.sessionsMax } = ports;
+  const { directory, clock, random, sessionsMax = limits.ingest.sessionsMax } = ports;
   const router = createRouter(directory, clock, random);
   const sessions = new Set<ReportSession>();
   const room = createSessionRoom(sessionsMax);
@@ -121,18 +123,12 @@ export function createIngest(ports: IngestPorts): Ingest {
       const leave = room.take(context.hosts);
       if (leave instanceof VedetteError) return call.responses.close(leave);
       const session = openReportSession({
+        ...ports,
         machineId: `${directory.self}/session/${++lastSessionNumber}`,
         call,
         context,
         router,
         shardOf: (host) => directory.shardOf(host),
-        schemas: ports.schemas,
-        directory,
-        queue: ports.queue,
-        clock,
-        inspector,
-        config,
-        recentWaitMs: ports.recentWaitMs,
         beat: (beat) => {
           if (isProtocolForwarder(beat)) forwarders.add(session);
           // The agent is '' if the session reports for many hosts, as for remote write.

@@ -26,10 +26,13 @@ import type { RowProposal } from '../shard/row-proposal.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
 import { createAgentQuestions } from './agent-questions.ts';
 import { type CheckedBatch, createBatchCheck } from './batch-check.ts';
+import { createArrivals } from './arrivals.ts';
+import type { Pacing } from './pacing.ts';
 import type { Router } from './router.ts';
 import { createSchemaOffer, type SchemaOfferPorts } from './schema-offer.ts';
 import { SendWindow } from './send-window.ts';
 import { shortReason } from './session-schemas.ts';
+import type { Seat } from './turns.ts';
 
 export type ReceivedHeartbeat = Omit<HostHeartbeat, 'ageMs'>;
 
@@ -57,7 +60,8 @@ export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory'> 
   readonly router: Router;
   readonly shardOf: (host: HostId) => ShardId;
   readonly schemas: SchemaCache;
-  readonly queue: Pick<RowQueue, 'add'>;
+  readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;
+  readonly pacing: Pick<Pacing, 'join'>;
   readonly clock: Clock;
   readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
@@ -84,6 +88,13 @@ interface PendingBatch extends Omit<CheckedBatch, 'parts'> {
   partsLeft: number;
 }
 
+/** The batches of a forwarder are large already, and a broker's own rows tell of its trouble. */
+const takesTurns = (hello: vedette.v1.IHello | null): boolean => !!hello?.hostId && !isOwnHost(hello.hostId);
+
+/** An agent that sends half of the largest batch has probably more rows. */
+const isLarge = ({ bytes, rows }: PendingBatch): boolean =>
+  2 * bytes >= limits.agent.batchBytesMax || 2 * rows >= limits.agent.batchRowsMax;
+
 export function openReportSession(ports: ReportSessionPorts): ReportSession {
   const { call, clock, router } = ports;
   const pending: PendingBatch[] = [];
@@ -105,8 +116,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   /** How far the agent's clock is ahead. */
   let skewMs: Millis = 0;
   let waitingBytes = 0;
-  /** Requests that have arrived, but wait for their turn. */
-  let queuedRequests = 0;
+  let seat: Seat | null = null;
+  const arrivals = createArrivals(ports.queue, receiveInTurn);
   let ended = false;
   const questions = createAgentQuestions(clock, (question) => answer({ machines: question }));
   const requests = new Subscription();
@@ -135,11 +146,12 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
 
   function answer(extra: vedette.v1.IReportResponse): void {
     heartbeatMs = ports.config()['agents.heartbeatMs'];
+    if (seat === null && !ended && !offer.isPending() && takesTurns(hello)) seat = ports.pacing.join(() => answer({}));
+    const usual = ports.isOverloaded() ? 1 : sendWindow.batches;
     call.responses.send({
       ackedSequence: ackedSequence,
-      sendWindow: ports.isOverloaded() ? 1 : sendWindow.batches,
+      sendWindow: offer.isPending() ? 0 : (seat?.window(usual) ?? usual),
       heartbeatIntervalMs: heartbeatMs,
-      ...(offer.isPending() && { sendWindow: 0 }),
       ...extra,
     });
   }
@@ -149,6 +161,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     ended = true;
     ports.addWaitingBytes(-waitingBytes);
     for (const cancel of cancels) cancel();
+    seat?.leave();
     questions.end();
     offer.end();
     sendEvent('closed');
@@ -188,7 +201,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     const agent = hostId ? (agentId ?? '') : '';
     const rejection = rejected.get(host);
     rejected.delete(host);
-    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs: intervalMs ?? 0 };
+    const rowsEveryMs = Math.max(intervalMs ?? 0, Math.ceil(seat?.heldMs() ?? 0));
+    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs };
     ports.beat(rejection === undefined ? beat : { ...beat, rejection });
   }
 
@@ -258,6 +272,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       waitingBytes -= first.bytes;
       ports.addWaitingBytes(-first.bytes);
       ports.acked(first.rows, tookMs);
+      seat?.acknowledged(isLarge(first));
       for (const rejection of first.rejections) rejections.push(rejection);
       for (const id of first.unknownSchemas) unknownSchemas.add(id);
       ackedBatches++;
@@ -270,7 +285,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
 
   /** Resumes a paused stream once the waiting bytes, batches and requests are all below half of their limits. */
   function resumeIfDrained(): void {
-    if (waitingBytes < sessionBytesMax / 2 && pending.length < windowBatches / 2 && queuedRequests < arrivedMax / 2)
+    if (waitingBytes < sessionBytesMax / 2 && pending.length < windowBatches / 2 && arrivals.queued() < arrivedMax / 2)
       sendEvent('drained');
   }
 
@@ -279,9 +294,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   }
 
   function receiveInTurn(request: vedette.v1.ReportRequest): void {
-    queuedRequests--;
     if (ended) return;
-    if (queuedRequests === arrivedMax / 2 - 1) resumeIfDrained();
+    if (arrivals.queued() === arrivedMax / 2 - 1) resumeIfDrained();
     try {
       receive(request);
     } catch (error) {
@@ -291,15 +305,15 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
 
   requests.add(
     consume(call.requests, {
-      // Requests count as 0 bytes in the queue, because each session has limits of its own.
       next(request) {
-        queuedRequests++;
-        ports.queue.add(0, () => receiveInTurn(request));
-        if (queuedRequests >= arrivedMax) sendEvent('full');
+        if (request.body === 'batch') seat?.arrived();
+        const refusal = arrivals.add(request);
+        if (refusal !== null) finish(refusal);
+        else if (arrivals.queued() >= arrivedMax) sendEvent('full');
       },
       error: () => finish(),
       complete: () =>
-        void ports.queue.add(0, () => {
+        arrivals.afterAll(() => {
           if (ended) return;
           sendEvent('completed');
           finishIfDone();

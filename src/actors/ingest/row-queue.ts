@@ -1,6 +1,8 @@
 // A queue for work on rows. It runs for a few milliseconds in each turn of the event loop, so that Raft and heartbeats never wait for long.
 //
 //   rows arrive ─▶ queue ─▶ a few milliseconds of work ─▶ Raft, heartbeats, timers ─▶ a few milliseconds of work ─▶ …
+//
+// Reading from many sockets can take most of a turn. The queue then runs longer, too. Otherwise a broker would only read, and finish nothing.
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 
@@ -11,6 +13,10 @@ export interface RowQueue {
    * @returns false if too many bytes are waiting, or the queue has stopped. Then `work` is not called.
    */
   add(bytes: number, work: () => void): boolean;
+  /** Like `add` with 0 bytes, but before all work that is not urgent. Some of that still runs in each turn. */
+  addUrgent(work: () => void): void;
+  /** The number of urgent jobs that wait. */
+  urgent(): number;
   /** Drops all waiting work. */
   stop(): void;
 }
@@ -20,13 +26,15 @@ interface Job {
   readonly work: () => void;
 }
 
-const { turnMs, waitingBytesMax } = limits.rowQueue;
+const { turnMs, longTurnMs, waitingBytesMax } = limits.rowQueue;
 
 export function createRowQueue(clock: Clock): RowQueue {
   /** In reverse order: the next job is the last element. */
   let current: Job[] = [];
   let added: Job[] = [];
+  let urgent: (() => void)[] = [];
   let waitingBytes = 0;
+  let scheduledAt = 0;
   let scheduled = false;
   let stopped = false;
 
@@ -36,14 +44,23 @@ export function createRowQueue(clock: Clock): RowQueue {
   }
 
   function run(): void {
-    const until = clock.monotonic() + turnMs;
+    const began = clock.monotonic();
+    const until = began + Math.max(turnMs, Math.min(longTurnMs, began - scheduledAt));
+    while (urgent.length > 0 && clock.monotonic() < until) urgent.shift()?.();
     for (let job = takeNext(); job !== undefined; job = takeNext()) {
       waitingBytes -= job.bytes;
       job.work();
       if (clock.monotonic() >= until) break;
     }
-    scheduled = current.length + added.length > 0;
-    if (scheduled) clock.defer(run);
+    scheduled = false;
+    if (urgent.length + current.length + added.length > 0) schedule();
+  }
+
+  function schedule(): void {
+    if (scheduled) return;
+    scheduled = true;
+    scheduledAt = clock.monotonic();
+    clock.defer(run);
   }
 
   return {
@@ -51,14 +68,20 @@ export function createRowQueue(clock: Clock): RowQueue {
       if (stopped || (waitingBytes > 0 && waitingBytes + bytes > waitingBytesMax)) return false;
       added.push({ bytes, work });
       waitingBytes += bytes;
-      if (!scheduled) clock.defer(run);
-      scheduled = true;
+      schedule();
       return true;
     },
+    addUrgent(work) {
+      if (stopped) return;
+      urgent.push(work);
+      schedule();
+    },
+    urgent: () => urgent.length,
     stop() {
       stopped = true;
       current = [];
       added = [];
+      urgent = [];
     },
   };
 }

@@ -66,6 +66,8 @@ export const shard = {
 export const rowQueue = {
   /** Processing time in one turn of the event loop. The rest waits for the next turn. */
   turnMs: 4,
+  /** If the rest of the turn took longer, rows get as much time as that, up to this. It is a tenth of the election timeout. */
+  longTurnMs: 25,
   /** More are refused with RESOURCE_EXHAUSTED. */
   waitingBytesMax: 64 * MIB,
 } as const;
@@ -130,6 +132,39 @@ export const ingest = {
   forwardTimeoutMs: 2_000,
   /** The heartbeat interval that agents are given. */
   heartbeatMs: 5_000,
+} as const;
+
+/** How a broker that falls behind slows its agents, and how fast it admits new ones (actors/ingest/pacing.ts). */
+export const pacing = {
+  /** The interval at which a broker with many agents looks whether it is behind. */
+  checkEveryMs: 250,
+  /** It is behind if so many agents, and this share of all, have waited this long for an acknowledgement. That is half of their timeout. */
+  lateAgentsMin: 8,
+  lateShare: 0.2,
+  lateMs: 1_000,
+  /** The mean time between two batches of a slowed agent. The longest wait stays below `shard.staleAfterMs`. */
+  paceMinMs: 1_000,
+  paceMaxMs: 8_000,
+  /** The time between batches is halved when no agent has had to wait in line for that time and this. */
+  calmMs: 3_000,
+  /** A broker that has slowed its agents for this time counts as overloaded. After a restart it has caught up sooner. */
+  overloadedAfterMs: 60_000,
+  /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
+  placesMin: 16,
+  placesShareMin: 0.05,
+  /** The number shrinks when most batches take longer than this. */
+  slowTurnMs: 700,
+  /** A turn frees its place after the first time if no batch has arrived, and else after the second. */
+  unusedTurnMs: 500,
+  turnMaxMs: 2_000,
+  /** If so many Hellos and heartbeats wait, new sessions are refused with RESOURCE_EXHAUSTED. Their agents come back within this time. */
+  urgentMax: 500,
+  comeBackMs: 4_000,
+  /** TLS handshakes begin at once up to this number, and after that one at each interval. A handshake costs about half of it. */
+  handshakeBurst: 20,
+  handshakeEveryMs: 5,
+  /** Connections that wait for their handshake. More are closed. */
+  handshakesWaitingMax: 2_000,
 } as const;
 
 export const agent = {

@@ -112,6 +112,10 @@ const LinkList = z.object({ links: z.array(LinkStatus) });
 
 const BrokerFigures = z.object({
   sessions: count,
+  paceMs: count.describe(
+    'The mean time between two batches of an agent while the broker slows its agents; 0 otherwise.',
+  ),
+  sessionsWaiting: count.describe('Agents that wait for their turn to send.'),
   subscriptions: count,
   ackedRows: count,
   rowsApplied: count,

@@ -2,11 +2,13 @@
 //
 // grpc-js buffers messages that the stream cannot send yet. Above a limit, Raft messages and rows are dropped, so that a peer that does not
 // read cannot use up the memory. The senders retry both.
+import { lookup } from 'node:dns';
 import type { ClientDuplexStream, ServerDuplexStream } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
 import type { BrokerId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { splitAddress } from '../../../core/units.ts';
 import { entryBytes, type PeerMessage, rowBytes } from '../../../streams/envelope.ts';
 import type { Wire } from '../../../streams/wire.ts';
 import type { AcceptedPeer, PeerTransport } from '../../peers/peers.ts';
@@ -21,16 +23,36 @@ export type PeerServerStream = ServerDuplexStream<Frame, Frame>;
 
 const { waitingFramesMax, waitingBytesMax } = limits.peers;
 
+const LOOKUP_AGAIN_MS = 10_000;
+
 export interface GrpcPeers extends PeerTransport {
   /** Called by the server when a peer opened a stream. */
   accept(stream: PeerServerStream): void;
+  /** True if this broker has dialled another one at this IP address. */
+  isBroker(ip: string): boolean;
   /** The number of messages dropped because a peer did not read. */
   readonly dropped: number;
 }
 
 export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCredentials): GrpcPeers {
   const accepted = new Subject<AcceptedPeer>();
+  /** The IP addresses of each address that was dialled. */
+  const ips = new Map<string, readonly string[]>();
+  const lookedUpLately = new Set<string>();
   let dropped = 0;
+
+  function noteDialled(address: string): void {
+    if (lookedUpLately.has(address)) return;
+    lookedUpLately.add(address);
+    lookup(splitAddress(address).host, { all: true }, (error, found) => {
+      if (error === null)
+        ips.set(
+          address,
+          found.map((each) => each.address),
+        );
+      setTimeout(() => lookedUpLately.delete(address), LOOKUP_AGAIN_MS).unref();
+    });
+  }
 
   function wireOver(
     stream: ClientDuplexStream<Frame, FullFrame> | PeerServerStream,
@@ -70,7 +92,9 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
     accept(stream) {
       accepted.next({ remoteAddress: stream.getPeer(), wire: wireOver(stream, () => {}) });
     },
+    isBroker: (ip) => [...ips.values()].some((known) => known.includes(ip.replace(/^::ffff:/, ''))),
     dial(address) {
+      noteDialled(address);
       const { stream, closed } = dialStream(address, credentials, raftDefinition.Peer);
       return wireOver(stream, closed);
     },

@@ -51,6 +51,7 @@ import { sizeChecks } from './grpc-sizes.ts';
 import type { GrpcSnapshots, SnapshotServerStream } from './grpc-snapshots.ts';
 import { toStatus } from './grpc-status.ts';
 import { widenWindows } from './grpc-windows.ts';
+import { spaceHandshakes } from './handshake-line.ts';
 import { changeTexts } from '../../access/change-text.ts';
 import { configFrom } from '../../control/cluster-config.ts';
 
@@ -126,12 +127,15 @@ export async function startGrpcServer({
   const health = createHealthService(SERVICE_NAMES);
   server.addService(healthDefinition, health.handlers);
   addReflection(server);
+  const closeLines: (() => void)[] = [];
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(address, serverCredentials(certificates), (error) => {
       if (error === null) {
         for (const http2 of http2ServersOf(server)) {
           widenWindows(http2);
-          if (certificates !== null) disconnectOnNewAuthority(http2, certificates);
+          if (certificates === null) continue;
+          disconnectOnNewAuthority(http2, certificates);
+          closeLines.push(spaceHandshakes(http2, peers.isBroker));
         }
         resolve();
       } else reject(cannotListen(address, 'grpc', error));
@@ -142,6 +146,7 @@ export async function startGrpcServer({
     stop(done) {
       const force = setTimeout(() => server.forceShutdown(), limits.supervisor.callsMs);
       health.stop();
+      for (const close of closeLines) close();
       server.tryShutdown(() => {
         clearTimeout(force);
         done();
