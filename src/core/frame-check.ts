@@ -50,7 +50,10 @@ export interface FrameContext {
   readonly pastMaxMs: Millis;
 }
 
-export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'>;
+export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxMs'> & {
+  /** The earliest time that it can be, if the clock is in doubt. */
+  readonly earliestMs?: Millis;
+};
 
 /** Returns the one shared schema for these series. @param made is given if they were made from a change. */
 export type InternSchema = (

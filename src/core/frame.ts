@@ -68,9 +68,14 @@ export interface AgentAddress {
   readonly address: string;
 }
 
-/** The replicated facts about a host. */
+/** A host is a machine. A target is any other source of samples. */
+export type HostKind = 'host' | 'target';
+
+/** The replicated facts about a host, or about a target while it has series in memory. */
 export interface HostRecord {
   readonly host: HostId;
+  /** If it is missing, the source counts as a host. */
+  readonly kind?: HostKind;
   readonly state: HostState;
   readonly labels: Readonly<Record<string, string>>;
   readonly firstSeenMs: Millis;
@@ -87,12 +92,16 @@ export interface HostRecord {
   readonly stateSinceMs?: Millis;
   /** The log entry that deleted the host. Rows in earlier entries are not shown any more. */
   readonly forgottenIndex?: number;
+  /** True if the record of a deleted host stays for good. Otherwise it is removed after a day. */
+  readonly isKept?: boolean;
 }
 
 /** A host record in a log entry. */
 export interface HostChange extends HostRecord {
   /** True if only other fields than the state have changed, such as labels. */
   readonly stateKept?: boolean;
+  /** True if the record is removed, because its source is gone. Its samples stay in the files. */
+  readonly isDropped?: boolean;
 }
 
 /** A committed entry of a shard's log. */

@@ -32,6 +32,9 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
+    ...(change.kind === 'host' || change.kind === 'target' ? { kind: change.kind } : {}),
+    ...(change.isKept === true ? { isKept: true } : {}),
+    ...(change.isDropped === true ? { isDropped: true } : {}),
     ...(change.stateSinceMs ? { stateSinceMs: change.stateSinceMs } : {}),
     ...(change.forgottenAt ? { forgottenIndex: change.forgottenAt } : {}),
   };

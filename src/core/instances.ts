@@ -66,3 +66,6 @@ export function formerHostId(host: string): HostId {
 /** False if `formerHostId` never changes an id into this text. */
 export const mayBeFormerId = (text: string): boolean =>
   /-[0-9a-f]{1,8}$/.test(text.slice(-9)) && (text.includes('_') || text.length > 120 || text.startsWith('.'));
+
+/** The instance of an OTLP resource that has neither a host's name nor a service. Stored data depends on it. */
+export const UNNAMED_RESOURCE = 'opentelemetry';

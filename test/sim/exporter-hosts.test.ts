@@ -1,70 +1,19 @@
 // level: full
 // Hosts that report through an exporter or the Collector, and agents of release 0.1.0: whole brokers on virtual time.
-import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { SeriesDefinition } from '../../src/core/frame.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { opentelemetry, prometheus, vedette } from '../../src/core/proto.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { collect, door, firing, get, type Page, promql, STALE, write } from '../support/exporters.ts';
 import { hostRows } from '../support/rows.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
 import { allReady, answerOf, commit, listHosts, started } from '../support/scenes.ts';
 
 const test = suite('hosts of exporters');
 const GIB = 2 ** 30;
-/** Stands for a stale marker, whose bits JavaScript may not keep. */
-const STALE = 123.456;
-
-/** `name{label=value,…}` and its value. */
-type Page = readonly (readonly [series: string, value: number])[];
-
-function parse(series: string): [name: string, labels: [string, string][]] {
-  const [name = '', pairs = ''] = series.replace(/\}$/, '').split('{');
-  return [name, pairs === '' ? [] : pairs.split(',').map((pair) => pair.split('=') as [string, string])];
-}
-
-const door = (cluster: World, at: number): BrokerId => {
-  const running = cluster.ids.filter((id) => cluster.isRunning(id));
-  return running[at % running.length] as BrokerId;
-};
-
-async function post(cluster: World, at: number, request: vedette.v1.IWriteRequest): Promise<void> {
-  const call = { forwarded: false, remoteAddress: '' };
-  const answer = await answerOf(cluster, 'the write', cluster.broker(door(cluster, at)).service.write(request, call));
-  assert.is(answer.rejected, 0, answer.reason ?? '');
-}
-
-function write(cluster: World, instance: string, timestamp: number, page: Page, at = 0, job = 'node'): Promise<void> {
-  const timeseries = page.map(([series, value]) => {
-    const [name, own] = parse(series);
-    const labels = Object.entries({ __name__: name, instance, job, ...Object.fromEntries(own) });
-    return { labels: labels.map(([name, value]) => ({ name, value })), samples: [{ timestamp, value }] };
-  });
-  const bytes = Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish());
-  const marker = Buffer.from(Float64Array.of(STALE).buffer);
-  for (let found = bytes.indexOf(marker); found >= 0; found = bytes.indexOf(marker))
-    bytes.writeBigUInt64LE(0x7ff0000000000002n, found);
-  return post(cluster, at, { body: SnappyJS.compress(bytes) });
-}
-
-function collect(cluster: World, host: string, page: Page): Promise<void> {
-  const attribute = ([key, stringValue]: readonly [string, string]) => ({ key, value: { stringValue } });
-  const metrics = page.map(([series, asDouble]) => {
-    const [name, labels] = parse(series);
-    const dataPoints = [{ attributes: labels.map(attribute), timeUnixNano: cluster.clock.now() * 1e6, asDouble }];
-    if (name.endsWith('.utilization')) return { name, unit: '1', gauge: { dataPoints } };
-    const unit = name.endsWith('time') ? 's' : name.includes('inodes') ? '{inodes}' : 'By';
-    return { name, unit, sum: { dataPoints, aggregationTemporality: 2, isMonotonic: /\.(io|time)$/.test(name) } };
-  });
-  const resourceMetrics = [{ resource: { attributes: [attribute(['host.name', host])] }, scopeMetrics: [{ metrics }] }];
-  const body = opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest.encode({ resourceMetrics });
-  return post(cluster, 0, { body: body.finish(), format: vedette.v1.WriteFormat.OTLP_PROTOBUF });
-}
-
-const get = async <T>(cluster: World, path: string): Promise<T> =>
-  (await answerOf(cluster, path, cluster.fetchJson(`http-${door(cluster, 0)}:1`, path))).body as T;
 
 /** The value of each host in Top. */
 async function top(cluster: World, metric: string, fn = 'avg'): Promise<Record<string, number>> {
@@ -75,23 +24,6 @@ async function top(cluster: World, metric: string, fn = 'avg'): Promise<Record<s
   assert.is(hostsConsidered, rows?.length);
   return Object.fromEntries((rows ?? []).map(({ hostId, value }) => [hostId, Number(value?.toPrecision(4))]));
 }
-
-async function promql(cluster: World, query: string): Promise<number[]> {
-  const path = `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`;
-  const body = await get<unknown>(cluster, path);
-  const text =
-    body instanceof Uint8Array || typeof body === 'string' ? Buffer.from(body).toString() : JSON.stringify(body);
-  const { data } = JSON.parse(text) as { data: { result: { value: [number, string] }[] } };
-  return data.result.map(({ value }) => Number(value[1]));
-}
-
-const firing = (cluster: World): string[] =>
-  cluster
-    .broker(door(cluster, 0))
-    .alerts.list()
-    .alerts.filter(({ state }) => state === 'firing')
-    .map(({ rule, hostId }) => `${rule} ${hostId}`)
-    .sort();
 
 const IN = 'system.network.host.io{network.io.direction=receive}';
 const READ = 'system.disk.host.io{disk.io.direction=read}';

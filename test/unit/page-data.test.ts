@@ -132,6 +132,7 @@ test('time labels stay at midnight when summer time begins or ends', () => {
 
 const hostNamed = (hostId: string, labels: Record<string, string> = {}): Host => ({
   hostId,
+  kind: 'host',
   labels,
   state: 'online',
   stateSince: 0,

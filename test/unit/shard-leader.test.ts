@@ -48,6 +48,8 @@ function replica() {
     seriesMemory: new SeriesMemory(() => 0),
     seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
     mayLogSamples: () => true,
+    mayDrop: () => true,
+    filedHosts: async () => [],
     budget: createWindowBudget(() => 1e9),
     keepsLog: false,
     heartbeats,

@@ -188,6 +188,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         seriesMemory,
         seriesLimits,
         mayLogSamples: () => control.features.has('samples'),
+        mayDrop: () => false,
+        filedHosts: async () => null,
         schemas,
         keepsLog: ports.history !== undefined,
         storedThrough: () => storedIfAlone(ports, shard),

@@ -76,6 +76,7 @@ export function acceptedTimes(clock: Clock, config: ClusterConfig): AcceptedTime
   const aheadMs = isAheadOf(latestMs, now) ? latestMs - now + limits.clock.aheadMaxMs : 0;
   return {
     now,
+    earliestMs,
     futureMaxMs: config['frames.futureMaxMs'] + aheadMs,
     pastMaxMs: config['frames.pastMaxMs'] + (isAheadOf(now, earliestMs) ? now - earliestMs : 0),
   };

@@ -56,11 +56,12 @@ export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
   ];
 }
 
-/** Says how many samples were rejected, and why. */
+/** Says how many samples were rejected, and why. Without any, the message is a warning. */
 export function otlpAnswer(answer: vedette.v1.IWriteResponse): InstanceType<typeof ExportMetricsServiceResponse> {
-  if (!answer.rejected) return ExportMetricsServiceResponse.create();
+  if (!answer.rejected && !answer.warning) return ExportMetricsServiceResponse.create();
+  const errorMessage = [answer.rejected && problemOf(answer), answer.warning].filter(Boolean).join('; ');
   return ExportMetricsServiceResponse.create({
-    partialSuccess: { rejectedDataPoints: answer.rejected, errorMessage: problemOf(answer) },
+    partialSuccess: { rejectedDataPoints: answer.rejected ?? 0, errorMessage },
   });
 }
 

@@ -72,6 +72,12 @@ export interface SampleIntakePorts {
   readonly heapBytes?: number | undefined;
 }
 
+interface Taken extends Refusal {
+  readonly stored: number;
+  readonly histograms: number;
+  readonly warning: string;
+}
+
 interface Request {
   /** The memory that its body takes. */
   readonly bytes: number;
@@ -126,7 +132,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     return ((await runWork(request.measure(), clock, signal)) > largeBytes ? large : small)(read, signal);
   }
 
-  async function take(request: Request): Promise<Refusal & { readonly stored: number; readonly histograms: number }> {
+  async function take(request: Request): Promise<Taken> {
     if (waiting.samples >= waitingSamplesMax || waiting.bytes >= waitingBytesMax)
       throw unavailable(`${open.size} requests with ${waiting.samples} samples are waiting for the brokers`, 1_000);
     const own = new AbortController();
@@ -148,6 +154,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
       return {
         stored: Math.max(0, stored),
         histograms,
+        warning: batch.warning,
         samples: rejected + refused.samples,
         reason: reason || refused.reason,
       };
@@ -162,13 +169,13 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   return {
     async write({ format, body, hosts: allowed, noHeartbeats }, caller) {
       const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
-      const { stored, histograms, samples, reason } = await take({
+      const { stored, histograms, samples, reason, warning } = await take({
         ...readerOf(format ?? REMOTE_WRITE_1, body ?? new Uint8Array(0)),
         checkHost: (host) => checks.forEach((check) => check(host)),
         showsLife: noHeartbeats !== true,
         signal: caller.signal,
       });
-      return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }) };
+      return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
     },
     storeComputed: (series) =>
       take({

@@ -15,6 +15,7 @@ export type HostAnswer = Json<'Host'>;
 function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
   return {
     hostId: host.hostId ?? '',
+    kind: host.kind === 'target' ? 'target' : 'host',
     state: host.state ?? '',
     stateSince: fromTimestamp(host.stateSince),
     current,

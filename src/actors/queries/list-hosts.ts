@@ -193,6 +193,7 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
     const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
     return {
       hostId: host,
+      kind: record.kind ?? 'host',
       state,
       labels: { ...labels },
       firstSeen: toTimestamp(firstSeenMs),

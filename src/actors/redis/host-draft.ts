@@ -160,6 +160,7 @@ function fieldsOf(record: HostRecord): string[] {
   const { state, labels, firstSeenMs, stateSinceMs, clockSkewMs, duplicates = [] } = record;
   return [
     ...['state', state, 'labels', JSON.stringify(sortedLabels(labels))],
+    ...(record.kind === undefined ? [] : ['kind', record.kind]),
     ...(stateSinceMs === undefined ? [] : ['state_since', `${Math.floor(stateSinceMs / 1000)}`]),
     ...['duplicates', JSON.stringify(agentsToProto(duplicates)), 'rejection', record.rejection ?? ''],
     ...['first_seen', `${Math.floor(firstSeenMs / 1000)}`, 'clock_skew_ms', `${Math.round(clockSkewMs)}`],

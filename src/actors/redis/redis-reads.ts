@@ -58,6 +58,7 @@ const { readMs, readSecondsMax, readValuesMax, readSeriesMax, readBytesMax, expi
 
 /** The fields that `recordOf` needs. The descriptions of the series may be megabytes. */
 const RECORD_FIELDS = [
+  'kind',
   'state',
   'state_since',
   'labels',
@@ -174,6 +175,7 @@ function recordOf(host: HostId, fields: HostFields): HostRecord {
   const ms = (field: string): Millis => Number(fields[field] ?? 0) * 1000;
   return {
     host,
+    ...(fields['kind'] === 'target' && { kind: 'target' }),
     state: fields['state'] as HostState,
     labels: JSON.parse(fields['labels'] ?? '{}') as Record<string, string>,
     firstSeenMs: ms('first_seen'),

@@ -19,6 +19,7 @@ import type { RaftGroup, Restoring, StateMachine } from '../raft/raft-group.ts';
 import type { Shard } from './shard.ts';
 import type { LogEntry, LogStore } from '../stores/log-store.ts';
 import { createFigureDeriver } from './hosts/derive-figures.ts';
+import { createRecordDropper, type RecordDropperPorts } from './hosts/drop-records.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
 import { createHotWindow } from './window/hot-window.ts';
@@ -35,7 +36,7 @@ import { decodeEntry } from './shard-entry.ts';
 import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
-export interface ShardPorts {
+export interface ShardPorts extends Pick<RecordDropperPorts, 'mayDrop' | 'filedHosts'> {
   readonly id: ShardId;
   readonly self: BrokerId;
   /** Creates the Raft group member that applies entries to `machine`. */
@@ -132,6 +133,14 @@ export function createShard(ports: ShardPorts): Shard {
     propose: (proposal, done) => proposer.propose(proposal, done),
     clock,
   });
+  const dropper = createRecordDropper({
+    ...ports,
+    table: hosts,
+    series: () => series,
+    window,
+    inFilesBeforeMs,
+    announce: (update) => proposer.announce(update),
+  });
 
   // A snapshot that was restored meanwhile has already started the timer.
   sweepTimer ??= clock.after(sweepEveryMs, sweep);
@@ -141,13 +150,19 @@ export function createShard(ports: ShardPorts): Shard {
     if (status.serving === serving) return;
     serving = status.serving;
     proposer.leadershipChanged();
-    for (const part of [hostStates, figures]) part[serving ? 'begin' : 'end']();
+    for (const part of [hostStates, figures, dropper]) part[serving ? 'begin' : 'end']();
   });
+
+  /** A broker without a history has nothing to wait for. */
+  function inFilesBeforeMs(): Millis {
+    return ports.keepsLog ? storedBefore : Number.POSITIVE_INFINITY;
+  }
 
   function sweep(): void {
     const now = clock.monotonic();
     schemas.forgetUnused(appliedIndex, raft.status.firstIndex);
     const hasMore = series.sweep(now, storedBefore) || schemas.packIdle(now);
+    series.dropHosts((host) => hosts.records.has(host), inFilesBeforeMs());
     sweepTimer = clock.after(hasMore ? sweepPauseMs : sweepEveryMs, sweep);
   }
 
@@ -187,6 +202,7 @@ export function createShard(ports: ShardPorts): Shard {
     hostStates.stored(decoded.rows);
     hostStates.storedSamples(decoded.samples);
     figures.stored(decoded.samples);
+    if (decoded.samples.length > 0) dropper.wake();
     if (entry.index % limits.shard.forgetEvery === 0) {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
@@ -212,7 +228,7 @@ export function createShard(ports: ShardPorts): Shard {
   }
 
   function snapshot(): Iterable<Uint8Array> {
-    const totals = { lastStamp, rowsApplied, samplesApplied };
+    const totals = { lastStamp, rowsApplied, samplesApplied, hasDropped: hosts.hasDropped };
     const parts = { totals, stamps: [...stamps.marks], schemas: schemas.all(), hosts: [...hosts.records.values()] };
     // After a restart, most queries are for the newest rows. They come from memory even if they are stored elsewhere.
     const fromMs = Math.min(storedBefore, lastStamp - limits.snapshots.horizonMs);
@@ -240,7 +256,7 @@ export function createShard(ports: ShardPorts): Shard {
         series.clear();
         series = newSeries;
         schemas.replace(parts.schemas);
-        hosts.replace(parts.hosts);
+        hosts.replace(parts.hosts, parts.totals.hasDropped === true);
         stamps.replace(parts.stamps);
         ({ lastStamp, rowsApplied, samplesApplied } = parts.totals);
         appliedIndex = position;
@@ -319,7 +335,7 @@ export function createShard(ports: ShardPorts): Shard {
         const message = `${host} is ${state}. Only offline hosts can be deleted; stop its agent first`;
         return refuse(notDone('FAILED_PRECONDITION', message));
       }
-      proposer.propose({ rows: [], hosts: [{ host, state }] }, done);
+      proposer.propose({ rows: [], hosts: [{ host, state, ...(ports.mayDrop() && { isKept: true }) }] }, done);
     },
     get counters() {
       const { duplicates, conflicts, refusedSamples } = proposer;
@@ -334,6 +350,7 @@ export function createShard(ports: ShardPorts): Shard {
       statusSubscription.unsubscribe();
       hostStates.stop();
       figures.end();
+      dropper.end();
       proposer.stop();
       raft.stop();
       applied.complete();

@@ -17,6 +17,7 @@ import { sizeText } from '../../core/units.ts';
 import { nextStamp } from '../../core/trusted-time.ts';
 import { type Clock, type Timer, timeRange } from '../../streams/clock.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
+import { kindAfter } from './hosts/host-kind.ts';
 import { createHostRecords, type HostUpdate } from './hosts/host-records.ts';
 import type { WritableWindow } from './window/hot-window.ts';
 import { createInflightRows, filterRows } from './row-filter.ts';
@@ -181,7 +182,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
       const { rows } = filtered;
       if (rows === null) continue;
       // The record of a new host is added with its first rows.
-      dependOnHost({ host: rows.host });
+      dependOnHost({ host: rows.host, ...(ports.hosts.get(rows.host)?.kind === 'target' && { kind: 'host' }) });
       draft.addRows(rows, isLogged(rows.schema));
       inflight.add(entry, rows);
       waitsFor.add(entry);
@@ -200,7 +201,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
         if (filtered.refused === null) duplicates++;
         continue;
       }
-      dependOnHost({ host: record.host });
+      const kind = kindAfter(ports.hosts.get(record.host), record.schema, ports.series().hostOf(record.host));
+      dependOnHost({ host: record.host, ...(kind && { kind }) });
       draft.addSamples(record, isLogged(record.schema));
       waitsFor.add(entry);
     }

@@ -24,6 +24,8 @@ const FORMAT = 2;
 const RECORD_BYTES = 64;
 
 export interface ShardTotals {
+  /** See `HostTable`. */
+  readonly hasDropped?: boolean;
   readonly lastStamp: Millis;
   readonly rowsApplied: number;
   readonly samplesApplied: number;
@@ -73,11 +75,16 @@ interface Piece {
 }
 
 function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: readonly CapturedHost[]): Generator<Piece> {
-  const { lastStamp, rowsApplied, samplesApplied } = totals;
+  const { lastStamp, rowsApplied, samplesApplied, hasDropped } = totals;
   yield {
     size: RECORD_BYTES,
     put({ state }) {
-      state.totals = vedette.v1.ShardTotals.create({ lastStampMs: lastStamp, rowsApplied, samplesApplied });
+      state.totals = vedette.v1.ShardTotals.create({
+        lastStampMs: lastStamp,
+        rowsApplied,
+        samplesApplied,
+        ...(hasDropped && { hasDropped }),
+      });
     },
   };
   for (const mark of stamps) yield { size: RECORD_BYTES, put: ({ state }) => void state.stamps.push(mark) };
@@ -141,8 +148,9 @@ export function createShardDecoder(
       const { head, rowsOffset } = decodeHead(chunk, 1);
       const part = vedette.v1.ShardState.decode(head);
       if (part.totals) {
-        const { lastStampMs, rowsApplied, samplesApplied } = part.totals;
+        const { lastStampMs, rowsApplied, samplesApplied, hasDropped } = part.totals;
         totals = {
+          ...(hasDropped && { hasDropped }),
           lastStamp: lastStampMs ?? 0,
           rowsApplied: rowsApplied ?? 0,
           samplesApplied: samplesApplied ?? 0,

@@ -8,8 +8,17 @@ import { VedetteError } from '../errors.ts';
  * `pagerduty-keys`: the former keys of a receiver, for which release 0.2.0 would ignore it; and the key of each delivery (alerts/former-keys.ts).
  * `matchers`: the fields `matchers` and `fallback`. Release 0.2.0 would ignore a silence or a receiver that has one.
  * `schema-changes`: schemas as changes of others, in proposals, log entries and snapshots (shard/schema-codec.ts).
+ * `targets`: entries that drop the record of a target, or keep that of a deleted host. Release 0.2.0 reads files only for hosts with a record.
  */
-export const FEATURES = ['samples', 'alerts', 'token-labels', 'pagerduty-keys', 'matchers', 'schema-changes'] as const;
+export const FEATURES = [
+  'samples',
+  'alerts',
+  'token-labels',
+  'pagerduty-keys',
+  'matchers',
+  'schema-changes',
+  'targets',
+] as const;
 export type Feature = (typeof FEATURES)[number];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);

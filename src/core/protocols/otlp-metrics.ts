@@ -18,6 +18,7 @@ import { classicBuckets, type ClassicHistogram, type ExponentialBucket } from '.
 import { type Attributes, attributesOf, type Resource, resourcesOf, unitsOf } from './otlp-resources.ts';
 import { scopeLabelsOf } from './otlp-scopes.ts';
 import { type Report, ReportDraft, type ReportedSeries } from './reported-series.ts';
+import { sourceOf } from '../host-figures/sources.ts';
 import { checkLabelBytes, type SampleBatch } from './sample-batch.ts';
 
 const { AggregationTemporality } = opentelemetry.proto.collector.metrics.v1;
@@ -54,6 +55,9 @@ const SERIES_AT_ONCE = 1_000;
 /** A label costs as much as this many more characters. */
 const LABEL_BYTES = 8;
 
+const measuresMachine = ({ metrics }: Resource): boolean =>
+  metrics.some(({ name }) => name?.startsWith('system.') && sourceOf(`${name.replaceAll('.', '_')}_`) !== null);
+
 /** The series of a request, on their way to a batch. */
 class OtlpDraft extends ReportDraft {
   /** Includes the labels of rejected points. */
@@ -77,6 +81,8 @@ export function* reportFromOtlp(
     const reader = new ResourceReader(draft, resource, scopeLabels);
     for (const metric of resource.metrics) yield* reader.read(metric);
     reader.addInfo();
+    if (batch !== undefined && !('host.name' in resource.info) && measuresMachine(resource))
+      batch.warning ||= `the metrics of a machine have no host.name, so they are stored under the instance ${JSON.stringify(resource.instance)}, and get no card and no alerts of a host. Add the processor resourcedetection to the Collector, with the detector system`;
     yield unitsOf(resource.info);
   }
   return draft.finish();
@@ -151,10 +157,12 @@ class ResourceReader {
     }
   }
 
-  /** As in Prometheus, a resource that has nothing but its name gets none. */
+  /** As in Prometheus, a resource that has nothing but its name gets none. But only this series tells a machine from a service's instance. */
   addInfo(): void {
     const { service, info } = this.#resource;
-    if (this.#infoTimes.size === 0 || Object.keys(info).every((name) => name === 'host.name')) return;
+    const namesMachine = 'host.name' in info && 'job' in service && measuresMachine(this.#resource);
+    if (this.#infoTimes.size === 0 || (!namesMachine && Object.keys(info).every((name) => name === 'host.name')))
+      return;
     const definition = {
       metric: 'target_info',
       labels: labelsOf(overlaid(info, service)),

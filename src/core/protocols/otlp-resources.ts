@@ -7,7 +7,7 @@
 // share a series, the attributes in which they differ are added.
 import { cached } from '../cached.ts';
 import { hash32 } from '../hash.ts';
-import { isInstance } from '../instances.ts';
+import { isInstance, UNNAMED_RESOURCE } from '../instances.ts';
 import { limits } from '../limits.ts';
 import { isLabelName, isUnicode, labelOf, sortedLabels } from '../names.ts';
 import { opentelemetry } from '../proto.ts';
@@ -72,7 +72,7 @@ function resourceOf({ resource, scopeMetrics }: ResourceMetrics): Resource {
     ...others
   } = attributesOf(resource?.attributes);
   const hostName = others['host.name'] ?? '';
-  const instance = hostName || id || name || 'opentelemetry';
+  const instance = hostName || id || name || UNNAMED_RESOURCE;
   const service = {
     ...(name === '' ? {} : { job: namespace === '' ? name : `${namespace}/${name}` }),
     ...(id === '' || id === instance ? {} : { 'service.instance.id': id }),

@@ -1,7 +1,7 @@
 // Decides which hosts are alive, from the samples that other programs report for them.
 //
 // Prometheus also reports for a target that it cannot reach: `up` is 0 then. So if a host has series called `up`, at least one of them must
-// be non-zero. NaN and stale markers show nothing.
+// be non-zero. NaN, stale markers and old samples show nothing.
 import { cached } from '../cached.ts';
 import type { HostId, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';

@@ -55,13 +55,17 @@ export class SampleBatch {
   readonly histograms = { count: 0, samples: 0 };
   /** The reason why the first rejected sample cannot be stored. */
   reason = '';
+  /** Something that the sender should change, although its samples are stored. */
+  warning = '';
   /** The series and native histograms that a remote write has, including those that are empty or rejected. */
   readonly seen = { series: 0, histograms: 0 };
-  /** The last value of each series called `up`. */
+  /** The last current value of each series called `up`. */
   readonly ups = new Map<KnownSeries, number>();
   readonly #ports: SampleBatchPorts;
   readonly #earliest: Millis;
   readonly #latest: Millis;
+  /** Older samples do not show that their host is alive. */
+  readonly #currentFrom: Millis;
   readonly #drafts = new Map<Block, Draft>();
   readonly #allowed = new Set<HostId>();
   #draft: Draft | null = null;
@@ -71,13 +75,14 @@ export class SampleBatch {
   #newBytes = 0;
 
   constructor(ports: SampleBatchPorts) {
-    const { now, pastMaxMs, futureMaxMs } = ports.times;
+    const { now, earliestMs = now, pastMaxMs, futureMaxMs } = ports.times;
     this.#ports = ports;
     this.#earliest = now - pastMaxMs;
     this.#latest = now + futureMaxMs;
+    this.#currentFrom = earliestMs - limits.protocols.blockIdleMs;
   }
 
-  /** The hosts of which it has measurements. */
+  /** The hosts of which it has current measurements. */
   get hosts(): HostId[] {
     return [...this.#drafts.values()].filter(({ hasMeasured }) => hasMeasured).map(({ block }) => block.host);
   }
@@ -146,7 +151,7 @@ export class SampleBatch {
     columns.push(column);
     draft.values.push(value);
     this.accepted++;
-    if (!isMeasured(value)) return;
+    if (time < this.#currentFrom || !isMeasured(value)) return;
     draft.hasMeasured = true;
     if (series.upOfJob !== null) this.ups.set(series, value);
   }

@@ -4,6 +4,7 @@ import { Change, completeness, count, error, labels, text, texts, time, value } 
 
 const Host = z.object({
   hostId: text,
+  kind: z.enum(['host', 'target']).describe('A host is a machine. A target is any other source of samples.'),
   state: text.describe('unseen, online, stale, suspect, offline or retired.'),
   stateSince: time.nullable(),
   current: z.boolean().describe('False if this is the last known state.'),

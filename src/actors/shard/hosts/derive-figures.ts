@@ -4,13 +4,10 @@
 //
 // Invariant: a host has one pass at a time in the log. So the store has all earlier figures when a plan is made.
 import { cached } from '../../../core/cached.ts';
-import type { HostRecord, SampleRecord, Schema } from '../../../core/frame.ts';
-import { isDerived } from '../../../core/host-figures/derived.ts';
+import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
 import { sourceOf } from '../../../core/host-figures/sources.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
-import { NO_HOST } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
-import { promqlName } from '../../../core/prometheus/names.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { Proposer } from '../proposer.ts';
 import type { SchemaCache } from '../schemas.ts';
@@ -18,6 +15,7 @@ import type { SeriesLimits } from '../series/series-limits.ts';
 import type { SeriesHost, SeriesStore } from '../series/series-store.ts';
 import type { HotWindow } from '../shard.ts';
 import { FigurePlan } from './figure-plan.ts';
+import { hasAgentLabels, hasMachineSeries } from './host-kind.ts';
 
 export interface FigureDeriver {
   /** This broker became the leader, or no longer is. */
@@ -49,12 +47,6 @@ interface Planned {
 const { gatherMs, everyMs, replanMs, silentMs, samplesAtOnce } = limits.figures;
 const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
-const withInputs = new WeakMap<Schema, boolean>();
-const hasInputs = (schema: Schema): boolean =>
-  cached(withInputs, schema, () =>
-    schema.series.some((series) => !isDerived(series) && sourceOf(promqlName(series)) !== null),
-  );
-
 export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
   const { clock } = ports;
   const due = new Set<HostId>();
@@ -75,15 +67,15 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
       if (read >= samplesAtOnce) return schedule(1);
       due.delete(id);
       const host = ports.series().hosts.get(id);
-      if (host !== undefined && id !== NO_HOST && !hasAgent(host)) read += advance(host);
+      if (host !== undefined && ports.hosts.get(id)?.kind !== 'target' && !hasAgent(host)) read += advance(host);
     }
     schedule();
   }
 
-  /** Only agents give their host labels. If one is stopped for good, the heartbeats of another program take over. */
+  /** If an agent is stopped for good, the heartbeats of another program take over. */
   function hasAgent({ id, newest }: SeriesHost): boolean {
-    const { labels = {}, isForwarded = false } = ports.hosts.get(id) ?? {};
-    if (Object.keys(labels).length > 0 && !isForwarded) return true;
+    const record = ports.hosts.get(id);
+    if (hasAgentLabels(record) && record?.isForwarded !== true) return true;
     const schemas = ports.window.schemas(id, newest - silentMs, Number.POSITIVE_INFINITY);
     return [...schemas].some(({ keys }) => keys.includes('system.cpu.utilization'));
   }
@@ -145,7 +137,7 @@ export function createFigureDeriver(ports: FigureDeriverPorts): FigureDeriver {
     },
     stored(samples) {
       if (!isLeading) return;
-      for (const { host, schema } of samples) if (hasInputs(schema)) due.add(host);
+      for (const { host, schema } of samples) if (hasMachineSeries(schema)) due.add(host);
       schedule();
     },
   };

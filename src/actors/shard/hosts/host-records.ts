@@ -1,6 +1,6 @@
 // The host records that the leader of a shard works with: the committed ones, plus the changes that it has proposed since. Records are
 // replicated as a whole, so a new record must include proposed changes. Otherwise it would revert them.
-import type { AgentAddress, HostChange, HostRecord, HostState } from '../../../core/frame.ts';
+import type { AgentAddress, HostChange, HostKind, HostRecord, HostState } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
 import { isAheadOf } from '../../../core/trusted-time.ts';
@@ -9,7 +9,12 @@ import { sameAgents } from './host-agents.ts';
 /** Changes of a host's record. Missing fields stay the same. */
 export interface HostUpdate {
   readonly host: HostId;
+  readonly kind?: HostKind;
   readonly state?: HostState;
+  readonly isKept?: boolean;
+  readonly isDropped?: boolean;
+  /** Leaves an existing record as it is. */
+  readonly ifUnknown?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
   readonly lastSeenMs?: Millis;
   readonly clockSkewMs?: Millis;
@@ -35,17 +40,20 @@ export function createHostRecords<Entry>(
   committed: ReadonlyMap<HostId, HostRecord>,
   latestMs: () => Millis,
 ): HostRecords<Entry> {
-  const pending = new Map<HostId, { readonly entry: Entry; readonly record: HostRecord }>();
+  const pending = new Map<HostId, { readonly entry: Entry; readonly record: HostChange }>();
   return {
     pendingEntry: (host) => pending.get(host)?.entry,
-    change({ host, isRepeated = false, ...update }, now, entry) {
+    change({ host, isRepeated = false, ifUnknown = false, ...update }, now, entry) {
       const committedRecord = committed.get(host);
-      const before = pending.get(host)?.record ?? committedRecord;
+      const proposed = pending.get(host)?.record;
+      const before = proposed?.isDropped === true ? undefined : (proposed ?? committedRecord);
+      if (ifUnknown && before !== undefined) return null;
+      if (before?.kind === 'host') delete update.kind;
       const newHost = { host, state: 'unseen', labels: {}, firstSeenMs: now, lastSeenMs: now, clockSkewMs: 0 } as const;
       const hasReturned = before?.state === 'retired' && update.state !== undefined && update.state !== 'retired';
       // Queries hide what is older than `firstSeenMs`, so it must not stay in the future after a wrong clock.
       const isFirst = hasReturned || (before !== undefined && isAheadOf(before.firstSeenMs, latestMs()));
-      const record: HostRecord = { ...(before ?? newHost), ...update, ...(isFirst ? { firstSeenMs: now } : {}) };
+      const record: HostChange = { ...(before ?? newHost), ...update, ...(isFirst ? { firstSeenMs: now } : {}) };
       if (before === undefined ? isRepeated : !isRepeated && sameRecord(before, record)) return null;
       const stateKept = committedRecord?.state === record.state && !pending.has(host);
       pending.set(host, { entry, record });
@@ -61,6 +69,8 @@ export function createHostRecords<Entry>(
 function sameRecord(a: HostRecord, b: HostRecord): boolean {
   return (
     a.state === b.state &&
+    a.kind === b.kind &&
+    a.isKept === b.isKept &&
     a.lastSeenMs === b.lastSeenMs &&
     a.clockSkewMs === b.clockSkewMs &&
     (a.isForwarded ?? false) === (b.isForwarded ?? false) &&

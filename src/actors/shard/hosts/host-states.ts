@@ -1,9 +1,10 @@
-// The statecharts of a shard's hosts (machines/host-session.ts). They run only on the leader of the shard.
+// The statecharts of a shard's hosts (machines/host-session.ts). They run only on the leader of the shard. Targets have none
+// (target-states.ts), and a deleted or removed host has one only when something happens to it.
 //
 //   heartbeats of the shard ─┬▶ events ─▶ routeBy(host) ─▶ the inbox of each host's chart
 //   stored rows, deletions ──┘
 import type { Observable } from 'rxjs';
-import type { AgentAddress, HostRecord, HostRows, HostState, SampleRecord } from '../../../core/frame.ts';
+import type { AgentAddress, HostChange, HostRecord, HostRows, HostState, SampleRecord } from '../../../core/frame.ts';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { isOwnHost } from '../../../core/own-hosts.ts';
@@ -23,6 +24,8 @@ import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
 import { endsUp, hostsWithEndedUp, targetState } from './removed-targets.ts';
 import type { SeriesStore } from '../series/series-store.ts';
+import { hasAgentLabels } from './host-kind.ts';
+import { createTargetStates } from './target-states.ts';
 import { createHostRejections } from './host-rejections.ts';
 import { type Running, runMachine } from '../../../streams/run-machine.ts';
 import type { EventFrom, SnapshotFrom } from 'xstate';
@@ -41,7 +44,7 @@ export interface HostStates {
   /** This broker no longer leads. Stops all statecharts. */
   end(): void;
   /** Called when the record of a host was applied. Starts a statechart for a new host. */
-  applied(record: HostRecord): void;
+  applied(change: HostChange): void;
   /** Called when rows were applied. */
   stored(rows: readonly Pick<HostRows, 'host'>[]): void;
   storedSamples(samples: readonly SampleRecord[]): void;
@@ -69,6 +72,8 @@ type HostChart = Running<SnapshotFrom<typeof hostSessionMachine>, EventFrom<type
 
 const { staleAfterMs, staleAfterRows } = limits.shard;
 
+const isAway = (state: HostState | undefined): boolean => state === 'removed' || state === 'retired';
+
 export function createHostStates(ports: HostStatesPorts): HostStates {
   const { self, hosts, clock, inspector, heartbeatMs, announce } = ports;
   const charts = new Map<HostId, HostChart>();
@@ -80,6 +85,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   const storedAt = new Map<HostId, Millis>();
   const agents = createHostAgents();
   const rejections = createHostRejections();
+  const targets = createTargetStates(ports);
   /** Null unless this broker leads the shard. */
   let refresh: Timer | null = null;
 
@@ -140,8 +146,16 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
     const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
-    // The broker that took the samples of a target goes on with its heartbeats.
-    if (agent === '' && isRemoved(host)) return [];
+    // The broker that took the samples of an exporter goes on with its heartbeats.
+    if (agent === '' && stateOf(host) === 'removed') return [];
+    const record = hosts.get(host);
+    const isForwarded = isProtocolForwarder(beat);
+    // Only its samples tell what a new source is.
+    if (isForwarded && (record === undefined || record.kind === 'target')) {
+      if (record !== undefined) targets.beat(record);
+      return [];
+    }
+    if (record?.kind === 'target') announce({ host, kind: 'host' });
     const at = clock.monotonic();
     const withoutRowsMs = at - (storedAt.get(host) ?? Number.NEGATIVE_INFINITY);
     // If a host has no agent, a broker keeps sending heartbeats for some minutes after its last report. So use the time of its rows.
@@ -149,7 +163,6 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     const lastSeenMs = Number.isFinite(silentMs)
       ? clock.now() - silentMs
       : (hosts.get(host)?.lastSeenMs ?? clock.now());
-    const isForwarded = isProtocolForwarder(beat);
     pendingChanges.set(host, { lastSeenMs, clockSkewMs, isForwarded });
     const rowsTimeoutMs = Math.max(staleAfterMs, staleAfterRows * rowsEveryMs);
     open(host);
@@ -166,20 +179,35 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     return checkAgents(host);
   }
 
-  const isRemoved = (host: HostId): boolean => charts.get(host)?.snapshot.value === 'removed';
+  const stateOf = (host: HostId): HostState | undefined => charts.get(host)?.snapshot.value ?? hosts.get(host)?.state;
+  const isTarget = (host: HostId): boolean => hosts.get(host)?.kind === 'target' && !charts.has(host);
+
+  function tell(host: HostId, type: 'remove' | 'rows' | 'forget'): void {
+    open(host);
+    events.next({ type, host, lost: lostTime(host), at: clock.monotonic() });
+  }
+
+  /** Starts or stops the statechart of a host, as its record requires. */
+  function follow({ host, kind, state, isDropped }: HostChange): void {
+    if (kind === 'target') targets.watch();
+    // The statechart of a host that has just returned is ahead of its record.
+    if (isDropped === true || kind === 'target' || (isAway(state) && stateOf(host) === state)) close(host);
+    else open(host);
+  }
 
   function checkRemoval(host: HostId): void {
-    // Only agents give their host labels. Such a host does not depend on Prometheus.
-    if (Object.keys(hosts.get(host)?.labels ?? {}).length === 0 && targetState(ports.series(), host) === 'removed')
-      events.next({ type: 'remove', host, lost: lostTime(host), at: clock.monotonic() });
+    // The host of an agent does not depend on Prometheus.
+    if (!hosts.has(host) || hasAgentLabels(hosts.get(host)) || isAway(stateOf(host))) return;
+    if (targetState(ports.series(), host) !== 'removed') return;
+    if (isTarget(host)) announce({ host, state: 'removed' });
+    else tell(host, 'remove');
   }
 
   function noteRows(host: HostId): void {
-    const at = clock.monotonic();
-    storedAt.set(host, at);
-    const state = charts.get(host)?.snapshot.value;
-    if (state === 'stale' || state === 'retired' || state === 'removed')
-      events.next({ type: 'rows', host, lost: lostTime(host), at });
+    const state = stateOf(host);
+    if (isTarget(host)) return isAway(state) ? announce({ host, state: 'unseen' }) : targets.stored(host);
+    storedAt.set(host, clock.monotonic());
+    if (state === 'stale' || isAway(state)) tell(host, 'rows');
   }
 
   function close(host: HostId): void {
@@ -187,6 +215,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     charts.delete(host);
     byHost.close(host);
     storedAt.delete(host);
+    pendingChanges.delete(host);
     agents.forget(host);
     rejections.forget(host);
   }
@@ -198,6 +227,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     pendingChanges.clear();
     storedAt.clear();
     agents.clear();
+    targets.end();
   }
 
   const receiving = consume(ports.heartbeats, (batch) => {
@@ -213,16 +243,17 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   return {
     begin() {
       if (refresh !== null) return;
-      for (const [host, { duplicates = [] }] of hosts) {
-        open(host);
+      for (const record of hosts.values()) {
+        const { host, duplicates = [] } = record;
+        follow(record);
         if (duplicates.length > 0) agents.restore(host, duplicates, heartbeatMs(), clock.monotonic());
       }
       for (const host of hostsWithEndedUp(ports.series())) checkRemoval(host);
       refreshLater();
     },
     end,
-    applied({ host }) {
-      if (refresh !== null) open(host);
+    applied(change) {
+      if (refresh !== null) follow(change);
     },
     stored(rows) {
       if (refresh !== null) for (const { host } of rows) noteRows(host);
@@ -232,14 +263,14 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       for (const record of samples) {
         const { host } = record;
         const hasReturned = () => record.values.some(isMeasured) && targetState(ports.series(), host) === 'reports';
-        if (!isRemoved(host) || hasReturned()) noteRows(host);
+        if (stateOf(host) !== 'removed' || hasReturned()) noteRows(host);
         if (endsUp(record)) checkRemoval(host);
       }
     },
     forget(host) {
-      const chart = open(host);
-      events.next({ type: 'forget', host, lost: lostTime(host), at: clock.monotonic() });
-      return chart.snapshot.value;
+      if (!hosts.has(host) || isTarget(host)) return stateOf(host) === 'online' ? 'online' : 'retired';
+      tell(host, 'forget');
+      return open(host).snapshot.value;
     },
     close,
     stop() {

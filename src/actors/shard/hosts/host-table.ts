@@ -1,7 +1,7 @@
 // The replicated records of a shard's hosts. A deleted, or forgotten, host has the state `retired`.
 //
 // Invariant: when a host is deleted, its earlier rows are removed from memory at once, and readers of the log no longer get them. Its
-// record stays for a day, so that subscribers that were away learn of the deletion.
+// record stays for a day, so that subscribers that were away learn of the deletion; or for good, if it hides the files (drop-records.ts).
 import type { AppliedEntry, HostChange, HostRecord } from '../../../core/frame.ts';
 import type { HostId, LogIndex, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
@@ -9,13 +9,15 @@ import { isAheadOf } from '../../../core/trusted-time.ts';
 
 export interface HostTable {
   readonly records: ReadonlyMap<HostId, HostRecord>;
+  /** True once an entry has dropped a record. From then on, the files may have samples of targets without one. */
+  readonly hasDropped: boolean;
   /** Applies a record. @returns the new record; `stateKept` is true if the state of the host has not changed. */
   apply(change: HostChange, index: LogIndex, stampMs: Millis): HostChange;
   /** Removes the rows of hosts that were deleted after this entry. */
   hideDeleted(entry: AppliedEntry): AppliedEntry;
   /** Removes the records of hosts that were deleted long ago. @returns their ids. */
   drop(stampMs: Millis): HostId[];
-  replace(records: readonly HostRecord[]): void;
+  replace(records: readonly HostRecord[], hasDropped: boolean): void;
 }
 
 /** @param forgotten called when a host is deleted, to remove its rows. */
@@ -23,11 +25,20 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
   const records = new Map<HostId, HostRecord>();
   /** The last entry that deleted a host. Later entries need no check. */
   let lastForgotten: LogIndex = 0;
+  let hasDropped = false;
 
   return {
     records,
+    get hasDropped() {
+      return hasDropped;
+    },
     apply({ stateKept: _, ...change }, index, stampMs) {
       const before = records.get(change.host);
+      if (change.isDropped === true) {
+        hasDropped = true;
+        records.delete(change.host);
+        return { ...change, state: 'removed', stateKept: before?.state === 'removed' };
+      }
       const stateKept = before?.state === change.state;
       const isForgotten = change.state === 'retired' && !stateKept;
       const forgottenIndex = isForgotten ? index : before?.forgottenIndex;
@@ -53,12 +64,14 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
     },
     drop(stampMs) {
       const old = [...records.values()].filter(
-        ({ state, stateSinceMs = 0 }) => state === 'retired' && stateSinceMs < stampMs - limits.shard.retiredForMs,
+        ({ state, isKept, stateSinceMs = 0 }) =>
+          state === 'retired' && !isKept && stateSinceMs < stampMs - limits.shard.retiredForMs,
       );
       for (const { host } of old) records.delete(host);
       return old.map(({ host }) => host);
     },
-    replace(others) {
+    replace(others, dropped) {
+      hasDropped = dropped;
       records.clear();
       lastForgotten = 0;
       for (const record of others) {

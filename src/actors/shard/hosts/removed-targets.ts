@@ -2,7 +2,7 @@
 // target, `up` is 0; if it stops itself, it sends nothing.
 import type { SampleRecord } from '../../../core/frame.ts';
 import { isDerived } from '../../../core/host-figures/derived.ts';
-import type { HostId } from '../../../core/ids.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { STALE } from '../../../core/series/sample-record.ts';
 import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
@@ -39,4 +39,13 @@ export function targetState(store: SeriesStore, id: HostId): 'reports' | 'remove
     series.newest > markerMs - (isUp(series) ? limits.protocols.blockIdleMs : 0);
   if (all.some(reports)) return 'reports';
   return markerMs === Number.NEGATIVE_INFINITY ? 'silent' : 'removed';
+}
+
+/** True if the host has a current `up`, and each one is 0. */
+export function isUnreachable(store: SeriesStore, id: HostId, now: Millis): boolean {
+  const host = store.hosts.get(id);
+  const sinceMs = now - limits.protocols.blockIdleMs;
+  if (host === undefined || host.newest < sinceMs) return false;
+  const ups = [...host.series.values()].filter((series) => isUp(series) && series.isActive && series.newest >= sinceMs);
+  return ups.length > 0 && ups.every((series) => store.samples(series, series.newest, series.newest).values[0] === 0);
 }

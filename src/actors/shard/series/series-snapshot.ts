@@ -36,7 +36,7 @@ export function encodeSeries(
   written: (samples: number) => void = () => {},
 ): Iterable<Uint8Array> {
   const hosts = [...store.hosts.values()];
-  return hosts.length === 0 ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
+  return hosts.length === 0 && store.floor === null ? [] : chunksOf(store, hosts, fromMs, chunkBytes, written);
 }
 
 function* chunksOf(
@@ -116,7 +116,8 @@ function* chunksOf(
     endHost(host, leftOut.floor);
     if (isFull()) yield takeChunk();
   }
-  if (state.hosts.length > 0) yield takeChunk();
+  if (store.floor !== null) state.leftThroughMs = store.floor;
+  if (state.hosts.length > 0 || store.floor !== null) yield takeChunk();
   written(allSamples);
 }
 
@@ -143,5 +144,6 @@ export function createSeriesDecoder(store: SeriesStore): (chunk: Uint8Array) => 
       if (newestMs) host.newest = Math.max(host.newest, newestMs);
       if (hasLeft === true) raiseFloor(host, floorMs ?? 0);
     }
+    if (state.leftThroughMs > 0) store.floor = state.leftThroughMs;
   };
 }

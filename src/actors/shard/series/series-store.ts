@@ -42,19 +42,27 @@ export class SeriesHost {
   /** As in `StoredSeries`. */
   proposedMs: Millis = Number.NEGATIVE_INFINITY;
   /** Samples up to this time may have left memory. Null if none have. */
-  floor: Millis | null = null;
+  floor: Millis | null;
   /** The series of each column, for the schemas that the host uses. */
   bindings = new WeakMap<Schema, (StoredSeries | undefined)[]>();
   /** The monotonic time of the first sweep after its last sample; null until then. */
   silentSince: Millis | null = null;
 
-  constructor(id: HostId) {
+  constructor(id: HostId, floor: Millis | null) {
     this.id = id;
+    this.floor = floor;
+  }
+
+  /** True if all its series have left memory, and their samples are in files. */
+  hasLeft(inFilesBeforeMs: Millis): boolean {
+    return this.series.size === 0 && (this.floor === null || this.floor < inFilesBeforeMs);
   }
 }
 
 export class SeriesStore {
   readonly index = new SeriesIndex<StoredSeries>();
+  /** The floor of all hosts that are not in memory; null until one has left it altogether. A new host may be one of them. */
+  floor: Millis | null = null;
   readonly #hosts = new Map<HostId, SeriesHost>();
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */
@@ -119,7 +127,7 @@ export class SeriesStore {
 
   /** Adds the host if it is new. */
   hostOf(id: HostId): SeriesHost {
-    return cached(this.#hosts, id, () => new SeriesHost(id));
+    return cached(this.#hosts, id, () => new SeriesHost(id, this.floor));
   }
 
   /** Adds the series if it is new. */
@@ -188,8 +196,18 @@ export class SeriesStore {
     return isEnough();
   }
 
+  /** Forgets the hosts that have left memory, and have no record any more. */
+  dropHosts(hasRecord: (id: HostId) => boolean, inFilesBeforeMs: Millis): void {
+    for (const host of this.#hosts.values()) {
+      if (!host.hasLeft(inFilesBeforeMs) || hasRecord(host.id)) continue;
+      if (host.floor !== null) raiseFloor(this, host.floor);
+      this.#hosts.delete(host.id);
+    }
+  }
+
   /** Keeps samples that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
   forgetFuture(latestMs: Millis): void {
+    if (this.floor !== null && isImpossible(this.floor, latestMs)) this.floor = latestMs;
     for (const host of this.#hosts.values()) {
       if (host.floor !== null && isImpossible(host.floor, latestMs)) host.floor = latestMs;
       if (!isImpossible(Math.max(host.newest, host.proposedMs), latestMs)) continue;
