@@ -14,7 +14,7 @@ import { createTls } from './agents/tls.ts';
 import { startVictoria } from './agents/victoria.ts';
 import { benchFlags } from './flags.ts';
 import { timeSeriesPeers, versionOf } from './peers/time-series.ts';
-import { sleep } from './support/children.ts';
+import { sleep, waitedSeconds } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
 import { usageOf } from './support/process-usage.ts';
 
@@ -43,7 +43,7 @@ function giveUp(reason: unknown): never {
 
 async function read(target: Target, { ackedSamples }: Tally) {
   const { user, system } = process.cpuUsage();
-  const usage = usageOf(target.processes);
+  const usage = { ...usageOf(target.processes), waited: target.processes.map(waitedSeconds) };
   return { at: now() / 1_000, ackedSamples, ownSeconds: (user + system) / 1e6, ...usage, raft: await target.counts() };
 }
 
@@ -57,6 +57,8 @@ function figuresOf(empty: Reading, before: Reading, after: Reading, tally: Tally
     cores,
     cpuPerMillion: (cores / samplesPerSecond) * 1e6,
     generatorCores: perSecond((r) => r.ownSeconds),
+    /** Brokers that wait for a core make larger batches, and look cheaper than they are. */
+    waitedShare: Math.max(...after.waited.map((_, n) => perSecond((r) => r.waited[n] ?? 0))),
     ackP50: tally.acks.percentile(0.5),
     ackP99: tally.acks.percentile(0.99),
     ackP99FromStart: tally.allAcks.percentile(0.99),
@@ -80,6 +82,7 @@ function print(name: string, figures: ReturnType<typeof figuresOf>, missing: str
   line('CPU per million samples', `${figures.cpuPerMillion.toFixed(2)} s`);
   line('cores', `${figures.cores.toFixed(2)}${brokers ? `, or ${brokers.coresEach.toFixed(3)} for each broker` : ''}`);
   line('cores of the generator', figures.generatorCores.toFixed(2));
+  if (brokers !== null) line('time in which a broker waited for a core', `${whole(100 * figures.waitedShare)} %`);
   line('ack p50, p99, p99 from the start', [ackP50, ackP99, ackP99FromStart].map((ms) => `${whole(ms)} ms`).join(', '));
   line('resident memory of the largest process', megabytes(figures.memory));
   if (brokers === null) return;
@@ -146,7 +149,7 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
 async function main(): Promise<boolean> {
   const { directory, agents, brokers, shards, phase, warm, seconds } = flags;
   report.row('agents', `${whole(agents)} agents ${phase === 'in' ? 'in' : 'out of'} phase`, { agents, phase });
-  report.row('cluster', `${brokers} brokers, ${shards} shards`, { brokers, shards });
+  report.row('cluster', `${brokers} ${brokers === 1 ? 'broker' : 'brokers'}, ${shards} shards`, { brokers, shards });
   const tls = createTls(`${directory}/certs`);
   const own = await run('vedette', await startCluster(directory, tls, brokers, shards), warm, seconds);
   const peer = timeSeriesPeers.find(({ name }) => name === 'VictoriaMetrics');

@@ -11,7 +11,7 @@ import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
 import { requests } from './limits/requests.ts';
-import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard } from './limits/rows.ts';
+import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
 import { figures, series } from './limits/series.ts';
 import { KIB, MIB } from './limits/units.ts';
@@ -42,6 +42,7 @@ export const limits = {
   peers,
   transport,
   http,
+  tick,
   rowQueue,
   pacing,
   moving,

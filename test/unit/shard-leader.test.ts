@@ -6,6 +6,7 @@ import { seriesLimitsOf } from '../../src/actors/shard/series/series-limits.ts';
 import { SeriesMemory } from '../../src/actors/shard/series/series-memory.ts';
 import { createHotWindow } from '../../src/actors/shard/window/hot-window.ts';
 import { createWindowBudget } from '../../src/actors/shard/window/window-budget.ts';
+import { Tick } from '../../src/actors/shard/tick.ts';
 import { createShard } from '../../src/actors/shard/create-shard.ts';
 import type { ShardHeartbeats } from '../../src/actors/shard/hosts/host-states.ts';
 import type { RowProposal } from '../../src/actors/shard/row-proposal.ts';
@@ -56,6 +57,7 @@ function replica() {
     heartbeatMs: () => 5_000,
     lostTime: () => ({ delayedMs: 0, deafMs: 0, forwarderLostAt: 0 }),
     schemas: createSchemaCache(),
+    tick: new Tick(clock, 'propose'),
   });
   if (raft === null) throw new Error('a shard has a Raft member');
   const group: FakeRaft = raft;

@@ -15,6 +15,8 @@ export interface HttpRequest {
   readonly caller?: Caller;
   /** Aborted when the client closes the connection before it has the answer. */
   readonly signal?: AbortSignal;
+  /** The same for all requests on one connection. */
+  readonly connection?: string;
 }
 
 /** A response that needs more than a JSON body with status 200. Create it with `reply`. */

@@ -9,6 +9,8 @@ export interface CallContext {
   readonly forwarded: boolean;
   /** For log messages. */
   readonly remoteAddress: string;
+  /** The same for all calls on one connection: the caller's address and port. */
+  readonly connection?: string | undefined;
   /** The hosts that the caller may report for: names and globs. Missing or empty: all. */
   readonly hosts?: readonly string[];
   /** The labels that the caller's token is bound to. */

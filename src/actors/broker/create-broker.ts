@@ -55,6 +55,7 @@ import type { ShardHeartbeats } from '../shard/hosts/host-states.ts';
 import { createSeriesRoom } from './series-room.ts';
 import { shareMemory } from '../shard/share-memory.ts';
 import { createSchemaCache } from '../shard/schemas.ts';
+import { Tick } from '../shard/tick.ts';
 import { createClusterEvents } from '../control/cluster-events.ts';
 import { createLifecycle } from './lifecycle.ts';
 import { startClusterUpkeep } from './cluster-upkeep.ts';
@@ -169,6 +170,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const layouts = createLayouts(id, founding, control.state);
   const heartbeats = new Channel<ShardHeartbeats>();
   const heartbeatsByShard = stops.add(routeBy(heartbeats, ({ shard }) => shard));
+  const tick = new Tick(clock, 'propose');
   const shards = createShardReplicas({
     self: id,
     clock,
@@ -191,6 +193,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         mayDrop: () => false,
         filedHosts: async () => null,
         schemas,
+        tick,
         keepsLog: ports.history !== undefined,
         storedThrough: () => storedIfAlone(ports, shard),
         heartbeats: heartbeatsByShard.open(shard),

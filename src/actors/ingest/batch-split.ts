@@ -34,6 +34,14 @@ const HOST_BYTES = 64;
 /** With a time for each, this many samples fill a quarter of a proposal. */
 const RECORD_SAMPLES = Math.floor(proposalBytes / 4 / 18);
 
+/** The most that these rows and hosts add to a proposal, with the series of their schemas. */
+export function proposalBytesOf({ rows, hosts }: RowProposal): number {
+  let bytes = 0;
+  for (const some of rows) bytes += recordBytes(some) + seriesBytes(some.schema.series) + HOST_BYTES + some.host.length;
+  for (const { host, labels } of hosts) bytes += HOST_BYTES + host.length + labelBytes(labels);
+  return bytes;
+}
+
 export function createBatchSplit(shardOf: (host: HostId) => ShardId): BatchSplit {
   const parts: Part[] = [];
   const openParts = new Map<ShardId, Part>();

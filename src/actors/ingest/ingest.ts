@@ -15,15 +15,16 @@ import type { OtherProcess } from '../inspector/machine-questions.ts';
 import type { RowQueue } from './row-queue.ts';
 import { recordsBytes } from '../shard/rows-codec.ts';
 import type { SchemaCache } from '../shard/schemas.ts';
+import { createGatherer, type Gatherer } from './gatherer.ts';
 import { type ReceivedHeartbeat, openReportSession, type ReportSession } from './report-session.ts';
 import type { Pacing } from './pacing.ts';
-import { createRouter, type Router } from './router.ts';
+import { createRouter } from './router.ts';
 import { createSessionRoom } from './session-room.ts';
 
 export interface Ingest {
   open(call: ReportCall, context: CallContext): void;
   /** For samples that come in no session. They count in the figures below, a record as one row. */
-  readonly submit: Router['submit'];
+  readonly submit: Gatherer['submit'];
   /** Returns the heartbeats received since the last call. */
   takeHeartbeats(): HostHeartbeat[];
   /** Warns the agents of these hosts that have a session here. */
@@ -67,7 +68,7 @@ export interface IngestPorts {
 
 export function createIngest(ports: IngestPorts): Ingest {
   const { directory, clock, random, sessionsMax = limits.ingest.sessionsMax } = ports;
-  const router = createRouter(directory, clock, random);
+  const router = createGatherer(createRouter(directory, clock, random), clock);
   const sessions = new Set<ReportSession>();
   const room = createSessionRoom(sessionsMax);
   const byAgent = new Map<string, ReportSession>();
@@ -99,7 +100,7 @@ export function createIngest(ports: IngestPorts): Ingest {
   }
 
   return {
-    submit(shard, proposal, done) {
+    submit(shard, proposal, done, sender) {
       const { rows, samples = [] } = proposal;
       const startedAt = clock.monotonic();
       let bytes = recordsBytes({ rows, samples });
@@ -108,12 +109,13 @@ export function createIngest(ports: IngestPorts): Ingest {
         addWaitingBytes(-bytes);
         bytes = 0;
       };
-      const cancel = router.submit(shard, proposal, (error, refused) => {
+      const answer: typeof done = (error, refused) => {
         release();
         const count = rows.reduce((sum, { timestamps }) => sum + timestamps.length, samples.length);
         if (error === null) acked(count, clock.monotonic() - startedAt);
         done(error, refused);
-      });
+      };
+      const cancel = router.submit(shard, proposal, answer, sender);
       return () => {
         release();
         cancel();

@@ -27,8 +27,8 @@ import type { SchemaCache } from '../shard/schemas.ts';
 import { createAgentQuestions } from './agent-questions.ts';
 import { type CheckedBatch, createBatchCheck } from './batch-check.ts';
 import { createArrivals } from './arrivals.ts';
+import type { Gatherer } from './gatherer.ts';
 import type { Pacing } from './pacing.ts';
-import type { Router } from './router.ts';
 import { createSchemaOffer, type SchemaOfferPorts } from './schema-offer.ts';
 import { SendWindow } from './send-window.ts';
 import { shortReason } from './session-schemas.ts';
@@ -57,7 +57,7 @@ export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory'> 
   readonly machineId: string;
   readonly call: ReportCall;
   readonly context: CallContext;
-  readonly router: Router;
+  readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;
   readonly schemas: SchemaCache;
   readonly queue: Pick<RowQueue, 'add' | 'addUrgent' | 'urgent'>;
@@ -250,12 +250,13 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   }
 
   function submitPart(shard: ShardId, proposal: RowProposal, batch: PendingBatch): void {
-    const cancel = router.submit(shard, proposal, (error) => {
+    const settle = (error: VedetteError | null) => {
       cancels.delete(cancel);
       if (error !== null) return finish(error);
       batch.partsLeft--;
       acknowledge();
-    });
+    };
+    const cancel = router.submit(shard, proposal, settle, ports.machineId);
     cancels.add(cancel);
   }
 

@@ -1,6 +1,6 @@
 // The intake of a broker (sample-intake.ts). Its samples go straight to the leaders of their shards, and the broker sends the heartbeats of
 // their hosts.
-import { unavailable } from '../../core/errors.ts';
+import { unavailable, type VedetteError } from '../../core/errors.ts';
 import type { InternSchema } from '../../core/frame-check.ts';
 import type { HostId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
@@ -13,8 +13,9 @@ import { runWork, whenAborted } from '../../streams/run-work.ts';
 import type { ClusterConfig } from '../control/cluster-config.ts';
 import { acceptedTimes } from '../ingest/batch-check.ts';
 import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
-import type { Router } from '../ingest/router.ts';
+import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
+import type { RefusedSamples } from '../shard/row-proposal.ts';
 import type { Records } from '../shard/rows-codec.ts';
 import { createSampleIntake, type Refusal, type SampleIntake } from './sample-intake.ts';
 
@@ -25,7 +26,7 @@ export interface BrokerIntake extends SampleIntake {
 
 export interface BrokerIntakePorts {
   readonly address: string;
-  readonly router: Router;
+  readonly router: Gatherer;
   readonly shardOf: (host: HostId) => ShardId;
   readonly queue: Pick<RowQueue, 'add'>;
   readonly intern: InternSchema;
@@ -54,7 +55,7 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
   }
 
   /** A large request has time as long as its parts are being acknowledged. Otherwise it could never succeed. */
-  function submit(parts: Parts, signal: AbortSignal): Promise<Refusal> {
+  function submit(parts: Parts, signal: AbortSignal, sender?: string): Promise<Refusal> {
     return new Promise((resolve, reject) => {
       const cancels = new Set<() => void>();
       const refusal = { samples: 0, reason: '' };
@@ -78,7 +79,7 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
       }
 
       function submitPart({ shard, proposal }: Parts[number]): void {
-        const cancel = router.submit(shard, proposal, (error, refused) => {
+        const settle = (error: VedetteError | null, refused?: RefusedSamples) => {
           cancels.delete(cancel);
           // Whatever the code was, a retry may succeed. Prometheus drops its samples after most other answers.
           if (error !== null) return fail(unavailable(error.message, error.retryAfterMs));
@@ -91,7 +92,8 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
           timer.cancel();
           timer = clock.after(acknowledgeMs, timeOut);
           beginNext();
-        });
+        };
+        const cancel = router.submit(shard, proposal, settle, sender);
         cancels.add(cancel);
       }
 
@@ -111,9 +113,9 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
     sink: {
       takesRecords,
       acceptedTimes: () => acceptedTimes(clock, config()),
-      async store(records, signal) {
+      async store(records, signal, sender) {
         const parts = await runWork(partsOf(records), clock, signal);
-        return parts.length === 0 ? { samples: 0, reason: '' } : submit(parts, signal);
+        return parts.length === 0 ? { samples: 0, reason: '' } : submit(parts, signal, sender);
       },
     },
   });

@@ -19,8 +19,11 @@ const isJson = (headers: HttpRequest['headers']): boolean =>
   /^application\/json\b/i.test(String(headers['content-type']));
 
 export function protocolRoutes(intake: Pick<SampleIntake, 'write'>): Route[] {
-  const write = (format: vedette.v1.WriteFormat, { body, caller, signal }: Omit<HttpRequest, 'params'>) =>
-    intake.write({ format, body: body instanceof Uint8Array ? body : null }, { hosts: caller?.hosts ?? [], signal });
+  const write = (format: vedette.v1.WriteFormat, { body, caller, signal, connection }: Omit<HttpRequest, 'params'>) =>
+    intake.write(
+      { format, body: body instanceof Uint8Array ? body : null },
+      { hosts: caller?.hosts ?? [], signal, connection },
+    );
   return [
     route('POST /prometheus/api/v1/write', async (request) => {
       checkEncoding(request.headers, 'snappy');

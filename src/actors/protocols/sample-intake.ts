@@ -45,8 +45,12 @@ export interface SampleSink {
   /** False while some broker can read only rows. */
   takesRecords(): boolean;
   acceptedTimes(): AcceptedTimes;
-  /** Resolves when a quorum has the samples, except those that were refused. @throws VedetteError UNAVAILABLE, or the reason of `signal`. */
-  store(records: Records, signal: AbortSignal): Promise<Refusal>;
+  /**
+   * Resolves when a quorum has the samples, except those that were refused.
+   * @param sender names the connection that they came from.
+   * @throws VedetteError UNAVAILABLE, or the reason of `signal`.
+   */
+  store(records: Records, signal: AbortSignal, sender?: string): Promise<Refusal>;
 }
 
 /** Both methods throw VedetteError UNAVAILABLE if the brokers take too long, or too many samples are waiting. Trying again is harmless. */
@@ -54,7 +58,7 @@ export interface SampleIntake {
   /** See `Write` in monitor.proto. */
   write(
     request: vedette.v1.IWriteRequest,
-    caller: Pick<CallContext, 'hosts' | 'signal'>,
+    caller: Pick<CallContext, 'hosts' | 'signal' | 'connection'>,
   ): Promise<vedette.v1.IWriteResponse>;
   /** Stores the results of recording rules. They do not show that their hosts are alive. */
   storeComputed(series: readonly ReportedSeries[]): Promise<Refusal>;
@@ -87,6 +91,7 @@ interface Request {
   readonly checkHost: (host: HostId) => void;
   readonly showsLife: boolean;
   readonly signal?: AbortSignal | undefined;
+  readonly sender?: string | undefined;
 }
 
 const { REMOTE_WRITE_1, REMOTE_WRITE_2, OTLP_PROTOBUF, OTLP_JSON } = vedette.v1.WriteFormat;
@@ -146,7 +151,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
       counted = batch.accepted;
       waiting.samples += counted;
       const { rejected, reason } = batch;
-      const refused = await sink.store(records, own.signal);
+      const refused = await sink.store(records, own.signal, request.sender);
       // The shards do not say which samples they have refused, so these count against the histograms last.
       const { count, samples: ofHistograms } = batch.histograms;
       const stored = counted - ofHistograms - refused.samples;
@@ -174,6 +179,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
         checkHost: (host) => checks.forEach((check) => check(host)),
         showsLife: noHeartbeats !== true,
         signal: caller.signal,
+        sender: caller.connection,
       });
       return { stored, rejected: samples, reason, ...(histograms > 0 && { histograms }), ...(warning && { warning }) };
     },

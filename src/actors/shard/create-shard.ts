@@ -34,6 +34,7 @@ import { createSeriesDecoder, encodeSeries, SERIES_FORMAT } from './series/serie
 import { SeriesStore } from './series/series-store.ts';
 import { decodeEntry } from './shard-entry.ts';
 import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
+import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
 export interface ShardPorts extends Pick<RecordDropperPorts, 'mayDrop' | 'filedHosts'> {
@@ -51,6 +52,7 @@ export interface ShardPorts extends Pick<RecordDropperPorts, 'mayDrop' | 'filedH
   readonly mayLogSamples: () => boolean;
   /** Shared by all shards of this broker. */
   readonly schemas: SchemaCache;
+  readonly tick: Tick;
   /** If true, entries stay in the log until `release` is called for them. */
   readonly keepsLog: boolean;
   /** See `SavedState`. */
@@ -110,6 +112,7 @@ export function createShard(ports: ShardPorts): Shard {
     schemas,
     hosts: hosts.records,
     clock,
+    tick: ports.tick,
     lastStamp: () => lastStamp,
     appliedIndex: () => appliedIndex,
   });
@@ -130,7 +133,7 @@ export function createShard(ports: ShardPorts): Shard {
     window,
     hosts: hosts.records,
     intern: ports.schemas.intern,
-    propose: (proposal, done) => proposer.propose(proposal, done),
+    propose: (proposal, done) => proposer.propose({ ...proposal, mayWait: ports.tick.isOn() }, done),
     clock,
   });
   const dropper = createRecordDropper({
@@ -319,7 +322,10 @@ export function createShard(ports: ShardPorts): Shard {
       if (log.full) raft.compact();
     },
     hideDeleted: (entry) => hosts.hideDeleted(entry),
-    propose: (proposal, done) => proposer.propose(proposal, done),
+    propose(proposal, done) {
+      if (proposal.mayWait === true) ports.tick.noteRows();
+      proposer.propose(proposal, done);
+    },
     markTime() {
       // Readers of the log skip an entry without rows and hosts, also in version 0.1.0. So the entry repeats the record of a host.
       const [host] = hosts.records.keys();

@@ -1,5 +1,5 @@
 // Runs on the leader of a shard: combines the new rows of waiting proposals into log entries. Under low load there is one entry at a time,
-// under high load one every few milliseconds.
+// under high load one every few milliseconds. Proposals that may wait are kept until the next tick (tick.ts).
 //
 //   propose ─▶ queue ─▶ drop known rows ─▶ entry ─▶ Raft ─▶ outcome ─▶ all callers with rows in the entry
 //
@@ -26,9 +26,10 @@ import { recordsBytes } from './rows-codec.ts';
 import type { SchemaTable } from './schema-table.ts';
 import { SampleFilter, type SampleFilterPorts } from './series/sample-filter.ts';
 import { EntryDraft } from './shard-entry.ts';
+import type { Tick } from './tick.ts';
 
 /** Like a RowProposal, but the leader may add other changes of a host. */
-export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples'> {
+export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples' | 'mayWait'> {
   readonly hosts: readonly HostUpdate[];
 }
 
@@ -53,6 +54,7 @@ export interface ProposerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
+  readonly tick: Tick;
   /** The timestamp of the newest applied entry. Timestamps decrease only after a clock was wrong (`nextStamp`). */
   readonly lastStamp: () => Millis;
   readonly appliedIndex: () => LogIndex;
@@ -86,7 +88,7 @@ const HOST_BYTES = 64;
 const OVERDUE: Outcome<unknown> = { outcome: 'unknown', message: 'timed out before the rows were committed' };
 
 export function createProposer(ports: ProposerPorts): Proposer {
-  const { raft, window, schemas, clock } = ports;
+  const { raft, window, schemas, clock, tick } = ports;
   const inflight = createInflightRows<PendingEntry>();
   const isLogged = (schema: Pick<Schema, 'hash'>) => schemas.isKnown(schema, ports.appliedIndex());
   const sampleFilter = new SampleFilter<PendingEntry>({ ...ports, isLogged });
@@ -98,6 +100,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
   let timer: Timer | null = null;
   /** True if `flush` is scheduled. */
   let isDue = false;
+  /** False while all that is waiting may wait for the tick. */
+  let isUrgent = false;
   let stamp: Millis = 0;
   let duplicates = 0;
   let conflicts = 0;
@@ -107,6 +111,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
   /** @param isGathered true if the rows waited while another entry was in progress. Then they need no more time to gather. */
   function schedule(isGathered = false): void {
     if (stopped || isDue) return;
+    if (!isUrgent && waitingBytes < batchBytes) return tick.wait(flush);
     if (pendingEntries.size > 0 && waitingBytes < batchBytes) {
       timer ??= clock.after(batchMs, () => {
         timer = null;
@@ -152,7 +157,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
     waiting = waiting.slice(taken);
     if (draft.empty) finish(entry, { outcome: 'done', value: null });
     else launch(entry, draft);
-    if (waiting.length + announcements.size > 0) schedule();
+    isUrgent = waiting.length + announcements.size > 0;
+    if (isUrgent) schedule();
   }
 
   /** The most that the schemas and hosts of a proposal with samples add to an entry. With rows alone it always fits (`checkLimits`). */
@@ -269,6 +275,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     waiting = [];
     waitingBytes = 0;
     announcements.clear();
+    isUrgent = false;
     const { leader } = raft.status;
     for (const { done } of refused) done(notLeading(leader));
   }
@@ -293,10 +300,12 @@ export function createProposer(ports: ProposerPorts): Proposer {
       }
       waiting.push({ proposal, bytes, done });
       waitingBytes += bytes;
+      if (proposal.mayWait !== true) isUrgent = true;
       schedule();
     },
     announce(update) {
       announcements.set(update.host, { ...announcements.get(update.host), ...update });
+      isUrgent ||= !tick.isOn();
       schedule();
     },
     leadershipChanged() {
@@ -317,6 +326,7 @@ export function createProposer(ports: ProposerPorts): Proposer {
     },
     stop() {
       stopped = true;
+      tick.cancel(flush);
       timer?.cancel();
       refuseAll();
     },

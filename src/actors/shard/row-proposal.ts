@@ -18,6 +18,8 @@ export interface RowProposal {
   /** Only once the feature `samples` is on (core/control/features.ts). */
   readonly samples?: readonly SampleRecord[];
   readonly hosts: readonly HostHint[];
+  /** True if the leader may keep it until its next tick (tick.ts). */
+  readonly mayWait?: boolean;
 }
 
 /** Samples that a shard's leader refused because of a limit. It stored the others of the proposal. */
@@ -48,6 +50,7 @@ export function encodeProposal(
       asChanges && schema.change ? changeToProto(schema.change) : schemaToProto(schema),
     ),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
+    ...(proposal.mayWait === true && { mayWait: true }),
   }).finish();
   return encodeRecords(head, { rows, samples });
 }
@@ -59,7 +62,7 @@ export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
 export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
-  const { schemas: includedSchemas, hosts } = vedette.v1.ShardProposal.decode(head);
+  const { schemas: includedSchemas, hosts, mayWait } = vedette.v1.ShardProposal.decode(head);
   const included = new Map<string, Schema>();
   const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
   for (const given of includedSchemas) {
@@ -69,5 +72,6 @@ export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProp
   return {
     ...decodeRecords(bytes, rowsOffset, find),
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
+    ...(mayWait && { mayWait }),
   };
 }

@@ -130,7 +130,9 @@ export async function startHttpServer({
     const body = await readBody(request, kind);
     // Check again, because a caller can hold back the body until long after its token was revoked.
     if (method !== 'GET') await gate.admit(access, callOf(request));
-    const answer = await answerTo({ params, query: url.searchParams, headers: request.headers, caller, body, signal });
+    const { headers, socket } = request;
+    const connection = `${socket.remoteAddress}:${socket.remotePort}`;
+    const answer = await answerTo({ params, query: url.searchParams, headers, caller, body, signal, connection });
     if (access === 'admin' && method !== 'GET') {
       const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};
       if (change !== null) audit?.(caller, change);

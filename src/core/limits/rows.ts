@@ -62,6 +62,23 @@ export const shard = {
   stampsMax: 4_096,
 } as const;
 
+/** The tick that all shards share while many slow senders report (actors/shard/tick.ts). */
+export const tick = {
+  /** The time between ticks. It divides a second, so that each second has the same ticks. */
+  everyMs: 250,
+  /** The first tick comes this long after the full second. By then the rows of agents with good clocks have arrived. */
+  forwardAtMs: 80,
+  /** Leaders wait this long after a tick for the rows from other brokers. */
+  proposeAfterMs: 40,
+  /** A sender is slow if its proposals are this far apart. One that waits for each answer is quicker, even with the tick. */
+  slowSenderMs: 500,
+  /** A broker uses the tick if slow senders bring this many proposals in a second, on average over `onForMs`. */
+  busyPerSecond: 16,
+  onForMs: 2_000,
+  /** A broker remembers at least this many senders. The proposals of others do not wait. */
+  sendersMax: 50_000,
+} as const;
+
 /** Rows that have arrived at a broker but are not processed yet (actors/ingest/row-queue.ts). */
 export const rowQueue = {
   /** Processing time in one turn of the event loop. The rest waits for the next turn. */

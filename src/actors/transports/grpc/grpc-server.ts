@@ -221,6 +221,7 @@ function contextOf(call: { readonly metadata: { get(key: string): unknown[] }; g
   return {
     forwarded: call.metadata.get('vedette-forwarded').includes('1'),
     remoteAddress: call.getPeer(),
+    connection: call.getPeer(),
     hosts: callers.get(call.metadata)?.hosts ?? [],
     labels: callers.get(call.metadata)?.labels,
   };
