@@ -127,7 +127,7 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   const began = now();
   for (const host of hosts) {
     const aheadMs = began + (senders.length * 1_000) / STARTS_PER_SECOND - now();
-    await sleep(Math.max(0, aheadMs));
+    if (aheadMs > 0) await sleep(aheadMs);
     senders.push(target.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, tally));
   }
   // Rows come in bursts, so the measurement begins and ends between two of them.
