@@ -4,7 +4,7 @@ import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { describeError } from '../../src/core/errors.ts';
-import { sleep, startService, stop } from '../support/children.ts';
+import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
 import { startAgent } from './agent.ts';
 import type { Target } from './target.ts';
@@ -41,7 +41,7 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
   const common = { certs: tls.directory, peers, shards, replicas };
   const processes = brokers.map(({ id, address, http, data }) => {
     const flags = Object.entries({ id, grpc: address, http: `127.0.0.1:${http}`, data, ...common });
-    return startService(launcher, ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)], `${data}.log`);
+    return start(launcher, ['broker', ...flags.map(([name, value]) => `--${name}=${value}`)], `${data}.log`);
   });
   const first = brokers[0]?.http ?? 0;
 

@@ -6,7 +6,7 @@ import type { Millis } from '../../src/core/ids.ts';
 import type { Clock } from '../../src/streams/clock.ts';
 import { createRequest, fillRequest, type Request } from '../peers/remote-write.ts';
 import type { Peer } from '../peers/time-series.ts';
-import { listening, startService, stop } from '../support/children.ts';
+import { listening, start, stop } from '../support/children.ts';
 import type { BenchHost } from './hosts.ts';
 import { INTERVAL_MS, type Tally, type Target } from './target.ts';
 import { freePorts, type Tls } from './tls.ts';
@@ -19,7 +19,7 @@ export async function startVictoria(peer: Peer, directory: string, tls: Tls): Pr
     // By default it closes each connection after two minutes.
     '-http.connTimeout=24h',
   ];
-  const child = startService(peer.program, flags, `${directory}/victoria.log`);
+  const child = start(peer.program, flags, `${directory}/victoria.log`);
   await listening(port);
   const context = createSecureContext({ ca: readFileSync(`${tls.directory}/ca.crt`) });
   return {

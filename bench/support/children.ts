@@ -1,5 +1,5 @@
 // Starts and measures the processes of a benchmark. They are killed when the benchmark ends, even if it fails.
-import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 
@@ -24,16 +24,11 @@ export function start(
   channel?: 'with messages',
   env: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  return launch(program, args, log, channel === undefined ? [] : ['ipc'], { env: { ...process.env, ...env } });
-}
-
-/** Like `start`, in a session of its own, as a service has. Linux shares the processor among sessions first, and then among threads. */
-export const startService = (program: string, args: readonly string[], log: string): ChildProcess =>
-  launch(program, args, log, [], { detached: true });
-
-function launch(program: string, args: readonly string[], log: string, more: 'ipc'[], options: SpawnOptions) {
   const output = openSync(log, 'a');
-  const child = spawn(program, args, { ...options, stdio: ['ignore', output, output, ...more] });
+  const child = spawn(program, args, {
+    stdio: ['ignore', output, output, ...(channel === undefined ? [] : ['ipc' as const])],
+    env: { ...process.env, ...env },
+  });
   closeSync(output);
   children.add(child);
   child.on('exit', () => children.delete(child));
