@@ -1,5 +1,5 @@
 // The cost of a small server that only watches itself, with the shards of `vedette install server` and with 16, and of two commands.
-// With --peers, Netdata runs beside it.
+// Another agent shows its bytes on the network and on disk. With --peers, Netdata runs beside it.
 //
 //   vedette bench idle [--seconds=120] [--peers] [--data=DIR] [--json]
 import { type ChildProcess, spawnSync } from 'node:child_process';
@@ -7,6 +7,7 @@ import { freePortBase } from '../scenarios/engine/live/ports.ts';
 import { SERVER_SHARDS } from '../src/cli/install/server-plan.ts';
 import { benchFlags, median } from './flags.ts';
 import { netdataVersion, startNetdata } from './peers/netdata.ts';
+import { startAgentWithBroker } from './support/agent-bytes.ts';
 import { sleep, stop } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
 import { startServer } from './support/one-server.ts';
@@ -30,6 +31,7 @@ const servers = new Map([
 const version = flags.peers ? netdataVersion() : null;
 if (flags.peers && version === null) report.row('Netdata', 'not installed (Debian: netdata-core)', null);
 const netdata = version === null ? null : await startNetdata(`${flags.directory}/netdata`, port + 9);
+const counted = await startAgentWithBroker(`${flags.directory}/bytes`);
 const children = [
   ...[...servers.values()].flatMap(({ processes }) => [...processes.values()]),
   ...(netdata === null ? [] : [netdata]),
@@ -37,6 +39,7 @@ const children = [
 
 report.progress('warming up');
 await sleep(500 * flags.seconds);
+counted.begin();
 const costs = await measure();
 const costOf = (...processes: ChildProcess[]) => sumOf(processes.flatMap((child) => costs.get(child) ?? []));
 
@@ -59,6 +62,8 @@ for (const [shards, { processes }] of servers) {
     wakeUps,
   });
 }
+counted.print(report, 'agent');
+await counted.stop();
 measureCommands(servers.get(SERVER_SHARDS)?.access ?? []);
 report.end();
 await Promise.all(children.map((child) => stop(child)));

@@ -6,7 +6,7 @@ import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import type { QueuedRecord, SampleQueue } from '../../src/actors/stores/queue.ts';
 import type { Credentials } from '../../src/actors/transports/credentials.ts';
-import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
+import { agentChannelOptions, createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { programVersion } from '../../src/cli/common/process.ts';
 import type { AgentId, Millis } from '../../src/core/ids.ts';
 import type { Clock } from '../../src/streams/clock.ts';
@@ -23,7 +23,7 @@ export interface AgentAccess {
 
 export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: AgentAccess): { stop(): void } {
   const { brokers, warn } = access;
-  const clients = createMonitorClients(access.credentials);
+  const clients = createMonitorClients(access.credentials, agentChannelOptions);
   const agent = createAgent({
     agentId: `agent-of-${host.id}` as AgentId,
     hostId: host.id,

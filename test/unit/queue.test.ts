@@ -1,12 +1,15 @@
 // The agent's queue: order, acknowledgement, restarts, interrupted writes, limits.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
-import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
+import { addToQueue } from '../../src/actors/agent/recorder.ts';
+import { decodeRow, openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { createWaitingDisk } from '../../src/actors/stores/waiting-disk.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
+import { createClockView } from '../../src/streams/clock-view.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { createMemoryDisk, type MemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
+import { fc } from '../support/fast-check.ts';
 
 const test = suite('queue');
 const NOW = 1_700_000_000_000;
@@ -215,6 +218,91 @@ test('a jump of the clock drops no rows, also if the agent restarts with the wro
   clock.advance(DAY + 60_000);
   queue.append(large, 1, NOW + 31 * DAY + 61_000);
   assert.is(queue.droppedRows, 4, 'a day later they are too old by either time');
+});
+
+/** Wraps a disk, and lists the files that are created or synced. */
+function watched(disk: MemoryDisk) {
+  const work: string[] = [];
+  const open: MemoryDisk['open'] = (path, mode) => {
+    if (mode === 'create') work.push(`create ${path}`);
+    const file = disk.open(path, mode);
+    return { ...file, sync: (done) => (work.push(`sync ${path}`), file.sync(done)) };
+  };
+  return { disk: { ...disk, open }, work };
+}
+const gauges = (...metrics: string[]) =>
+  metrics.map((metric) => ({ metric, labels: {}, unit: '1', kind: 'gauge' as const }));
+
+test('rows and schemas that the brokers acknowledge soon are never synced, and leave no bytes behind', () => {
+  const clock = createVirtualClock();
+  const memory = createMemoryDisk(clock);
+  const { disk, work } = watched(memory);
+  const { queue } = open(disk, clock);
+  const schemas = openSchemaTable(disk, '/agent', () => {});
+  schemas.follow(queue);
+  const sample = (n: number) =>
+    addToQueue({ queue, schemas }, { timestamp: NOW + n, series: gauges('a', `b${n}`), values: Float64Array.of(n, n) });
+  for (let n = 1; n <= 60; n++) {
+    sample(n);
+    clock.advance(1_000);
+    if (n % 3 !== 1) queue.ackThrough(n % 3 === 0 ? n : n - 1);
+  }
+  assert.equal(work, ['create /agent/schemas.new', 'create /q/0000000000000001.q']);
+  assert.is(memory.size('/q/0000000000000001.q'), 0);
+
+  sample(61);
+  clock.advance(5_000);
+  memory.crash();
+  const [row] = open(memory, clock).queue.readFrom(1, 1_000);
+  const { schemaId, timestampMs } = decodeRow(row?.record ?? new Uint8Array(0));
+  assert.equal(
+    [timestampMs, openSchemaTable(memory, '/agent', () => {}).get(schemaId)],
+    [NOW + 61, gauges('a', 'b61')],
+  );
+});
+
+/** Stands in for the checksum, which would take most of the time with large records. */
+const sparseSum = (bytes: Uint8Array) => crc32c(bytes.subarray(0, 200));
+
+test('a crash of the process loses no unacknowledged record, and a loss of power none that is five seconds old', () => {
+  const step = fc.constantFrom('add', 'add', 'add', 'add large', 'ack one', 'ack all', 'ack all', 'wait', 'wait');
+  const end = fc.constantFrom('stop', 'kill', 'power');
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.array(step, { maxLength: 25, size: 'max' }), end), { maxLength: 4 }), (runs) => {
+      const clock = createVirtualClock();
+      const disk = createMemoryDisk(clock);
+      let [owed, added] = [[] as { name: number; at: number }[], 0];
+      for (const [steps, how] of [...runs, [[], 'stop'] as const]) {
+        const view = createClockView(clock);
+        const limits = { queueAgeMaxMs: 1e9, queueBytesMax: 1e9, queueMemoryBytesMax: 1e9 };
+        const queue = openQueue({ disk, directory: '/q', clock: view, crc32c: sparseSum, warn() {}, limits });
+        const waiting = queue.readFrom(1, 1e9).map(({ sequence, record: [name = 0] }) => ({ sequence, name }));
+        const names = waiting.map(({ name }) => name);
+        assert.ok(
+          owed.every(({ name }) => names.includes(name)) && names.join() === names.toSorted((a, b) => a - b).join(),
+        );
+        for (const action of steps) {
+          if (action === 'wait') clock.advance(2_600);
+          else if (action.startsWith('add')) {
+            owed.push({ name: ++added, at: clock.monotonic() });
+            waiting.push({ name: added, sequence: queue.nextSequence });
+            queue.append(new Uint8Array(action === 'add' ? added : 4 << 20).fill(added, 0, 1), 1, NOW);
+          } else {
+            const last = waiting.splice(0, action === 'ack one' ? 1 : waiting.length).at(-1);
+            queue.ackThrough(last?.sequence ?? 0);
+            owed = owed.filter(({ name }) => name > (last?.name ?? 0));
+          }
+        }
+        if (how === 'stop') queue.close();
+        view.revoke();
+        if (how === 'power') disk.crash();
+        // A record that an earlier process has left unsynced is only as safe as the page cache.
+        owed = owed.filter(({ at }) => how !== 'power' || clock.monotonic() - at > 5_000);
+        for (const left of owed) if (clock.monotonic() - left.at <= 5_000) left.at = Number.POSITIVE_INFINITY;
+      }
+    }),
+    { numRuns: 60 },
+  );
 });
 
 /** Wraps a disk so that files cannot be created or grow while `state.full` is set. */

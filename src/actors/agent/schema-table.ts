@@ -6,8 +6,8 @@
 //
 // Invariants
 //   1. A schema is kept while a row in the queue has it, or the last acknowledged row.
-//   2. A row is written to disk only after its schema. An append is synced in the background, because a busy disk must not delay a sample.
-//      So a loss of power may cost the newest rows, as it may in the queue.
+//   2. A row is written to disk only after its schema. An append is synced in the background when the queue is, because most rows are
+//      acknowledged before that. So a loss of power may cost the newest rows, as it may in the queue.
 //   3. An id that a row in the queue has is never given to another schema.
 //   4. A damaged file is set aside, and so are the files of the queue with rows whose schemas are lost.
 //   5. A file that cannot be read, or has a newer format, stays as it is, and so does the queue. The file also stays while the queue is
@@ -68,6 +68,18 @@ function readSchemas(disk: Disk, path: string, warn: (message: string) => void) 
   }
 }
 
+function startSync(disk: Disk, path: string, warn: (message: string) => void): void {
+  try {
+    const file = disk.open(path, 'readWrite');
+    file.sync((error) => {
+      file.close();
+      if (error !== null) warn(`syncing ${path} failed: ${error.message}`);
+    });
+  } catch (error) {
+    warn(`syncing ${path} failed: ${describeError(error)}`);
+  }
+}
+
 /** A record that is no row becomes a row with the id 0, which no schema has. */
 export function decodeRow(record: Uint8Array): vedette.v1.QueuedRow {
   try {
@@ -93,6 +105,8 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
   /** Schemas with lower ids are on disk. */
   let savedBelow = 1;
   let saveFailed = false;
+  /** An earlier process may have left an append unsynced. */
+  let isSynced = false;
   /** The file is set aside when a new one replaces it. */
   let isDamaged = false;
 
@@ -172,15 +186,11 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
       // A failed append may have left a part behind.
       if (saveFailed) file.truncateSync(position);
       file.writeSync(bytes, position);
-    } catch (error) {
+    } finally {
       file.close();
-      throw error;
     }
     fileBytes = position + bytes.length;
-    file.sync((error) => {
-      file.close();
-      if (error !== null) warn(`syncing ${path} failed: ${error.message}`);
-    });
+    isSynced = false;
   }
 
   /** After a failure, the next sample tries again. */
@@ -211,6 +221,10 @@ export function openSchemaTable(disk: Disk, directory: string, warn: (message: s
     follow(rows) {
       queue = rows;
       if (isUnusable) rows.leaveFiles();
+      rows.whenSyncing?.(() => {
+        if (!isSynced) startSync(disk, path, warn);
+        isSynced = true;
+      });
       if (newest !== null) newest.lastSequence = rows.firstSequence - 1;
       for (let from = rows.firstSequence; from < rows.nextSequence; ) {
         const records = rows.readFrom(from, limits.agent.batchBytesMax);

@@ -60,6 +60,18 @@ export function hasRecords(disk: Disk, directory: string): boolean {
   }
 }
 
+/** A record with its header. */
+export function withHeader(record: Uint8Array, rows: number, newestMs: Millis, crc32c: Crc32c): Uint8Array {
+  const bytes = new Uint8Array(HEADER_BYTES + record.length);
+  const view = new DataView(bytes.buffer);
+  view.setUint32(4, record.length, true);
+  view.setUint32(8, rows, true);
+  view.setFloat64(12, newestMs, true);
+  bytes.set(record, HEADER_BYTES);
+  view.setUint32(0, crc32c(bytes.subarray(4)), true);
+  return bytes;
+}
+
 export function setAside({ disk, warn }: FilePorts, path: string): void {
   try {
     const note = disk.exists(`${path}.damaged`) ? ', and replaces the earlier one' : '';

@@ -2,24 +2,28 @@
 // queue-files.ts has the formats.
 //
 // Invariants
-//   1. A record on disk survives a crash of the process at once (it is in the page cache), and a loss of power after at most SYNC_EVERY.
+//   1. A record on disk survives a crash of the process at once (it is in the page cache), and a loss of power after five seconds.
 //      A record is removed only when it was acknowledged, or at a limit; then its rows are counted as dropped.
 //   2. Each record has a sequence: a running number from 1. After a restart, the numbers continue from what is on disk.
 //   3. A record is valid only if its checksum, which covers the header, too, is right. Records are never empty, so zeros that a loss of
 //      power left behind are not taken for records.
 //   4. While the disk accepts no writes, rows are kept in memory, in the same order and with a limit of their own. A host must keep
 //      reporting when its disk is full.
-//   5. The acknowledged position is saved without a sync. After a loss of power some records are sent again, and the brokers ignore them.
+//   5. The acknowledged position is saved without a sync. After a crash some records are sent again, and the brokers ignore them.
 //   6. A jump in the times of the records does not make earlier ones too old (core/trusted-time.ts).
+//   7. While the brokers keep up, no record reaches the disk itself: a file whose records are all acknowledged is emptied, and used again.
+//      It keeps its name, so its records have lower sequences on disk than in memory. The saved position counts as the disk does. Once that
+//      lies in a file, the file is not used again, because its new records would count as acknowledged.
 import { assert } from '../../core/assert.ts';
 import { describeError } from '../../core/errors.ts';
 import type { Crc32c } from '../../core/log/log-format.ts';
 import type { Millis } from '../../core/ids.ts';
 import { advanceTrusted, isAheadOf, rangeBetween, trustedAt, type TrustedTime } from '../../core/trusted-time.ts';
-import type { Clock, Timer } from '../../streams/clock.ts';
+import type { Clock } from '../../streams/clock.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { createMemoryFile } from './memory-file.ts';
-import { HEADER_BYTES, openQueueFiles, type Position, setAside } from './queue-files.ts';
+import { HEADER_BYTES, openQueueFiles, type Position, setAside, withHeader } from './queue-files.ts';
+import { createSegmentSyncs, type SegmentSyncs, type StoredFile } from './queue-syncs.ts';
 
 export interface QueuedRecord {
   readonly sequence: number;
@@ -37,6 +41,8 @@ export interface SampleQueue {
   /** Returns records from `sequence` on, oldest first: about `maxBytes`, but at least one if there is any. */
   readFrom(sequence: number, maxBytes: number): readonly QueuedRecord[];
   ackThrough(sequence: number): void;
+  /** Calls `listener` whenever records are synced, so that it can sync what they refer to. */
+  whenSyncing?(listener: () => void): void;
   /** This record cannot be used. Its file is set aside when it leaves the queue. */
   markDamaged(sequence: number): void;
   /** Leaves the records on disk for a later start, and freezes the queue. Call it before the queue is used. */
@@ -68,28 +74,41 @@ export interface QueuePorts {
 
 const SEGMENT_BYTES = 4 * 1024 * 1024;
 const MEMORY_SEGMENT_BYTES = 1024 * 1024;
-const SYNC_EVERY: Millis = 5_000;
 /** The time to wait after a failed write before the disk is tried again. */
 const DISK_RETRY: Millis = 1_000;
 
 interface Segment {
-  readonly first: number;
+  first: number;
+  /** The sequence of its first record on disk. */
+  readonly name: number;
+  /** True if this process has created the file, and the saved position lies before it. */
+  isReusable: boolean;
   /** Null if the segment is in memory. */
-  readonly stored: { readonly path: string; readonly file: DiskFile } | null;
+  readonly stored: StoredFile | null;
   readonly bytes: Pick<DiskFile, 'readSync' | 'writeSync'>;
   readonly places: Position[];
   end: number;
-  /** The number of syncs in progress. */
-  syncs: number;
-  /** The file is closed, or will be when its syncs have ended. */
-  closed: boolean;
   /** Nothing is added to the file any more, and it is set aside instead of removed. */
   isDamaged: boolean;
 }
 
 function segmentOf(first: number, stored: Segment['stored']): Segment {
   const bytes = stored?.file ?? createMemoryFile();
-  return { first, stored, bytes, places: [], end: 0, syncs: 0, closed: false, isDamaged: false };
+  return { first, name: first, isReusable: false, stored, bytes, places: [], end: 0, isDamaged: false };
+}
+
+/** Lets a segment begin again with this sequence. Returns false if it cannot be used again (invariant 7). */
+function empty(segment: Segment, first: number, syncs: SegmentSyncs): boolean {
+  if (!segment.isReusable || segment.isDamaged || segment.stored === null) return false;
+  try {
+    segment.stored.file.truncateSync(0);
+  } catch {
+    return false;
+  }
+  syncs.cancel(segment.stored);
+  segment.first = first;
+  segment.end = segment.places.length = 0;
+  return true;
 }
 
 /** Counts the time that the records show, without their jumps. Null if there are no records. */
@@ -119,24 +138,17 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   let acked = files.acked.found;
   let next = Math.max(acked + 1, ...segments.map((segment) => segment.first + segment.places.length));
   let droppedRows = 0;
-  let syncTimer: Timer | null = null;
-  /** The segments that were written to since the last sync. */
-  const unsynced = new Set<Segment>();
+  let saved = acked;
+  const syncs = createSegmentSyncs(clock, warn);
+  syncs.listen(savePosition);
   /** The time at which the disk last refused a write; null if the last write succeeded. */
   let refusedAt: Millis | null = null;
   let time = countedFrom(segments);
   let countedAt = clock.monotonic();
   dropAcked();
 
-  /** Closes the file of a segment when its syncs have ended. */
-  function close(segment: Segment): void {
-    unsynced.delete(segment);
-    segment.closed = true;
-    if (segment.syncs === 0) segment.stored?.file.close();
-  }
-
   function remove(segment: Segment): void {
-    close(segment);
+    syncs.close(segment.stored);
     if (segment.stored === null || files.isFrozen) return;
     if (segment.isDamaged) return setAside(ports, segment.stored.path);
     try {
@@ -147,14 +159,18 @@ export function openQueue(ports: QueuePorts): SampleQueue {
   }
 
   function dropAcked(): void {
-    for (
-      let oldest = segments[0];
-      oldest !== undefined && oldest.first + oldest.places.length - 1 <= acked;
-      oldest = segments[0]
-    ) {
+    for (let oldest = segments[0]; oldest && oldest.first + oldest.places.length - 1 <= acked; oldest = segments[0]) {
+      if (segments.length === 1 && !files.isFrozen && empty(oldest, next, syncs)) return;
       segments.shift();
       remove(oldest);
     }
+  }
+
+  function savePosition(): void {
+    const [oldest] = segments;
+    if (oldest !== undefined && acked >= oldest.first) oldest.isReusable = false;
+    const position = acked - (oldest === undefined ? 0 : oldest.first - oldest.name);
+    if (position > saved && !files.isFrozen) files.acked.save((saved = position));
   }
 
   const firstSequence = () => Math.min(next, Math.max(acked + 1, segments[0]?.first ?? next));
@@ -203,7 +219,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     if (disk.exists(path)) disk.remove(path);
     const segment = segmentOf(next, { path, file: disk.open(path, 'create') });
     disk.syncDirectory(directory);
-    return segment;
+    return { ...segment, isReusable: true };
   }
 
   function segmentInMemory(): Segment {
@@ -228,12 +244,14 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     }
     if (refusedAt !== null) warn('the queue on disk accepts rows again');
     refusedAt = null;
-    syncSoon(segment);
+    syncs.add(segment.stored);
     return true;
   }
 
   function write(segment: Segment, bytes: Uint8Array, place: Omit<Position, 'offset'>): void {
     segment.bytes.writeSync(bytes, segment.end);
+    // An empty file before others would keep the limits from being enforced.
+    if (segment !== segments.at(-1) && segments.at(-1)?.places.length === 0) segments.splice(-1).forEach(remove);
     if (segment !== segments.at(-1)) segments.push(segment);
     segment.places.push({ ...place, offset: segment.end + HEADER_BYTES });
     segment.end += bytes.length;
@@ -254,22 +272,6 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     }
   }
 
-  function syncSoon(segment: Segment): void {
-    unsynced.add(segment);
-    syncTimer ??= clock.after(SYNC_EVERY, () => {
-      syncTimer = null;
-      for (const dirty of unsynced) {
-        dirty.syncs++;
-        dirty.stored?.file.sync((error) => {
-          dirty.syncs--;
-          if (dirty.closed && dirty.syncs === 0) dirty.stored?.file.close();
-          if (error !== null) warn(`syncing ${dirty.stored?.path} failed: ${error.message}`);
-        });
-      }
-      unsynced.clear();
-    });
-  }
-
   return {
     append(record, rows, newestMs, durable = true) {
       assert(record.length > 0, 'a record must not be empty');
@@ -277,13 +279,7 @@ export function openQueue(ports: QueuePorts): SampleQueue {
       time = advanceTrusted(time ?? trustedAt(newestMs), newestMs, time === null ? 0 : at - countedAt);
       countedAt = at;
       enforceLimits(rangeBetween(time, newestMs).earliestMs);
-      const bytes = new Uint8Array(HEADER_BYTES + record.length);
-      const view = new DataView(bytes.buffer);
-      view.setUint32(4, record.length, true);
-      view.setUint32(8, rows, true);
-      view.setFloat64(12, newestMs, true);
-      bytes.set(record, HEADER_BYTES);
-      view.setUint32(0, crc32c(bytes.subarray(4)), true);
+      const bytes = withHeader(record, rows, newestMs, crc32c);
       const place = { length: record.length, rows, newestMs };
       if (!durable || files.isFrozen || !writeToDisk(bytes, place)) write(segmentInMemory(), bytes, place);
     },
@@ -307,24 +303,17 @@ export function openQueue(ports: QueuePorts): SampleQueue {
     ackThrough(sequence) {
       if (sequence <= acked) return;
       acked = Math.min(sequence, next - 1);
-      if (!files.isFrozen) files.acked.save(acked);
-      // The last file stays, so that an idle queue does not create a new one every second.
-      for (
-        let oldest = segments[0];
-        segments.length > 1 && oldest !== undefined && oldest.first + oldest.places.length - 1 <= acked;
-        oldest = segments[0]
-      ) {
-        segments.shift();
-        remove(oldest);
-      }
+      dropAcked();
+      if (segments[0]?.isReusable !== true) savePosition();
     },
+    whenSyncing: syncs.listen,
     markDamaged(sequence) {
       const segment = segments.findLast(({ first }) => first <= sequence);
       if (segment !== undefined) segment.isDamaged = true;
     },
     leaveFiles() {
       files.isFrozen = true;
-      for (const segment of segments.splice(0)) close(segment);
+      for (const { stored } of segments.splice(0)) syncs.close(stored);
     },
     get isFrozen() {
       return files.isFrozen;
@@ -342,8 +331,8 @@ export function openQueue(ports: QueuePorts): SampleQueue {
       return totalBytes();
     },
     close() {
-      syncTimer?.cancel();
-      for (const segment of segments) close(segment);
+      savePosition();
+      for (const { stored } of segments) syncs.close(stored);
       files.acked.close();
       lock.release();
     },

@@ -2,7 +2,7 @@ import { agentMetrics, type ReporterStatus } from '../../actors/agent/agent-metr
 import type { ReporterPorts } from '../../actors/agent/broker-link.ts';
 import { metricsText } from '../../actors/api/metrics-text.ts';
 import type { MonitorClient } from '../../actors/api/monitor-client.ts';
-import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
+import { agentChannelOptions, createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import type { HttpServer } from '../../actors/transports/http-server.ts';
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import type { AgentId } from '../../core/ids.ts';
@@ -48,7 +48,7 @@ export async function runReporter(
     );
   if (values.switch('check')) return 0;
   const clock = createRealClock();
-  const clients = createMonitorClients(credentials);
+  const clients = createMonitorClients(credentials, agentChannelOptions);
   const reporter = start({
     agentId: randomName() as AgentId,
     version: programVersion(),

@@ -15,6 +15,9 @@ export interface CounterFilePorts {
   readonly warn?: (message: string) => void;
 }
 
+/** A file of one page is overwritten, which a crash cannot leave half done. Replacing it would make the disk write ten times as much. */
+const PAGE_BYTES = 4096;
+
 export function counterFileAt(path: string, { mayWrite, warn }: CounterFilePorts = {}): CounterFile {
   let isDamaged = false;
   return {
@@ -29,7 +32,12 @@ export function counterFileAt(path: string, { mayWrite, warn }: CounterFilePorts
       try {
         if (isDamaged && existsSync(path)) renameSync(path, `${path}.damaged`);
         isDamaged = false;
-        writeFileSync(`${path}.new`, `${boot}\n${text}\n`);
+        const bytes = Buffer.from(`${boot}\n${text}\n`);
+        const page =
+          bytes.length > PAGE_BYTES ? null : Buffer.concat([bytes, Buffer.alloc(PAGE_BYTES - bytes.length, ' ')]);
+        if (page !== null && statSync(path, { throwIfNoEntry: false })?.size === PAGE_BYTES)
+          return writeFileSync(path, page, { flag: 'r+' });
+        writeFileSync(`${path}.new`, page ?? bytes);
         renameSync(`${path}.new`, path);
       } catch {
         // The queue is on the same disk, and reports its problems.

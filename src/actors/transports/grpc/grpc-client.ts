@@ -1,5 +1,5 @@
 // Implements MonitorClient with gRPC.
-import type { ClientReadableStream, Metadata, ServiceError } from '@grpc/grpc-js';
+import type { ChannelOptions, ClientReadableStream, Metadata, ServiceError } from '@grpc/grpc-js';
 import { Subject } from 'rxjs';
 import { cached } from '../../../core/cached.ts';
 import { VedetteError } from '../../../core/errors.ts';
@@ -38,6 +38,12 @@ export const channelOptions = {
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
 } as const;
 
+/**
+ * An agent notices a silent broker by its rows and heartbeats, so pings only have to end a dead connection. With the timeout and the age of
+ * the last heartbeat, that must take less than the 15 seconds after which its host is offline.
+ */
+export const agentChannelOptions = { ...channelOptions, 'grpc.keepalive_time_ms': 4_000 } as const;
+
 function metadataOf(client: GrpcClient, options: CallOptions): Metadata {
   const metadata = client.metadata();
   if (options.forwarded === true) metadata.set('vedette-forwarded', '1');
@@ -74,8 +80,8 @@ export function unaryCall<Request, FullRequest extends Request, Response, FullRe
   });
 }
 
-function createMonitorClient(address: string, credentials: Credentials): MonitorClient {
-  const client = createGrpcClient(address, credentials, channelOptions);
+function createMonitorClient(address: string, credentials: Credentials, settings: ChannelOptions): MonitorClient {
+  const client = createGrpcClient(address, credentials, settings);
   const unary = <Request, FullRequest extends Request, Response, FullResponse extends Response>(
     method: Method<Request, FullRequest, Response, FullResponse>,
     request: Request,
@@ -174,13 +180,16 @@ function sourceOf(stream: ClientReadableStream<vedette.v1.SubscribeResponse>): S
 }
 
 /** Keeps one client, and so one channel, for each address. */
-export function createMonitorClients(credentials: Credentials = noCredentials): {
+export function createMonitorClients(
+  credentials: Credentials = noCredentials,
+  settings: ChannelOptions = channelOptions,
+): {
   readonly get: (address: string) => MonitorClient;
   close(): void;
 } {
   const clients = new Map<string, MonitorClient>();
   return {
-    get: (address) => cached(clients, address, () => createMonitorClient(address, credentials)),
+    get: (address) => cached(clients, address, () => createMonitorClient(address, credentials, settings)),
     close() {
       for (const client of clients.values()) client.close();
       clients.clear();

@@ -1,0 +1,125 @@
+// Counts the bytes of a real agent: its TCP payload, through a relay, and what a disk writes for it, on a file system of its own.
+import { type ChildProcess, execFile, execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, realpathSync, truncateSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { createTls, freePorts, launcher } from '../agents/tls.ts';
+import { sleep, start, stop } from './children.ts';
+import { now, type Report } from './figures.ts';
+
+export interface CountedAgent {
+  /** Begins the measurement. */
+  begin(): void;
+  /** Prints the bytes for a day, from those since `begin`. */
+  print(report: Report, name: string): void;
+  stop(): Promise<void>;
+}
+
+interface Counter {
+  bytes(): number;
+  close(): void;
+}
+
+const DAY_MS = 86_400_000;
+const SECTOR_BYTES = 512;
+const IMAGE_BYTES = 600 * 2 ** 20;
+/** By default, Linux writes changed pages after 30 seconds. Syncing that often makes the figure independent of this host's setting. */
+const WRITE_BACK_MS = 30_000;
+
+/** The agent gets a broker of its own, with TLS and a token, so that it adds nothing to the other figures. */
+export async function startAgentWithBroker(directory: string): Promise<CountedAgent> {
+  mkdirSync(directory, { recursive: true });
+  const tls = createTls(`${directory}/certs`);
+  const [grpc = 0, http = 0] = await freePorts(2);
+  const [address, certs, log] = [`127.0.0.1:${grpc}`, `--certs=${tls.directory}`, `${directory}/broker.log`];
+  const flags = [`--grpc=${address}`, `--http=127.0.0.1:${http}`, `--data=${directory}/broker`, '--shards=1', certs];
+  const broker = start(launcher, ['broker', '--id=b1', `--peers=b1=${address}`, ...flags], log);
+  await whenLogged(broker, log, ' ready');
+  const { token } = JSON.parse(await tls.ask(http, '/api/v1/tokens', { role: 'agent', hosts: [] })) as {
+    token: string;
+  };
+  const agent = await startCountedAgent(launcher, directory, address, [certs, `--token=${token}`]);
+  return { ...agent, stop: () => agent.stop().then(() => stop(broker)) };
+}
+
+/** @param broker the only one of its cluster, so that it sends the agent nowhere else. */
+async function startCountedAgent(
+  program: string,
+  directory: string,
+  broker: string,
+  flags: readonly string[],
+): Promise<CountedAgent> {
+  const data = `${directory}/data`;
+  mkdirSync(data, { recursive: true });
+  const relay = await openRelay(broker);
+  const disk = mountDisk(`${directory}/disk.img`, data);
+  const log = `${directory}/agent.log`;
+  const agent = start(program, ['agent', '--brokers', relay.address, '--data', data, ...flags], log);
+  await whenLogged(agent, log, `reports to ${relay.address}`);
+  const read = () => ({ atMs: now(), network: relay.bytes(), disk: disk?.bytes() ?? 0 });
+  let first = read();
+  return {
+    begin: () => (first = read()),
+    print(report, name) {
+      const last = read();
+      const row = (what: string, bytes: number) => {
+        const perDay = (bytes * DAY_MS) / (last.atMs - first.atMs);
+        report.row(`${name}, ${what}`, `${(perDay / 1e6).toFixed(0).padStart(7)} MB a day`, Math.round(perDay));
+      };
+      row('TCP payload', last.network - first.network);
+      if (disk !== null) row('written to its disk', last.disk - first.disk);
+      else report.row(`${name}, written to its disk`, 'needs root, mkfs.ext4 and a loop device', null);
+    },
+    async stop() {
+      await stop(agent);
+      relay.close();
+      disk?.close();
+    },
+  };
+}
+
+async function whenLogged(child: ChildProcess, log: string, text: string): Promise<void> {
+  for (const began = now(); !readFileSync(log, 'utf8').includes(text); await sleep(100))
+    if (child.exitCode !== null || now() - began > 60_000)
+      throw new Error(`${log} lacks "${text}":\n${readFileSync(log, 'utf8')}`);
+}
+
+async function openRelay(target: string): Promise<Counter & { readonly address: string }> {
+  const { hostname, port } = new URL(`tcp://${target}`);
+  let bytes = 0;
+  const server = createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: hostname, port: Number(port), noDelay: true });
+    for (const [from, to] of [[near, far] as const, [far, near] as const])
+      from
+        .on('data', ({ length }) => (bytes += length))
+        .on('error', () => to.destroy())
+        .pipe(to);
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return { address, bytes: () => bytes, close: () => server.close() };
+}
+
+/** Null if this user cannot mount a file system. The counters of a process will not do: they count pages that never reach the disk. */
+function mountDisk(image: string, path: string): Counter | null {
+  const run = (program: string, ...args: string[]) => execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' });
+  try {
+    writeFileSync(image, '');
+    truncateSync(image, IMAGE_BYTES);
+    // Otherwise the kernel fills the tables of inodes during the measurement.
+    run('mkfs.ext4', '-q', '-b', '4096', '-E', 'lazy_itable_init=0', image);
+    run('mount', '-o', 'loop', image, path);
+  } catch {
+    return null;
+  }
+  const device = run('findmnt', '-n', '-o', 'MAJ:MIN', '-M', realpathSync(path)).trim();
+  const timer = setInterval(() => execFile('sync', ['-f', path], () => {}), WRITE_BACK_MS);
+  function close(): void {
+    clearInterval(timer);
+    process.off('exit', close);
+    run('umount', '--lazy', path);
+  }
+  // The benchmark's directory can be removed only after this.
+  process.prependListener('exit', close);
+  const sectors = () => Number(readFileSync(`/sys/dev/block/${device}/stat`, 'latin1').trim().split(/\s+/)[6]);
+  return { bytes: () => sectors() * SECTOR_BYTES, close };
+}
