@@ -55,10 +55,10 @@ export type AcceptedTimes = Pick<FrameContext, 'now' | 'futureMaxMs' | 'pastMaxM
   readonly earliestMs?: Millis;
 };
 
-/** Returns the one shared schema for these series. @param made is given if they were made from a change. */
+/** Returns the one shared schema for these series. @param made is given if they were made from a change. Only a broker's `hash` is trusted. */
 export type InternSchema = (
   series: readonly SeriesDefinition[],
-  made?: { readonly keys: readonly string[]; readonly change: SchemaChange },
+  made?: { readonly keys: readonly string[]; readonly change: SchemaChange; readonly hash?: string },
 ) => Schema;
 
 /** A schema announced for one host, or for all if `host` is ''. */

@@ -47,7 +47,7 @@ export function encodeProposal(
   const unknownSchemas = [...schemasOf(proposal)].filter((schema) => !isKnown(schema));
   const head = vedette.v1.ShardProposal.encode({
     schemas: unknownSchemas.map((schema) =>
-      asChanges && schema.change ? changeToProto(schema.change) : schemaToProto(schema),
+      asChanges && schema.change ? changeToProto(schema.hash, schema.change) : schemaToProto(schema),
     ),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
     ...(proposal.mayWait === true && { mayWait: true }),

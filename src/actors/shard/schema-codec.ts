@@ -15,29 +15,32 @@ export const usableChange = ({ change }: Schema, isKnown: (hash: string) => bool
 
 export const schemaToProto = ({ series }: Schema): vedette.v1.ISchemaSeries => ({ series: series.map(seriesToProto) });
 
-export const changeToProto = ({ baseHash, added, runs }: SchemaChange): vedette.v1.ISchemaSeries => ({
+export const changeToProto = (hash: string, { baseHash, added, runs }: SchemaChange): vedette.v1.ISchemaSeries => ({
+  hash: Buffer.from(hash, 'latin1'),
   baseHash: Buffer.from(baseHash, 'latin1'),
   series: added.map(seriesToProto),
   runs: [...runs],
 });
 
 /** The approximate size in a message; never too low. */
-export const changeBytes = ({ added, runs }: SchemaChange): number => 16 + seriesBytes(added) + 2 * runs.length;
+export const changeBytes = ({ added, runs }: SchemaChange): number => 32 + seriesBytes(added) + 2 * runs.length;
+
+const hashIn = (bytes?: Uint8Array | null): string => (bytes?.length === 8 ? String.fromCharCode(...bytes) : '');
 
 /** @throws UnknownSchema if `find` does not know the base of a change, Error if the change does not fit it. */
 export function schemaFromProto(
-  { series, baseHash: hashBytes, runs: given }: vedette.v1.ISchemaSeries,
+  { series, hash, baseHash: baseBytes, runs: given }: vedette.v1.ISchemaSeries,
   find: (hash: string) => Schema | undefined,
   intern: InternSchema,
 ): Schema {
   const added = (series ?? []).map(seriesFromProto);
-  if (!hashBytes?.length) return intern(added);
-  const baseHash = Buffer.from(hashBytes.subarray(0, 8)).toString('latin1');
+  const baseHash = hashIn(baseBytes);
+  if (baseHash === '') return intern(added);
   const base = find(baseHash);
   if (base === undefined) throw new UnknownSchema(baseHash);
   const runs = given ?? [];
   const length = lengthOfRuns(runs, base.series.length + added.length);
   if (length === null || length > limits.frames.seriesPerHostMax) throw new Error('a change does not fit its schema');
   const keys = applyRuns(base.keys, added.map(seriesKey), runs);
-  return intern(applyRuns(base.series, added, runs), { keys, change: { baseHash, added, runs } });
+  return intern(applyRuns(base.series, added, runs), { keys, hash: hashIn(hash), change: { baseHash, added, runs } });
 }

@@ -82,7 +82,7 @@ export function createSchemaCache(
   return {
     find,
     intern(series, made) {
-      const hash = hashOf(series);
+      const hash = made?.hash || hashOf(series);
       const known = find(hash);
       if (known !== undefined) return known;
       const columns = series.map((definition, at) => share(definition, made?.keys[at]));

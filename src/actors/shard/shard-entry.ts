@@ -57,7 +57,7 @@ export class EntryDraft {
   #addSchema(schema: Schema): void {
     if (this.#schemas.has(schema.hash)) return;
     const change = usableChange(schema, (hash) => this.#schemas.has(hash) || this.#isLogged({ hash }));
-    this.#schemas.set(schema.hash, change === undefined ? schemaToProto(schema) : changeToProto(change));
+    this.#schemas.set(schema.hash, change === undefined ? schemaToProto(schema) : changeToProto(schema.hash, change));
     this.#bytes += change === undefined ? seriesBytes(schema.series) : changeBytes(change);
     this.#hasChanges ||= change !== undefined;
   }

@@ -91,7 +91,7 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
   const encodedSchemas = new Set<string>();
   const changePiece = (hash: string, change: SchemaChange, usedAt: number): Piece => {
     encodedSchemas.add(hash);
-    const put = ({ state }: Draft) => void state.schemas.push({ ...changeToProto(change), usedAt });
+    const put = ({ state }: Draft) => void state.schemas.push({ ...changeToProto(hash, change), usedAt });
     return { size: changeBytes(change), put };
   };
   const schemaPiece = (schema: Schema, usedAt: number): Piece => {
