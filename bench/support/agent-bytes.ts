@@ -27,34 +27,26 @@ const WRITE_BACK_MS = 30_000;
 
 /** The agent gets a broker of its own, with TLS and a token, so that it adds nothing to the other figures. */
 export async function startAgentWithBroker(directory: string): Promise<CountedAgent> {
-  mkdirSync(directory, { recursive: true });
+  const data = `${directory}/agent`;
+  mkdirSync(data, { recursive: true });
   const tls = createTls(`${directory}/certs`);
   const [grpc = 0, http = 0] = await freePorts(2);
-  const [address, certs, log] = [`127.0.0.1:${grpc}`, `--certs=${tls.directory}`, `${directory}/broker.log`];
-  const flags = [`--grpc=${address}`, `--http=127.0.0.1:${http}`, `--data=${directory}/broker`, '--shards=1', certs];
-  const broker = start(launcher, ['broker', '--id=b1', `--peers=b1=${address}`, ...flags], log);
-  await whenLogged(broker, log, ' ready');
+  const relay = await openRelay(grpc);
+  const run = (command: string, flags: Record<string, string>, text: string) =>
+    startUntil(
+      [command, `--certs=${tls.directory}`, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)],
+      `${directory}/${command}.log`,
+      text,
+    );
+  // The broker names the relay as its address. Otherwise the agent would find the way around it.
+  const addresses = { grpc: `127.0.0.1:${grpc}`, http: `127.0.0.1:${http}`, advertise: relay.address };
+  const cluster = { id: 'b1', peers: `b1=${relay.address}`, shards: '1', data: `${directory}/broker` };
+  const broker = await run('broker', { ...addresses, ...cluster }, ' ready');
   const { token } = JSON.parse(await tls.ask(http, '/api/v1/tokens', { role: 'agent', hosts: [] })) as {
     token: string;
   };
-  const agent = await startCountedAgent(launcher, directory, address, [certs, `--token=${token}`]);
-  return { ...agent, stop: () => agent.stop().then(() => stop(broker)) };
-}
-
-/** @param broker the only one of its cluster, so that it sends the agent nowhere else. */
-async function startCountedAgent(
-  program: string,
-  directory: string,
-  broker: string,
-  flags: readonly string[],
-): Promise<CountedAgent> {
-  const data = `${directory}/data`;
-  mkdirSync(data, { recursive: true });
-  const relay = await openRelay(broker);
   const disk = mountDisk(`${directory}/disk.img`, data);
-  const log = `${directory}/agent.log`;
-  const agent = start(program, ['agent', '--brokers', relay.address, '--data', data, ...flags], log);
-  await whenLogged(agent, log, `reports to ${relay.address}`);
+  const agent = await run('agent', { brokers: relay.address, data, token }, 'reports to');
   const read = () => ({ atMs: now(), network: relay.bytes(), disk: disk?.bytes() ?? 0 });
   let first = read();
   return {
@@ -71,23 +63,26 @@ async function startCountedAgent(
     },
     async stop() {
       await stop(agent);
+      await stop(broker);
       relay.close();
       disk?.close();
     },
   };
 }
 
-async function whenLogged(child: ChildProcess, log: string, text: string): Promise<void> {
+/** Starts a command, and waits until its log has the text. */
+async function startUntil(args: readonly string[], log: string, text: string): Promise<ChildProcess> {
+  const child = start(launcher, args, log);
   for (const began = now(); !readFileSync(log, 'utf8').includes(text); await sleep(100))
     if (child.exitCode !== null || now() - began > 60_000)
       throw new Error(`${log} lacks "${text}":\n${readFileSync(log, 'utf8')}`);
+  return child;
 }
 
-async function openRelay(target: string): Promise<Counter & { readonly address: string }> {
-  const { hostname, port } = new URL(`tcp://${target}`);
+async function openRelay(port: number): Promise<Counter & { readonly address: string }> {
   let bytes = 0;
   const server = createServer({ noDelay: true }, (near) => {
-    const far = connect({ host: hostname, port: Number(port), noDelay: true });
+    const far = connect({ host: '127.0.0.1', port, noDelay: true });
     for (const [from, to] of [[near, far] as const, [far, near] as const])
       from
         .on('data', ({ length }) => (bytes += length))
