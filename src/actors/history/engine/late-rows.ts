@@ -1,13 +1,24 @@
 // A sample may have the time of one in a file: a sender that gets no answer sends again, perhaps much later, and perhaps with another value.
 // Brokers drop the duplicates that they still have in memory. This file finds the others, so that no series has two rows with one time.
 import type { DuckDBConnection } from '@duckdb/node-api';
-import { bySeries, filterRuns, firstAtLeast, joinRuns, type SeriesRun } from '../../../core/history/series-runs.ts';
+import {
+  ascending,
+  bySeries,
+  filterRuns,
+  firstAtLeast,
+  joinRuns,
+  type SeriesRun,
+} from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { isMeasured } from '../../../core/series/sample-record.ts';
-import { checkedFiles } from './check-files.ts';
+import { checkedFiles, filesBetween } from './check-files.ts';
+import { filesBeside } from './file-spans.ts';
 import { marksIn, unpackMarks } from './marks.ts';
 import { inCondition } from './selection.ts';
-import { findStored, readStored, type Scan, type StoredSeries } from './stored-runs.ts';
+import { findStored, SAMPLE_COLUMNS, type Scan, scanRows, type StoredSeries } from './stored-runs.ts';
+
+/** Live samples overlap with the last file or two. Looking at these costs less than learning their spans. */
+const FEW_FILES = 2;
 
 /** Removes the samples whose times have a row in the files already. */
 export async function withoutStored(
@@ -25,7 +36,9 @@ export async function rowsAndMarks(
   runs: readonly SeriesRun[],
   paths: readonly string[],
 ): Promise<{ readonly rows: readonly SeriesRun[]; readonly marks: readonly SeriesRun[] }> {
-  const scan = await scanFor(runs, paths);
+  const scan = await scanFor(runs, paths, (near) =>
+    near.length > FEW_FILES ? filesBeside(connection, runs, near) : near,
+  );
   const rows = await rowsBeside(connection, runs, scan);
   const metrics = new Set(runs.map(({ series }) => series.metric));
   const marks = (await marksIn(connection, scan.paths))
@@ -44,8 +57,15 @@ export async function rowsAndMarks(
   };
 }
 
-/** Selects the rows of each host from the time of its oldest sample in `runs` on. Usually there are none. */
-async function scanFor(runs: readonly SeriesRun[], paths: readonly string[]): Promise<Scan> {
+/**
+ * Selects the rows of each host from the time of its oldest sample in `runs` on. Usually there are none.
+ * @param choose picks among the files whose times overlap with the runs.
+ */
+async function scanFor(
+  runs: readonly SeriesRun[],
+  paths: readonly string[],
+  choose = (near: string[]): string[] | Promise<string[]> => near,
+): Promise<Scan> {
   const oldest = new Map<HostId, Millis>();
   const metrics = new Set<string>();
   let [startMs, endMs] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
@@ -58,17 +78,34 @@ async function scanFor(runs: readonly SeriesRun[], paths: readonly string[]): Pr
   }
   const hosts = Array.from(oldest, ([host, sinceMs]) => ({ host, sinceMs }));
   const where = inCondition('metric', [...metrics]);
-  return { paths: await checkedFiles(paths, startMs, endMs + 1), hosts, startMs, endMs, where };
+  const chosen = await choose(filesBetween(paths, startMs, endMs + 1));
+  return { paths: await checkedFiles(chosen, startMs, endMs + 1), hosts, startMs, endMs, where };
 }
 
-/** The stored rows of the series that have one at or after the beginning of their run. */
+/** The stored rows with the series and the time of a sample in `runs`. The rows between these may be far too many to keep. */
 async function rowsBeside(connection: DuckDBConnection, runs: readonly SeriesRun[], scan: Scan): Promise<SeriesRun[]> {
   const found: StoredSeries[] = [];
   await findStored(connection, scan, (one) => found.push(one));
-  const overlapping = pairs(runs, found).flatMap(([{ times }, stored]) =>
-    stored.filter(({ newestMs }) => newestMs >= (times[0] ?? 0)),
+  const series = pairs(runs, found).flatMap(([{ times: wanted }, stored]) =>
+    stored
+      .filter(({ newestMs }) => newestMs >= (wanted[0] ?? 0))
+      .map((one) => ({ ...one, wanted, times: [] as number[], values: [] as number[] })),
   );
-  return readStored(connection, scan, overlapping);
+  await scanRows(connection, scan, {
+    ...{ level: 'raw', series, columns: SAMPLE_COLUMNS },
+    visit({ wanted, ...kept }, [times, values], from, to) {
+      for (let row = from; row < to; row++) {
+        const time = times?.[row] ?? 0;
+        if (wanted[firstAtLeast(wanted, time)] !== time) continue;
+        kept.times.push(time);
+        kept.values.push(values?.[row] ?? 0);
+      }
+      return true;
+    },
+  });
+  return series
+    .filter(({ times }) => times.length > 0)
+    .map((one) => ascending({ ...one, times: Float64Array.from(one.times), values: Float64Array.from(one.values) }));
 }
 
 /** The runs that have the series of some of the `others`, each with those. */

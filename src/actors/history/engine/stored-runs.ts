@@ -2,7 +2,7 @@
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { SeriesDefinition } from '../../../core/frame.ts';
 import type { Selection } from '../../../core/history/found-series.ts';
-import { ascending, type RunDefinition, type SeriesRun } from '../../../core/history/series-runs.ts';
+import type { RunDefinition } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { askAtOnce, askInChunks, loadTable } from './database.ts';
 import { filesOf, inCondition, timeCondition } from './selection.ts';
@@ -116,30 +116,3 @@ export async function scanRows<Wanted extends RunDefinition & { readonly host: H
 }
 
 export const SAMPLE_COLUMNS = ['epoch_ms(time)::double', 'value'];
-
-/** Reads the samples of some of the series that `findStored` has found in the same scan. */
-export async function readStored(
-  connection: DuckDBConnection,
-  scan: Scan,
-  wanted: readonly StoredSeries[],
-): Promise<SeriesRun[]> {
-  let size = 0;
-  const places = wanted.map((one) => {
-    const from = size;
-    size += one.samples;
-    return { ...one, from, to: from };
-  });
-  const [times, values] = [new Float64Array(size), new Float64Array(size)];
-  await scanRows(connection, scan, {
-    ...{ level: 'raw', series: places, columns: SAMPLE_COLUMNS },
-    visit(place, [ownTimes, ownValues], from, to) {
-      times.set(ownTimes?.subarray(from, to) ?? [], place.to);
-      values.set(ownValues?.subarray(from, to) ?? [], place.to);
-      place.to += to - from;
-      return true;
-    },
-  });
-  return places.map(({ series, labels, host, from, to }) =>
-    ascending({ series, labels, host, times: times.subarray(from, to), values: values.subarray(from, to) }),
-  );
-}

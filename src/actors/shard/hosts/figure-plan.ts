@@ -171,7 +171,7 @@ export class FigurePlan {
     const scrapes = new Map<Millis, Float64Array>();
     let endMs = readyMs;
     inputs.forEach(({ series }, input) => {
-      const { times, values } = this.#ports.store.samples(series, job.doneMs, endMs);
+      const { times, values } = this.#ports.store.firstSamples(series, job.doneMs, endMs, scrapesAtOnce);
       endMs = times[scrapesAtOnce] ?? endMs;
       for (let at = 0; at < times.length && at <= scrapesAtOnce; at++) {
         const value = values[at] ?? Number.NaN;

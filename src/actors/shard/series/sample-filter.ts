@@ -120,6 +120,8 @@ export class SampleFilter<Entry> {
     for (let at = all.length - 1; at >= 0; at--) {
       const proposed = all[at];
       if (proposed === undefined) continue;
+      const { times } = proposed.record;
+      if (time < (times[0] ?? 0) || time > (times[times.length - 1] ?? 0)) continue;
       const value = (proposed.values ??= this.#valuesOf(proposed.record)).get(series)?.get(time);
       if (value === undefined) continue;
       waitsFor.add(proposed.entry);

@@ -1,15 +1,23 @@
 // The samples of all series stores of a broker. A series collects samples in a head, which is then sealed: packed into a chunk.
 //
 //   sample ─▶ head ─▶ chunk, at the end of the newest slab ─▶ … ─▶ the oldest slab is evicted
+//     └─ not newer than all others of its series ─▶ late-samples.ts ─▶ evicted before a slab with newer samples
 //
-//   chunk: | distance to the chunk before | the series' highest time so far | samples | times | values |      (core/series/column-codec.ts)
+//   chunk: | distance to the chunk before | distance of its jump | last time | samples | times | values |      (core/series/column-codec.ts)
+//
+// The chunks of a series are numbered from 1. A jump leads to the chunk whose number lacks the lowest bit: from 12 to 8, and from 8 to none.
+// So a read finds an old time in a few steps.
 //
 // Invariants
-//   1. Times ascend within a chunk. A sample that is not newer than the one before it starts a new head.
+//   1. Times ascend through the chunks of a series, and on through its head.
 //   2. Of two samples with the same time, the one that was added later counts.
 //   3. A series has all its samples that are newer than the `floor` of its host.
 import type { Millis } from '../../../core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
+import { clip, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { LATE_BYTES, LateSamples } from './late-samples.ts';
+
+export type { TimesAndValues };
 
 /** With 32 samples, the fixed 30 bytes of a chunk are about one for each, and a head of 384 bytes is smaller than the labels of its series. */
 const HEAD_SAMPLES = 32;
@@ -17,7 +25,7 @@ const HEAD_BYTES = HEAD_SAMPLES * (4 + 8);
 const PAGE_HEADS = 256;
 /** Memory is given back in pieces of this size. A slab has about 5,000 chunks. */
 const SLAB_BYTES = 256 * 1024;
-const CHUNK_BYTES_MAX = 3 * 8 + 2 * columnBytesMax(HEAD_SAMPLES);
+const CHUNK_BYTES_MAX = 4 * 8 + 2 * columnBytesMax(HEAD_SAMPLES);
 /** A head keeps times as 32-bit distances from its first one. */
 const HEAD_SPAN_MAX_MS = 2 ** 32 - 1;
 
@@ -46,6 +54,9 @@ export class SampleChain<Host extends HasFloor = HasFloor> {
   headMs: Millis = Number.NaN;
   /** The address of the newest chunk. Addresses only grow, and one below the oldest slab means that there is none. */
   chunk = -1;
+  /** The number of the newest chunk. */
+  chunks = 0;
+  late: LateSamples | null = null;
 
   constructor(host: Host) {
     this.host = host;
@@ -56,12 +67,8 @@ interface Slab {
   readonly cursor: ColumnCursor;
   /** The floor that each host gets when the slab is evicted. */
   readonly floors: Map<HasFloor, Millis>;
-}
-
-export interface TimesAndValues {
-  /** Strictly ascending. */
-  readonly times: Float64Array;
-  readonly values: Float64Array;
+  /** The highest of these floors. */
+  newestMs: Millis;
 }
 
 export const raiseFloor = (host: HasFloor, time: Millis): void => {
@@ -76,6 +83,9 @@ export class SeriesMemory {
   #first = 0;
   #end = 0;
   #heads = 0;
+  /** The series that have late samples in memory. */
+  readonly #withLate = new Set<SampleChain>();
+  #lateBytes = 0;
   readonly #headTimes = new Float64Array(HEAD_SAMPLES);
   #times = new Float64Array(1_024);
   #values = new Float64Array(1_024);
@@ -84,13 +94,13 @@ export class SeriesMemory {
   /** The series of all stores, including those that have ended. */
   series = 0;
 
-  /** @param limit returns the limit in bytes. Only chunks are evicted; the limits on active series bound the rest. */
+  /** @param limit returns the limit in bytes. Only chunks and late samples are evicted; the limits on active series bound the rest. */
   constructor(limit: () => number) {
     this.#limit = limit;
   }
 
   get bytes(): number {
-    return this.#slabs.length * SLAB_BYTES + this.#heads * HEAD_BYTES + this.otherBytes;
+    return this.#slabs.length * SLAB_BYTES + this.#heads * HEAD_BYTES + this.#lateBytes + this.otherBytes;
   }
 
   /** The number of series that have a head. */
@@ -100,19 +110,32 @@ export class SeriesMemory {
 
   add(chain: SampleChain, time: Millis, value: number): void {
     const page = chain.page ?? this.giveHead(chain);
-    if (chain.headSamples > 0) {
-      const distance = time - chain.headMs;
-      const last = page.times[chain.headAt + chain.headSamples - 1] ?? 0;
-      if (chain.headSamples === HEAD_SAMPLES || distance <= last || distance > HEAD_SPAN_MAX_MS)
-        this.#seal(chain, page);
-    }
+    if (time > chain.newest) chain.newest = time;
+    if (time <= chain.highest) return this.#addLate(chain, time, value);
+    if (time < chain.oldest) chain.oldest = time;
+    if (chain.headSamples === HEAD_SAMPLES || (chain.headSamples > 0 && time - chain.headMs > HEAD_SPAN_MAX_MS))
+      this.#seal(chain, page);
     if (chain.headSamples === 0) chain.headMs = time;
     const at = chain.headAt + chain.headSamples++;
     page.times[at] = time - chain.headMs;
     page.values[at] = value;
-    if (time > chain.newest) chain.newest = time;
-    if (time > chain.highest) chain.highest = time;
+    chain.highest = time;
+  }
+
+  #addLate(chain: SampleChain, time: Millis, value: number): void {
+    if (chain.late === null) {
+      // After a restart, the log repeats samples of the snapshot.
+      if (Object.is(this.#readInOrder(chain, time, time).values[0], value)) return;
+      chain.late = new LateSamples(chain.oldest);
+      this.#lateBytes += LATE_BYTES;
+    }
     if (time < chain.oldest) chain.oldest = time;
+    const before = chain.late.bytes;
+    if (before === 0) this.#withLate.add(chain);
+    chain.late.add(time, value);
+    const slabs = Math.floor(this.#lateBytes / SLAB_BYTES);
+    this.#lateBytes += chain.late.bytes - before;
+    if (this.#lateBytes >= (slabs + 1) * SLAB_BYTES) this.makeRoom();
   }
 
   /** Seals the head and takes it back. A later sample gets a new one. */
@@ -125,6 +148,10 @@ export class SeriesMemory {
   drop(chain: SampleChain): void {
     this.#takeHead(chain);
     chain.chunk = -1;
+    if (chain.late === null) return;
+    this.#lateBytes -= LATE_BYTES + chain.late.bytes;
+    this.#withLate.delete(chain);
+    chain.late = null;
   }
 
   /** Makes the newest sample up to `latestMs` count as the newest one. Later samples stay. */
@@ -132,28 +159,47 @@ export class SeriesMemory {
     chain.newest = this.read(chain, Number.NEGATIVE_INFINITY, latestMs).times.at(-1) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** Evicts slabs down to the limit. The newest one always stays. @returns false if that was not enough. */
+  /** Evicts the oldest samples down to the limit. The newest slab always stays. @returns false if that was not enough. */
   makeRoom(): boolean {
     const limit = this.#limit();
+    if (this.bytes > limit) this.#evictLate(this.#slabs[0]?.newestMs ?? Number.POSITIVE_INFINITY);
     for (; this.bytes > limit && this.#slabs.length > 1; this.#first += SLAB_BYTES)
       for (const [host, time] of this.#slabs.shift()?.floors ?? []) raiseFloor(host, time);
+    if (this.bytes > limit) this.#evictLate(Number.POSITIVE_INFINITY);
     return this.bytes <= limit;
+  }
+
+  #evictLate(throughMs: Millis): void {
+    for (const chain of this.#withLate) {
+      const { late, host } = chain;
+      if (late === null) continue;
+      const before = late.bytes;
+      late.evict(throughMs);
+      if (late.bytes < before) raiseFloor(host, late.evictedMs);
+      if (late.bytes === 0) this.#withLate.delete(chain);
+      this.#lateBytes -= before - late.bytes;
+    }
   }
 
   /** The samples from `startMs` to `endMs`, both inclusive. The arrays are valid only until the next call. */
   read(chain: SampleChain, startMs: Millis, endMs: Millis): TimesAndValues {
+    const { late } = chain;
+    if (late === null) return this.#readInOrder(chain, startMs, endMs);
+    const fromMs = Math.max(startMs, late.inOrderFromMs, late.evictedMs + 1);
+    return overlaid(fromMs > endMs ? NO_SAMPLES : this.#readInOrder(chain, fromMs, endMs), late.read(startMs, endMs));
+  }
+
+  #readInOrder(chain: SampleChain, startMs: Millis, endMs: Millis): TimesAndValues {
     // The newest chunk comes first, so the arrays are filled from their end.
-    let count = chain.headSamples;
+    let count = chain.headMs <= endMs ? chain.headSamples : 0;
     for (let sample = 0, at = this.#times.length - count; sample < count; sample++, at++) {
       this.#times[at] = chain.headMs + (chain.page?.times[chain.headAt + sample] ?? 0);
       this.#values[at] = chain.page?.values[chain.headAt + sample] ?? 0;
     }
-    let isAscending = true;
-    for (let address = chain.chunk; address >= this.#first; ) {
-      const cursor = this.#slabs[Math.floor((address - this.#first) / SLAB_BYTES)]?.cursor;
-      if (cursor === undefined) break;
-      cursor.at = address % SLAB_BYTES;
+    let address = count > 0 ? chain.chunk : this.#seek(chain.chunk, endMs);
+    for (let cursor = this.#open(address); cursor !== undefined; cursor = this.#open(address)) {
       address -= cursor.readInteger();
+      cursor.readInteger();
       if (cursor.readInteger() < startMs) break;
       const samples = cursor.readInteger();
       if (count + samples > this.#times.length) this.#grow();
@@ -161,14 +207,45 @@ export class SeriesMemory {
       cursor.read(this.#times, to - samples, to);
       if ((this.#times[to - samples] ?? 0) > endMs) continue;
       cursor.read(this.#values, to - samples, to);
-      if (count > 0 && (this.#times[to - 1] ?? 0) >= (this.#times[to] ?? 0)) isAscending = false;
       count += samples;
     }
-    const found = {
-      times: this.#times.subarray(this.#times.length - count),
-      values: this.#values.subarray(this.#times.length - count),
-    };
-    return clip(isAscending ? found : sorted(found), startMs, endMs);
+    if (count === 0) return NO_SAMPLES;
+    const from = this.#times.length - count;
+    return clip({ times: this.#times.subarray(from), values: this.#values.subarray(from) }, startMs, endMs);
+  }
+
+  /** The oldest chunk that ends at or after `time`, or else the newest one. */
+  #seek(newest: number, time: Millis): number {
+    let found = newest;
+    // A jump that goes too far is followed by a single step. If that goes too far, the search ends.
+    for (let next = newest, step = -1; ; ) {
+      const cursor = this.#open(next);
+      const before = next - (cursor?.readInteger() ?? 0);
+      const jump = next - (cursor?.readInteger() ?? 0);
+      if (cursor !== undefined && cursor.readInteger() >= time) [found, next, step] = [next, jump, before];
+      else if (step >= 0 && step !== next) next = step;
+      else return found;
+    }
+  }
+
+  /** Returns a cursor at the start of a chunk, unless that was evicted. */
+  #open(address: number): ColumnCursor | undefined {
+    if (address < this.#first) return undefined;
+    const cursor = this.#slabs[Math.floor((address - this.#first) / SLAB_BYTES)]?.cursor;
+    if (cursor !== undefined) cursor.at = address % SLAB_BYTES;
+    return cursor;
+  }
+
+  /** The target of the jump of a series' next chunk. The jumps of the chunks between them lead there. */
+  #nextJump({ chunk, chunks }: SampleChain): number {
+    let address = chunk;
+    for (let number = chunks; number % 2 === 1; number >>= 1) {
+      const cursor = this.#open(address);
+      if (cursor === undefined) return -1;
+      cursor.readInteger();
+      address -= cursor.readInteger();
+    }
+    return address;
   }
 
   /** For a series that has none. */
@@ -194,10 +271,13 @@ export class SeriesMemory {
 
   #seal(chain: SampleChain, page: HeadPage): void {
     const { headAt, headSamples, headMs, host } = chain;
-    const { cursor, floors } = this.#slabWithRoom();
+    const slab = this.#slabWithRoom();
+    const { cursor, floors } = slab;
+    const jump = this.#nextJump(chain);
     const start = this.#end % SLAB_BYTES;
     cursor.at = start;
     cursor.writeInteger(this.#end - chain.chunk);
+    cursor.writeInteger(this.#end - jump);
     cursor.writeInteger(chain.highest);
     cursor.writeInteger(headSamples);
     for (let at = 0; at < headSamples; at++) this.#headTimes[at] = headMs + (page.times[headAt + at] ?? 0);
@@ -205,7 +285,9 @@ export class SeriesMemory {
     cursor.write(page.values, headAt, headAt + headSamples);
     const last = this.#headTimes[headSamples - 1] ?? 0;
     floors.set(host, Math.max(floors.get(host) ?? last, last));
+    slab.newestMs = Math.max(slab.newestMs, last);
     chain.chunk = this.#end;
+    chain.chunks++;
     chain.headSamples = 0;
     this.#end += cursor.at - start;
   }
@@ -214,7 +296,7 @@ export class SeriesMemory {
     const slabsEnd = this.#first + this.#slabs.length * SLAB_BYTES;
     const newest = this.#slabs.at(-1);
     if (newest !== undefined && this.#end + CHUNK_BYTES_MAX < slabsEnd) return newest;
-    const slab: Slab = { cursor: new ColumnCursor(new Uint8Array(SLAB_BYTES)), floors: new Map() };
+    const slab: Slab = { cursor: new ColumnCursor(new Uint8Array(SLAB_BYTES)), floors: new Map(), newestMs: 0 };
     this.#slabs.push(slab);
     this.#end = slabsEnd;
     this.makeRoom();
@@ -230,20 +312,4 @@ export class SeriesMemory {
     this.#times = doubled(this.#times);
     this.#values = doubled(this.#values);
   }
-}
-
-/** Sorts samples that are in the order in which they were added. Of those with one time, the last one stays. */
-function sorted({ times, values }: TimesAndValues): TimesAndValues {
-  const order = Array.from(times.keys())
-    .sort((a, b) => (times[a] ?? 0) - (times[b] ?? 0))
-    .filter((sample, at, all) => times[sample] !== times[all[at + 1] ?? -1]);
-  const pick = (numbers: Float64Array) => Float64Array.from(order, (sample) => numbers[sample] ?? 0);
-  return { times: pick(times), values: pick(values) };
-}
-
-function clip({ times, values }: TimesAndValues, startMs: Millis, endMs: Millis): TimesAndValues {
-  let [from, to] = [0, times.length];
-  while (from < to && (times[from] ?? 0) < startMs) from++;
-  while (from < to && (times[to - 1] ?? 0) > endMs) to--;
-  return { times: times.subarray(from, to), values: values.subarray(from, to) };
 }

@@ -10,9 +10,10 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
+import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { isImpossible } from '../../../core/trusted-time.ts';
 import type { SeriesLimits, SeriesUse } from './series-limits.ts';
-import { raiseFloor, SampleChain, type SeriesMemory, type TimesAndValues } from './series-memory.ts';
+import { raiseFloor, SampleChain, type SeriesMemory } from './series-memory.ts';
 
 const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
 /** Estimates of the heap for a series, and for a definition without its text. */
@@ -163,6 +164,15 @@ export class SeriesStore {
   /** Includes NaN and `STALE`. Both ends are inclusive. The arrays are valid only until the next call at any store. */
   samples(series: StoredSeries, startMs: Millis, endMs: Millis): TimesAndValues {
     return this.#memory.read(series, startMs, endMs);
+  }
+
+  /** Like `samples`, but it may stop after more than `count`, so that its work does not grow with the rest. */
+  firstSamples(series: StoredSeries, startMs: Millis, endMs: Millis, count: number): TimesAndValues {
+    const fromMs = Math.max(startMs, series.oldest);
+    for (let spanMs = 1_000 * count; ; spanMs *= 4) {
+      const found = this.samples(series, fromMs, Math.min(endMs, fromMs + spanMs));
+      if (found.times.length > count || fromMs + spanMs >= endMs) return found;
+    }
   }
 
   /**

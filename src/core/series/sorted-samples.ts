@@ -1,0 +1,51 @@
+// Cuts and combines the samples of one series. A result may share the arrays of an argument.
+import type { Millis } from '../ids.ts';
+
+export interface TimesAndValues {
+  /** Strictly ascending. */
+  readonly times: Float64Array;
+  readonly values: Float64Array;
+}
+
+export const NO_SAMPLES: TimesAndValues = { times: new Float64Array(0), values: new Float64Array(0) };
+
+/** Both ends are inclusive. The work grows with the samples that are cut off. */
+export function clip(samples: TimesAndValues, startMs: Millis, endMs: Millis): TimesAndValues {
+  const { times, values } = samples;
+  let [from, to] = [0, times.length];
+  while (from < to && (times[from] ?? 0) < startMs) from++;
+  while (from < to && (times[to - 1] ?? 0) > endMs) to--;
+  if (from === to) return NO_SAMPLES;
+  return to - from === times.length ? samples : { times: times.subarray(from, to), values: values.subarray(from, to) };
+}
+
+/** @param pieces each ends before the next one begins. */
+export function joined(pieces: readonly TimesAndValues[]): TimesAndValues {
+  if (pieces.length <= 1) return pieces[0] ?? NO_SAMPLES;
+  const count = pieces.reduce((sum, { times }) => sum + times.length, 0);
+  const [times, values] = [new Float64Array(count), new Float64Array(count)];
+  let at = 0;
+  for (const piece of pieces) {
+    times.set(piece.times, at);
+    values.set(piece.values, at);
+    at += piece.times.length;
+  }
+  return { times, values };
+}
+
+/** The samples of both. Of two with the same time, the one in `later` stays. */
+export function overlaid(earlier: TimesAndValues, later: TimesAndValues): TimesAndValues {
+  if (later.times.length === 0) return earlier;
+  if (earlier.times.length === 0) return later;
+  const most = earlier.times.length + later.times.length;
+  const both = new Float64Array(2 * most);
+  let count = 0;
+  for (let one = 0, other = 0; one + other < most; count++) {
+    const earlierMs = earlier.times[one] ?? Number.POSITIVE_INFINITY;
+    const laterMs = later.times[other] ?? Number.POSITIVE_INFINITY;
+    both[count] = Math.min(earlierMs, laterMs);
+    both[most + count] = (laterMs <= earlierMs ? later.values[other++] : earlier.values[one]) ?? 0;
+    if (earlierMs <= laterMs) one++;
+  }
+  return { times: both.subarray(0, count), values: both.subarray(most, most + count) };
+}
