@@ -191,6 +191,11 @@ export const limits = {
     /** The size of one piece when a file is copied to another broker, and the timeout for it. */
     copyBytes: 1 * MIB,
     copyMs: 10_000,
+    /** A replica asks its leader for a new file at growing intervals. A file takes about a second, and those of all shards are due at once. */
+    leaderAskMinMs: 250,
+    leaderAskMaxMs: 2_000,
+    /** After this time, the replica writes the file itself. */
+    leaderWaitMs: 60_000,
     /** The backoff between attempts to write a file, or to copy the files of a shard. */
     retryBaseMs: 1_000,
     retryMaxMs: 60_000,

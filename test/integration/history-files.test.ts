@@ -19,7 +19,13 @@ import {
 } from '../../src/actors/history/engine-client.ts';
 import { createFileExchange, type FileExchange } from '../../src/actors/history/file-exchange.ts';
 import type { HistoryEngine } from '../../src/actors/history/history-engine.ts';
-import { HISTORY_LEVELS, type HistoryReduce, type HistoryStore } from '../../src/actors/history/history-store.ts';
+import {
+  type CopiedFile,
+  HISTORY_LEVELS,
+  type HistoryReduce,
+  type HistoryStore,
+  type PartCopy,
+} from '../../src/actors/history/history-store.ts';
 import { createParquetStore, type ParquetStorePorts } from '../../src/actors/history/parquet-store.ts';
 import type { Disk } from '../../src/actors/stores/disk.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
@@ -75,7 +81,7 @@ const open = (
 
 /** Every part is an hour of one host: a row every ten seconds. */
 const ROWS = 360;
-function storePart(store: HistoryStore, part: number): Promise<void> {
+function storePart(store: HistoryStore, part: number, copy?: PartCopy): Promise<void> {
   const times = Array.from({ length: ROWS }, (_, row) => START + (part - 1) * HOUR + row * 10_000);
   const rows = [
     [
@@ -88,7 +94,7 @@ function storePart(store: HistoryStore, part: number): Promise<void> {
     ],
     null,
   ];
-  return store.store(0, { first: part, last: part }, async () => rows.shift() ?? null);
+  return store.store(0, { first: part, last: part }, async () => rows.shift() ?? null, copy);
 }
 
 const queryFor = (fn: string, stepMs: number | null = null): HistoryReduce => ({
@@ -378,6 +384,30 @@ test('a new replica copies the files; a flipped bit is found, said, and repaired
   assert.is(await count(damaged), parts * ROWS);
   damaged.stop();
   other.stop();
+});
+
+test('the copy of a part is stored only if it is intact; otherwise the part is written', async () => {
+  const leader = open(tempDirectory('history-leader'));
+  const directory = tempDirectory('history-follower');
+  const written: number[] = [];
+  for (const part of [1, 2, 3]) {
+    await storePart(leader, part);
+    const [raw, minute] = (await Promise.all(
+      HISTORY_LEVELS.map(async (level) => {
+        const file = leader.files(0, level)[part - 1];
+        return { file, contents: await leader.readFile(0, level, file?.name ?? '', 0) };
+      }),
+    )) as [CopiedFile, CopiedFile];
+    if (part === 2) minute.contents[10] = (minute.contents[10] ?? 0) ^ 1;
+    const engine = { ...sharedEngine, stop() {} };
+    engine.write = (...all) => (written.push(part), sharedEngine.write(...all));
+    await storePart(open(directory, { engine }), part, { raw, minute });
+  }
+  const follower = open(directory);
+  assert.equal([written, await count(follower), damagedIn(follower)], [[2], 3 * ROWS, 0]);
+  const names = (store: HistoryStore) =>
+    HISTORY_LEVELS.flatMap((level) => store.files(0, level).map(({ name }) => name));
+  assert.equal(names(follower), names(leader));
 });
 
 test('stale markers go with their file to another broker and into a backup, and expire with its samples', async () => {

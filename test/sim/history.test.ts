@@ -158,6 +158,38 @@ test('a query over a day combines rows from memory, log and files, also after a 
   assert.equal(cluster.failures, []);
 });
 
+for (const trouble of ['none', 'cannot write', 'crashes'] as const)
+  test(`the leader writes a file and the others copy it, or write it themselves; trouble of the leader: ${trouble}`, async () => {
+    let written = 0;
+    const cluster = createWorld({
+      ...{ brokers: 3, shards: 1, replicas: 3, seed: 1, startMs: START, memoryBytes: 60_000, history: true },
+      aroundHistory: (store) => ({
+        ...store,
+        async store(shard, part, rows, copy) {
+          await store.store(shard, part, rows, copy);
+          if (!copy) written++;
+        },
+      }),
+    });
+    for (const broker of cluster.ids) cluster.start(broker);
+    await cluster.until('all are ready', () => cluster.ids.every((id) => cluster.broker(id).health().ready));
+    const sent: Sample[] = [];
+    await send(cluster, START - 5 * HOUR, START - HOUR, sent);
+    const leader = cluster.broker(cluster.ids[0] as BrokerId).view.status().shards[0]?.leader as BrokerId;
+    const followers = cluster.ids.filter((id) => id !== leader);
+    if (trouble !== 'none') Reflect.set(cluster.parts(leader), 'push', () => assert.unreachable('the disk is broken'));
+
+    await cluster.advance(6_000);
+    await send(cluster, START - HOUR, START, sent);
+    if (trouble === 'crashes') cluster.crash(leader);
+    const withinMs = trouble === 'cannot write' ? limits.history.leaderWaitMs + 5_000 : 5_000;
+    await cluster.until('both have it', () => followers.every((id) => cluster.parts(id).length === 1), withinMs);
+    await cluster.advance(100);
+    if (trouble !== 'crashes') assert.is(written, trouble === 'none' ? 1 : 2);
+    const [one, other] = followers.map((id) => cluster.parts(id)[0]?.rows.flatMap(({ timestamps }) => timestamps));
+    assert.equal([one?.length, other], [(HOSTS.length * 4 * HOUR) / EVERY, one]);
+  });
+
 test('queries for old rows wait for their turn, and are refused if too many are waiting', async () => {
   const options = { brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: START, memoryBytes: 60_000, history: true };
   const cluster = createWorld(options);

@@ -66,6 +66,7 @@ function startHistory(
     readers: createShardReaders({ shards: new Map([[0, shard]]) } as unknown as Directory, clock),
     store: { storedThrough: () => 0, progress: () => ({ settle() {} }) } as unknown as HistoryStore,
     partValuesMax: Number.POSITIVE_INFINITY,
+    copyPart: async () => null,
     queueWrite: (write) => write(),
     warn() {},
     ...ports,

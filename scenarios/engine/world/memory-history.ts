@@ -2,7 +2,6 @@
 import { createInlinePool } from '../../../src/actors/compute/reduce-pool.ts';
 import { reduceMemory } from '../../../src/actors/reader/plan.ts';
 import type {
-  HistoryLevel,
   HistorySamples,
   HistorySeries,
   HistoryStore,
@@ -115,6 +114,9 @@ function sizedFileOf(part: StoredPart): SizedFile[] {
   return [{ name: '', first: part.first, last: part.last, checksum: 0, fromMs, toMs, bytes }];
 }
 
+const starts = new WeakMap<StoredPart, Millis>();
+const startOf = (part: StoredPart): Millis => sizedFileOf(part)[0]?.fromMs ?? 0;
+
 /** @param parts the stored parts. They outlive the store. An expired part stays, without its rows. */
 export function createMemoryHistory(
   parts: StoredPart[] = [],
@@ -146,14 +148,11 @@ export function createMemoryHistory(
     return isWhole ? found : { ...found, missingThroughMs: Math.min(expiredMs, query.endMs) };
   }
 
-  /** A part is one file. There are no rollups. */
-  function filesOf(shard: ShardId, level: HistoryLevel): HistoryFile[] {
-    if (level === 'minute') return [];
-    return parts
-      .filter((part) => part.shard === shard)
-      .sort((a, b) => a.first - b.first)
-      .map(({ first, last }) => historyFile({ first, last, fromMs: 0, toMs: 0, checksum: 0 }));
-  }
+  /** A part is one file, which stands for both levels. */
+  const filesOf = (shard: ShardId): HistoryFile[] =>
+    partsOf([shard]).map((part) =>
+      historyFile({ ...part, fromMs: cached(starts, part, startOf), toMs: 0, checksum: 0 }),
+    );
 
   /** A window keeps the later of two samples with the same series and time, so rows that were sent twice count once. */
   async function withWindow<T>(
@@ -175,8 +174,12 @@ export function createMemoryHistory(
     retention: null,
     storedThrough,
     progress: (shard) => cached(progress, shard, () => createProgress(() => storedThrough(shard))),
-    async store(shard, part, next) {
+    async store(shard, part, next, copy) {
       if (part.last <= storedThrough(shard)) return;
+      if (copy && copy.raw.file.first > storedThrough(shard)) {
+        const { rows, samples = [] } = decodeProposal(copy.raw.contents, createSchemaCache());
+        return void parts.push({ shard, ...part, rows, samples });
+      }
       const blocks: Block[] = [];
       for (let some = await next(); some !== null; some = await next()) blocks.push(...some);
       const rows = blocks.flatMap((block) => (isRecord(block) ? [] : block));
@@ -219,8 +222,7 @@ export function createMemoryHistory(
     files: filesOf,
     hasAll: (shards, startMs) =>
       partsOf(shards).every(({ expiredMs }) => expiredMs === undefined || expiredMs < startMs),
-    lacks: (shard, level, { first, last }) =>
-      !filesOf(shard, level).some((own) => own.first <= last && own.last >= first),
+    lacks: (shard, _, { first, last }) => !filesOf(shard).some((own) => own.first <= last && own.last >= first),
     async readFile(shard, _, name, offset) {
       const { first } = parseHistoryFile(name) ?? {};
       const part = parts.find((one) => one.shard === shard && one.first === first);

@@ -17,6 +17,7 @@ import type { Shard } from '../shard/shard.ts';
 import { createFileExchange, type FileExchange } from './file-exchange.ts';
 import { createHistoryQueries, type HistoryQueries } from './history-queries.ts';
 import { HISTORY_LEVELS, type HistoryStore } from './history-store.ts';
+import { copyPartOf } from './part-copy.ts';
 import { createReadyReplicas } from './ready-replicas.ts';
 import { createShardHistory, type ShardHistory } from './shard-history.ts';
 
@@ -136,11 +137,9 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
   function startHistory(shard: Shard): void {
     store.progress(shard.id).settle(shard.firstReadable - 1);
     const name = `${directory.self}/history/shard-${shard.id}`;
-    const random = ports.random.fork(name);
-    histories.set(
-      shard.id,
-      createShardHistory({ ...ports, id: name, shard, readers, store, partValuesMax: valuesMax, queueWrite, random }),
-    );
+    const own = { id: name, shard, readers, store, partValuesMax: valuesMax, random: ports.random.fork(name) };
+    const copy = copyPartOf(shard, { self: directory.self, ask: exchange.ask, store, clock: ports.clock });
+    histories.set(shard.id, createShardHistory({ ...ports, ...own, queueWrite, copyPart: copy }));
   }
 
   /**

@@ -31,6 +31,8 @@ export interface FileExchange {
   hasHistory(shard: ShardId, broker: BrokerId): Promise<boolean>;
   /** True if this broker is not a replica of the shard, and each of its files of the shard is at every replica, or has expired there. */
   replicasHaveFiles(shard: ShardId): Promise<boolean>;
+  /** Asks another broker for the names of its files, or for a piece of one. */
+  readonly ask: (broker: BrokerId, request: vedette.v1.IHistoryRequest) => Promise<vedette.v1.HistoryResponse>;
   /** Answers another broker. */
   answer(request: Uint8Array): Promise<Uint8Array>;
 }
@@ -101,6 +103,7 @@ export function createFileExchange(
   }
 
   return {
+    ask,
     async copyMissing(shard, through) {
       const copied = new Map<BrokerId, readonly Listing[]>();
       let isPending = false;

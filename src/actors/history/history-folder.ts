@@ -141,17 +141,26 @@ export class HistoryFolder {
   /** Stores the contents of a file that another broker has sent. */
   async adopt(file: SizedFile, contents: Uint8Array): Promise<void> {
     const draft = this.draftOf(file, '.copy');
+    await this.#create(draft, contents);
+    // Files may have been merged during the copy.
+    if (this.lacks(file)) await this.publish(draft, file);
+    else this.#disk.remove(draft);
+  }
+
+  /** Writes and syncs the usual draft of a part. */
+  writeDraft(part: Part, contents: Uint8Array): Promise<void> {
+    return this.#create(this.draftOf(part), contents);
+  }
+
+  #create(draft: string, contents: Uint8Array): Promise<void> {
     if (this.#disk.exists(draft)) this.#disk.remove(draft);
-    await new Promise<void>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       this.#disk.create(draft, contents, (error, created) => {
         created?.close();
         if (error === null) resolve();
         else reject(error);
       });
     });
-    // Files may have been merged during the copy.
-    if (this.lacks(file)) await this.publish(draft, file);
-    else this.#disk.remove(draft);
   }
 
   read(name: string, offset: number, length: number): Promise<Uint8Array> {

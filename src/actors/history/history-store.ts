@@ -73,6 +73,15 @@ export interface HistorySamples extends SampleSelection, Pick<HistorySeries, 'sh
 export const HISTORY_LEVELS = ['raw', 'minute'] as const;
 export type HistoryLevel = (typeof HISTORY_LEVELS)[number];
 
+export interface CopiedFile {
+  readonly file: HistoryFile;
+  /** Not checked yet. */
+  readonly contents: Uint8Array;
+}
+
+/** The files that another broker has written for a part. */
+export type PartCopy = Readonly<Record<HistoryLevel, CopiedFile>>;
+
 export interface MissingFiles {
   /** Files of which there is no intact copy here. `adopt` can replace them with copies from other brokers. */
   readonly damaged: readonly HistoryFile[];
@@ -101,7 +110,8 @@ export interface HistoryStore {
   /** The last log entry of the shard whose rows are stored; 0 if there is none. */
   storedThrough(shard: ShardId): LogIndex;
   progress(shard: ShardId): ShardProgress;
-  store(shard: ShardId, part: Part, rows: RowSource): Promise<void>;
+  /** @param copy is stored instead of the rows, if it matches its checksums and continues the files here. */
+  store(shard: ShardId, part: Part, rows: RowSource, copy?: PartCopy | null): Promise<void>;
   /**
    * If rows in the range have expired or are in damaged files, the result says so in `missingThroughMs`.
    * @throws VedetteError UNAVAILABLE if the files cannot be read now; INVALID_ARGUMENT if the result would be too large, or a quantile

@@ -232,9 +232,9 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     retention,
     storedThrough,
     progress: foldersOf,
-    async store(shard, part, rows) {
-      if (part.last <= storedThrough(shard)) return;
+    async store(shard, part, rows, copy) {
       const folders = foldersOf(shard);
+      if (part.last <= folders.storedThrough || (copy && (await folders.storeCopy(copy, ports.crc32c)))) return;
       // Entries without new rows have no file of their own, so this one covers them.
       const entries = { first: storedThrough(shard) + 1, last: part.last };
       const drafts = { raw: folders.raw.draftOf(entries), minute: folders.minute.draftOf(entries) };

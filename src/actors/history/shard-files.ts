@@ -4,11 +4,12 @@
 import type { HistoryFile, Part } from '../../core/history/files.ts';
 import { rangeText, timesOfFiles } from '../../core/history/gaps.ts';
 import type { LogIndex, Millis, ShardId } from '../../core/ids.ts';
+import type { Crc32c } from '../../core/log/log-format.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { Disk } from '../stores/disk.ts';
 import { FileListStore } from './file-list.ts';
 import { HistoryFolder, type StoredFile } from './history-folder.ts';
-import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type ShardProgress } from './history-store.ts';
+import { HISTORY_LEVELS as LEVELS, type HistoryLevel, type PartCopy, type ShardProgress } from './history-store.ts';
 
 export interface ShardFilesPorts {
   readonly disk: Disk;
@@ -97,6 +98,20 @@ export class ShardFiles implements ShardProgress {
     const [oldest] = [...files, ...missing.damaged].sort((a, b) => a.first - b.first);
     if (oldest === undefined) return this.minute.files.at(-1)?.toMs ?? 0;
     return oldest.first > 1 ? oldest.fromMs : 0;
+  }
+
+  /** Stores the next part in the same steps as one that is written here. Returns false if the copy is damaged, or begins elsewhere. */
+  async storeCopy(copy: PartCopy, crc32c: Crc32c): Promise<boolean> {
+    const isGood = ({ file, contents }: PartCopy[HistoryLevel]) =>
+      file.first === this.storedThrough + 1 && crc32c(contents, 0) >>> 0 === file.checksum;
+    if (!isGood(copy.raw) || !isGood(copy.minute)) return false;
+    for (const level of LEVELS) await this[level].writeDraft(copy[level].file, copy[level].contents);
+    for (const level of LEVELS) {
+      const { file, contents } = copy[level];
+      await this[level].publish(this[level].draftOf(file), { ...file, bytes: contents.length });
+    }
+    await this.trySave();
+    return true;
   }
 
   settle(through: LogIndex): void {

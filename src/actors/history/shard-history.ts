@@ -3,13 +3,12 @@
 //   log ──ShardReader──▶ where do parts end? ──▶ parts ──▶ store ──▶ their entries may leave the log
 //
 // A part is a range of entries that becomes one file (core/history/part-cutter.ts).
-// Each replica does this on its own. All cut the log at the same entries, so they store the same parts.
+// All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
 import { describeError, unavailable } from '../../core/errors.ts';
 import { type Block, createBlockFilter, timesOf } from '../../core/history/blocks.ts';
-import type { Part } from '../../core/history/files.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
 import { PartCutter } from '../../core/history/part-cutter.ts';
-import type { LogIndex, Millis } from '../../core/ids.ts';
+import type { LogIndex } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
@@ -20,8 +19,9 @@ import { runMachine } from '../../streams/run-machine.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { ShardReaders } from '../shard/shard-readers.ts';
 import type { Shard } from '../shard/shard.ts';
-import type { HistoryStore } from './history-store.ts';
+import type { HistoryStore, PartCopy } from './history-store.ts';
 import { rowsOfPart } from './log-rows.ts';
+import type { WantedPart } from './part-copy.ts';
 import type { Unstored } from './rows-in-memory.ts';
 
 export interface ShardHistoryPorts {
@@ -31,6 +31,8 @@ export interface ShardHistoryPorts {
   readonly store: HistoryStore;
   /** See `PartCutter`. */
   readonly partValuesMax: number;
+  /** Resolves with null if this replica should write the part itself. */
+  readonly copyPart: (part: WantedPart) => Promise<PartCopy | null>;
   /** Runs a write after those that were queued before. */
   readonly queueWrite: <T>(write: () => Promise<T>) => Promise<T>;
   readonly clock: Clock;
@@ -56,11 +58,9 @@ export interface ShardHistory {
   stop(): void;
 }
 
-interface TimedPart extends Part {
+interface TimedPart extends WantedPart {
   /** The first entry with rows. */
   readonly rowsFrom: LogIndex;
-  /** The time of the oldest sample. */
-  readonly oldestMs: Millis;
 }
 
 const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues } = limits.history;
@@ -153,7 +153,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       throw unavailable(`entries from ${part.rowsFrom} have left the log; other brokers store them`);
     };
     ports
-      .queueWrite(() => store.store(shard.id, part, async () => rows()))
+      .copyPart(part)
+      .then(async (copy) => stopped || ports.queueWrite(() => store.store(shard.id, part, async () => rows(), copy)))
       .then(
         () => {
           if (!stopped && machine.snapshot.context.reason !== '')
