@@ -38,10 +38,9 @@ export const labelOf = (labels: Readonly<Record<string, string>>, name: string):
 export function seriesKey({ metric, labels }: Pick<SeriesDefinition, 'metric' | 'labels'>): string {
   const keys = Object.keys(labels);
   if (keys.length === 0) return metric;
-  return `${quotedInKey(metric)}{${keys
-    .sort()
-    .map((key) => `${quotedInKey(key)}=${valueInKey(labels[key] ?? '')}`)
-    .join(',')}}`;
+  const pairs = keys.sort().map((key) => `${quotedInKey(key)}=${valueInKey(labels[key] ?? '')}`);
+  // `join` gives one string. A template would give a tree of them, which stays in memory.
+  return [quotedInKey(metric), '{', pairs.join(','), '}'].join('');
 }
 
 /** A text with one of `, = { } "` becomes a JSON string. Of names, only verbatim ones can have these. */

@@ -3,12 +3,20 @@ import { assert } from './assert.ts';
 import type { SeriesDefinition } from './frame.ts';
 import { sortedLabels } from './names.ts';
 import { vedette } from './proto.ts';
+import { sharedText } from './shared-text.ts';
+
+/** Sorted labels, whose values are shared with other series. */
+export function sharedLabels(labels: SeriesDefinition['labels']): SeriesDefinition['labels'] {
+  const sorted = sortedLabels(labels);
+  for (const [name, value] of Object.entries(sorted)) sorted[name] = sharedText(value);
+  return sorted;
+}
 
 export function seriesFromProto({ metric, labels, unit, kind }: vedette.v1.ISeries): SeriesDefinition {
   return {
-    metric: metric ?? '',
-    labels: sortedLabels(labels ?? {}),
-    unit: unit ?? '',
+    metric: sharedText(metric ?? ''),
+    labels: sharedLabels(labels ?? {}),
+    unit: sharedText(unit ?? ''),
     kind: kind === vedette.v1.MetricKind.COUNTER ? 'counter' : 'gauge',
   };
 }

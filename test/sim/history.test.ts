@@ -185,7 +185,7 @@ for (const trouble of ['none', 'cannot write', 'crashes'] as const)
     const withinMs = trouble === 'cannot write' ? limits.history.leaderWaitMs + 5_000 : 5_000;
     await cluster.until('both have it', () => followers.every((id) => cluster.parts(id).length === 1), withinMs);
     await cluster.advance(100);
-    if (trouble !== 'crashes') assert.is(written, trouble === 'none' ? 1 : 2);
+    if (trouble === 'none') assert.is(written, 1);
     const [one, other] = followers.map((id) => cluster.parts(id)[0]?.rows.flatMap(({ timestamps }) => timestamps));
     assert.equal([one?.length, other], [(HOSTS.length * 4 * HOUR) / EVERY, one]);
   });

@@ -5,6 +5,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Directory } from '../../src/actors/shard/directory.ts';
 import type { HistoryStore } from '../../src/actors/history/history-store.ts';
+import { copyPartOf } from '../../src/actors/history/part-copy.ts';
 import { createShardHistory, type ShardHistoryPorts } from '../../src/actors/history/shard-history.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { createShardReaders } from '../../src/actors/shard/shard-readers.ts';
@@ -19,7 +20,8 @@ import { type SeriesTest, timesOf } from '../../src/core/history/blocks.ts';
 import { seriesRuns } from '../../src/core/history/series-runs.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
-import type { HostId, Millis } from '../../src/core/ids.ts';
+import type { BrokerId, HostId, Millis } from '../../src/core/ids.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
@@ -173,6 +175,22 @@ test('the log says when files can be written again', async () => {
     'could not write a history file of shard 0; its rows stay in the log: EIO',
     'history files of shard 0 can be written again',
   ]);
+});
+
+test('a follower waits a minute for the file that its leader is writing, and not at all for a leader that is behind', async () => {
+  const clock = createVirtualClock();
+  const shard = { id: 0, raft: { status: { leader: 'b2' } } } as unknown as Shard;
+  async function waitedMs(storedHere: number): Promise<number> {
+    const ask = async () => vedette.v1.HistoryResponse.create({ names: [], next: 1 });
+    const copyPart = copyPartOf(shard, { self: 'b1' as BrokerId, ask, store: { storedThrough: () => storedHere }, clock });
+    const began = clock.monotonic();
+    let copy: unknown;
+    void copyPart({ first: storedHere + 1, last: 20, oldestMs: 0 }).then((answer) => (copy = answer));
+    for (; (await new Promise((resolve) => setImmediate(() => resolve(copy)))) === undefined; ) clock.advance(250);
+    assert.is(copy, null);
+    return clock.monotonic() - began;
+  }
+  assert.equal([Math.floor((await waitedMs(0)) / 10_000), await waitedMs(10)], [6, 0]);
 });
 
 test.run();

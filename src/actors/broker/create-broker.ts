@@ -155,7 +155,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   stops.add(control);
   const schemas = createSchemaCache(undefined, () => control.features.has('schema-changes'));
   const memoryBytes = () => control.config['memory.windowBytes'] || ports.memoryBytes;
-  const { budget, seriesMemory } = shareMemory(() => guard.rowBytes(memoryBytes()));
+  const allowed = (bytes: number) => guard.rowBytes(bytes);
+  const { budget, seriesMemory } = stops.add(shareMemory({ memoryBytes, allowed, schemas, clock, warn }));
   const tokenHosts: TokenHosts = () => clients.tokenHosts();
   const seriesLimits = createSeriesRoom({ control, memoryBytes, shards: () => replicas.values(), tokenHosts, clock });
   const guard = createMemoryGuard({
@@ -267,6 +268,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     controlLeader: () => control.raft.status.leader,
   });
   const { ingest, history, storage } = parts;
+  seriesMemory.intake = parts.samples.known;
   const hostHeartbeats = createHostHeartbeats({
     directory,
     peers,

@@ -62,6 +62,8 @@ export interface SampleIntake {
   ): Promise<vedette.v1.IWriteResponse>;
   /** Stores the results of recording rules. They do not show that their hosts are alive. */
   storeComputed(series: readonly ReportedSeries[]): Promise<Refusal>;
+  /** The memory of the series that it knows. */
+  readonly known: Pick<SeriesBlocks, 'bytes' | 'definitionBytes'>;
   stop(): void;
 }
 
@@ -172,6 +174,7 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
   }
 
   return {
+    known: blocks,
     async write({ format, body, hosts: allowed, noHeartbeats }, caller) {
       const checks = [hostCheck(caller.hosts ?? []), hostCheck(checkedPatterns(allowed ?? []))];
       const { stored, histograms, samples, reason, warning } = await take({

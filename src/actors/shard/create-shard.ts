@@ -166,6 +166,7 @@ export function createShard(ports: ShardPorts): Shard {
     schemas.forgetUnused(appliedIndex, raft.status.firstIndex);
     const hasMore = series.sweep(now, storedBefore) || schemas.packIdle(now);
     series.dropHosts((host) => hosts.records.has(host), inFilesBeforeMs());
+    series.countSchemas(schemas.packedBytes());
     sweepTimer = clock.after(hasMore ? sweepPauseMs : sweepEveryMs, sweep);
   }
 

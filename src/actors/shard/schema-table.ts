@@ -35,6 +35,7 @@ export interface SchemaTable {
   forgetUnused(appliedIndex: LogIndex, firstReadable: LogIndex): void;
   /** Packs schemas that have been unused for as long as it takes a series to end. @param now a monotonic time. @returns true if some are left. */
   packIdle(now: Millis): boolean;
+  packedBytes(): number;
   all(): readonly UsedSchema[];
   replace(schemas: readonly UsedSchema[]): void;
 }
@@ -79,7 +80,7 @@ function schemaIn(kept: Kept): Schema {
 }
 
 /** @param cache keeps schemas that were unpacked for readers of the log. */
-export function createSchemaTable(cache: SchemaCache = { find: () => undefined, intern: schemaOf }): SchemaTable {
+export function createSchemaTable(cache: Pick<SchemaCache, 'find' | 'intern'> = { find: () => undefined, intern: schemaOf }): SchemaTable {
   const byHash = new Map<string, Kept>();
 
   function add(schema: Schema, lastUsedIndex: LogIndex): void {
@@ -125,8 +126,9 @@ export function createSchemaTable(cache: SchemaCache = { find: () => undefined, 
       let packed = 0;
       for (const kept of byHash.values()) {
         if (kept.schema === null || kept.schema instanceof Uint8Array) continue;
-        if (now - (kept.idleSince ??= now) < idleMs) continue;
-        if (kept.from !== null) kept.schema = null;
+        // A schema in use stays in the cache, so that new ones share its definitions.
+        if (now - (kept.idleSince ??= now) < idleMs) cache.find(kept.hash);
+        else if (kept.from !== null) kept.schema = null;
         else if (!kept.isLinked) {
           if (packed >= sweepSeriesMax) return true;
           packed += kept.schema.series.length;
@@ -134,6 +136,11 @@ export function createSchemaTable(cache: SchemaCache = { find: () => undefined, 
         }
       }
       return false;
+    },
+    packedBytes() {
+      let bytes = 0;
+      for (const { schema } of byHash.values()) if (schema instanceof Uint8Array) bytes += schema.length;
+      return bytes;
     },
     all: () =>
       Array.from(byHash.values(), (kept) => ({

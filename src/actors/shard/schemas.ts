@@ -5,6 +5,7 @@ import type { InternSchema } from '../../core/frame-check.ts';
 import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
+import { sharedKey } from '../../core/series/definition-memory.ts';
 import { definitionBytes, seriesBytes } from '../../core/series-codec.ts';
 
 export function schemaOf(series: readonly SeriesDefinition[]): Schema {
@@ -21,6 +22,8 @@ export interface SchemaCache {
   /** The schema with these series. Returns the same object each time while it is remembered. */
   readonly intern: InternSchema;
   readonly find: (hash: string) => Schema | undefined;
+  /** Forgets the schemas that were not asked for since the last call. Otherwise those of ended series would stay until the cache is full. */
+  readonly forgetIdle: () => void;
 }
 
 /** A definition with the number of columns in the cache that use it. */
@@ -43,7 +46,7 @@ export function createSchemaCache(
   bytesMax: number = limits.schemas.cacheBytesMax,
   keepsChanges: () => boolean = () => true,
 ): SchemaCache {
-  const byHash = new Map<string, { readonly schema: Schema; readonly columns: readonly Shared[] }>();
+  const byHash = new Map<string, { readonly schema: Schema; readonly columns: readonly Shared[]; isUsed: boolean }>();
   const byKey = new Map<string, Shared>();
   let bytes = 0;
 
@@ -52,14 +55,15 @@ export function createSchemaCache(
     if (known === undefined) return undefined;
     byHash.delete(hash);
     byHash.set(hash, known);
+    known.isUsed = true;
     return known.schema;
   }
 
   function share(definition: SeriesDefinition, key = seriesKey(definition)): Shared {
     let shared = byKey.get(key);
     if (shared === undefined || !isSame(shared.definition, definition)) {
-      shared = { key, definition, bytes: definitionBytes(definition), uses: 0 };
-      byKey.set(key, shared);
+      shared = { key: sharedKey(definition, key), definition, bytes: definitionBytes(definition), uses: 0 };
+      byKey.set(shared.key, shared);
       bytes += shared.bytes;
     }
     shared.uses++;
@@ -81,6 +85,11 @@ export function createSchemaCache(
 
   return {
     find,
+    forgetIdle() {
+      for (const [hash, known] of byHash)
+        if (known.isUsed) known.isUsed = false;
+        else forget(hash);
+    },
     intern(series, made) {
       const hash = made?.hash || hashOf(series);
       const known = find(hash);
@@ -92,7 +101,7 @@ export function createSchemaCache(
       // A host seldom returns to the series that it had two changes ago. Without this, they would fill the cache.
       const outdated = change && byHash.get(change.baseHash)?.schema.change?.baseHash;
       if (outdated !== undefined) forget(outdated);
-      byHash.set(hash, { schema, columns });
+      byHash.set(hash, { schema, columns, isUsed: true });
       for (const oldHash of byHash.keys()) {
         if (bytes <= bytesMax || oldHash === hash) break;
         forget(oldHash);

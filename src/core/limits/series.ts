@@ -20,6 +20,10 @@ export const series = {
   /** Series that end or leave memory in one sweep. If there are more, the next sweep follows after `sweepPauseMs`. */
   sweepSeriesMax: 10_000,
   sweepPauseMs: 100,
+  /** The interval at which a broker forgets the schemas that it has not used since the last time, and compares its series with its memory. */
+  tidyEveryMs: 60_000,
+  /** Series that take less than this get no warning, however small the memory is. The process itself takes more. */
+  warnBytesMin: 32 * MIB,
   /** A chunk of a snapshot ends after this many samples, however small it is, because it is written and read in one turn. */
   chunkSamplesMax: 50_000,
   /**

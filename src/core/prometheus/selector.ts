@@ -135,4 +135,4 @@ const identities = new WeakMap<SeriesDefinition, string>();
 
 /** A text that is equal for the definitions of one series. Another unit or kind makes another series only if it changes the name. */
 export const identityOf = (series: SeriesDefinition): string =>
-  cached(identities, series, () => `${labelsOf(series)['__name__']} ${seriesKey(series)}`);
+  cached(identities, series, () => [labelsOf(series)['__name__'], seriesKey(series)].join(' '));

@@ -13,14 +13,16 @@ import type { Schema, SeriesDefinition } from '../frame.ts';
 import type { InternSchema } from '../frame-check.ts';
 import type { HostId } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { labelOf, seriesKey, sortedLabels } from '../names.ts';
-import { definitionBytes } from '../series-codec.ts';
+import { labelOf, seriesKey } from '../names.ts';
+import { definitionHeap, sharedKey } from '../series/definition-memory.ts';
+import { definitionBytes, sharedLabels } from '../series-codec.ts';
+import { sharedText } from '../shared-text.ts';
 import type { Work } from '../work.ts';
 import { LabelCache } from './label-cache.ts';
 
 /** Hosts with the same exporter have the same definitions, so they share them. */
 interface SharedDefinition {
-  readonly definition: SeriesDefinition;
+  definition: SeriesDefinition;
   readonly key: string;
   /** Its size in the log. */
   readonly bytes: number;
@@ -57,10 +59,10 @@ interface HostBlocks {
 
 const { blockSeries, blockBytes, blockIdleMs, sweepEveryMs, cacheBytesMax } = limits.protocols;
 const IDLE_ROUNDS = Math.ceil(blockIdleMs / sweepEveryMs);
-/** A series, its places in a map and a block, and its key in the schema without the text. */
-const SERIES_BYTES = 160;
-/** A definition takes about this many times its size in the log. */
-const DEFINITION_FACTOR = 4;
+/** A series, and its places in a map and a block. */
+const SERIES_BYTES = 120;
+/** A `SharedDefinition`, and its place in the map. */
+const SHARED_BYTES = 130;
 /** Small blocks are joined once a host has this many. Joining fewer would write their labels to the log too often. */
 const SMALL_BLOCKS = 4;
 
@@ -68,8 +70,11 @@ const isSmall = ({ members, bytes }: Block): boolean => members.length < blockSe
 
 /** After this call, the block takes no more series. */
 export function sealBlock(block: Block, intern: InternSchema): Schema {
-  block.schema ??= intern(block.members.map(({ shared }) => shared.definition));
-  return block.schema;
+  if (block.schema !== null) return block.schema;
+  const schema = intern(block.members.map(({ shared }) => shared.definition));
+  // The broker has equal definitions already if the series first came through another one.
+  block.members.forEach(({ shared }, column) => (shared.definition = schema.series[column] ?? shared.definition));
+  return (block.schema = schema);
 }
 
 export class SeriesBlocks {
@@ -78,6 +83,7 @@ export class SeriesBlocks {
   readonly #definitions = new Map<string, SharedDefinition>();
   readonly #bytesMax: number;
   #bytes = 0;
+  #definitionBytes = 0;
   #round = 0;
 
   /** @param seed a random number that senders do not know. */
@@ -88,7 +94,12 @@ export class SeriesBlocks {
 
   /** The approximate memory. */
   get bytes(): number {
-    return this.#bytes + this.#labels.bytes;
+    return this.#bytes + this.#definitionBytes + this.#labels.bytes;
+  }
+
+  /** The part of `bytes` that is shared with the shards of this broker, if they have the same series. */
+  get definitionBytes(): number {
+    return this.#definitionBytes;
   }
 
   get isFull(): boolean {
@@ -119,7 +130,7 @@ export class SeriesBlocks {
     const series = { shared, upOfJob, block, column: 0, round: this.#round };
     place(series, block);
     host.series.set(shared.key, series);
-    this.#bytes += SERIES_BYTES + key.length;
+    this.#bytes += SERIES_BYTES;
     return series;
   }
 
@@ -157,10 +168,11 @@ export class SeriesBlocks {
       return known;
     }
     // The hash of a schema depends on the order of the labels, and replicas read them sorted.
-    const definition = { ...given, labels: sortedLabels(given.labels) };
-    const shared = { definition, key, bytes: definitionBytes(definition), users: 1 };
-    if (known === undefined) this.#definitions.set(key, shared);
-    this.#bytes += DEFINITION_FACTOR * shared.bytes;
+    const definition = { ...given, metric: sharedText(given.metric), labels: sharedLabels(given.labels) };
+    const shared = { definition, key: sharedKey(definition, key), bytes: definitionBytes(definition), users: 1 };
+    if (known === undefined) this.#definitions.set(shared.key, shared);
+    this.#bytes += SHARED_BYTES;
+    this.#definitionBytes += definitionHeap(shared.bytes);
     return shared;
   }
 
@@ -169,10 +181,11 @@ export class SeriesBlocks {
     // An earlier sweep may have forgotten it.
     if (host.series.get(shared.key) !== series) return;
     host.series.delete(shared.key);
-    this.#bytes -= SERIES_BYTES + shared.key.length;
+    this.#bytes -= SERIES_BYTES;
     if (--shared.users > 0) return;
     if (this.#definitions.get(shared.key) === shared) this.#definitions.delete(shared.key);
-    this.#bytes -= DEFINITION_FACTOR * shared.bytes;
+    this.#bytes -= SHARED_BYTES;
+    this.#definitionBytes -= definitionHeap(shared.bytes);
   }
 }
 

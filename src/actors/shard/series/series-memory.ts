@@ -34,6 +34,11 @@ export interface HasFloor {
   floor: Millis | null;
 }
 
+export interface KnownBytes {
+  readonly bytes: number;
+  readonly definitionBytes: number;
+}
+
 class HeadPage {
   readonly times = new Uint32Array(PAGE_HEADS * HEAD_SAMPLES);
   readonly values = new Float64Array(PAGE_HEADS * HEAD_SAMPLES);
@@ -91,6 +96,12 @@ export class SeriesMemory {
   #values = new Float64Array(1_024);
   /** The stores add what they need for series, labels and indexes. */
   otherBytes = 0;
+  /** The part of `otherBytes` for definitions. */
+  definitionBytes = 0;
+  /** The schemas that only the logs still need. */
+  schemaBytes = 0;
+  /** The series that the intake of this broker knows. */
+  intake: KnownBytes = { bytes: 0, definitionBytes: 0 };
   /** The series of all stores, including those that have ended. */
   series = 0;
 
@@ -100,7 +111,13 @@ export class SeriesMemory {
   }
 
   get bytes(): number {
-    return this.#slabs.length * SLAB_BYTES + this.#heads * HEAD_BYTES + this.#lateBytes + this.otherBytes;
+    return this.#slabs.length * SLAB_BYTES + this.#lateBytes + this.fixedBytes;
+  }
+
+  /** The memory that eviction cannot free. The intake and the stores mostly have the same definitions, so these count once. */
+  get fixedBytes(): number {
+    const shared = Math.min(this.definitionBytes, this.intake.definitionBytes);
+    return this.#heads * HEAD_BYTES + this.otherBytes + this.schemaBytes + this.intake.bytes - shared;
   }
 
   /** The number of series that have a head. */
@@ -256,6 +273,7 @@ export class SeriesMemory {
     this.#heads++;
     if (page.free.length > 0) this.#pagesWithRoom.add(page);
     else this.#pagesWithRoom.delete(page);
+    if (this.#heads % PAGE_HEADS === 0) this.makeRoom();
     return page;
   }
 

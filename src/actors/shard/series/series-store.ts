@@ -8,6 +8,7 @@ import { cached } from '../../../core/cached.ts';
 import type { SampleRecord, Schema, SeriesDefinition } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
+import { definitionHeap } from '../../../core/series/definition-memory.ts';
 import { STALE, timeAt } from '../../../core/series/sample-record.ts';
 import { type Indexed, SeriesIndex } from '../../../core/series/series-index.ts';
 import type { TimesAndValues } from '../../../core/series/sorted-samples.ts';
@@ -16,9 +17,9 @@ import type { SeriesLimits, SeriesUse } from './series-limits.ts';
 import { raiseFloor, SampleChain, type SeriesMemory } from './series-memory.ts';
 
 const { idleMs, endedKeptMs, sweepSeriesMax } = limits.series;
-/** Estimates of the heap for a series, and for a definition without its text. */
-const SERIES_BYTES = 250;
-const DEFINITION_BYTES = 700;
+/** Estimates of the heap for a series with its columns in schemas, and for the place of a definition in the index. */
+const SERIES_BYTES = 300;
+const INDEXED_BYTES = 250;
 
 export class StoredSeries extends SampleChain<SeriesHost> {
   readonly indexed: Indexed<StoredSeries>;
@@ -68,6 +69,9 @@ export class SeriesStore {
   readonly #memory: SeriesMemory;
   /** This store's share of the memory's `otherBytes`. */
   #bytes = 0;
+  /** Likewise for `definitionBytes` and `schemaBytes`. */
+  #definitionBytes = 0;
+  #schemaBytes = 0;
   /** Series of forgotten hosts that the next sweeps drop. Queries do not find them, because they begin with the hosts. */
   #forgotten: StoredSeries[] = [];
 
@@ -136,7 +140,7 @@ export class SeriesStore {
     let indexed = this.index.find(definition);
     if (indexed === undefined) {
       indexed = this.index.add(definition);
-      this.#account(0, bytesOf(indexed));
+      this.#account(0, bytesOf(indexed), definitionHeap(indexed.bytes));
     }
     let series = host.series.get(indexed);
     if (series === undefined) {
@@ -252,10 +256,19 @@ export class SeriesStore {
       count += host.series.size;
     }
     this.#hosts.clear();
-    this.#account(-count, -this.#bytes);
+    this.#account(-count, -this.#bytes, -this.#definitionBytes);
+    this.countSchemas(0);
   }
 
-  #account(series: number, bytes: number): void {
+  /** Notes the bytes of the shard's packed schemas. */
+  countSchemas(bytes: number): void {
+    this.#memory.schemaBytes += bytes - this.#schemaBytes;
+    this.#schemaBytes = bytes;
+  }
+
+  #account(series: number, bytes: number, definitionBytes = 0): void {
+    this.#definitionBytes += definitionBytes;
+    this.#memory.definitionBytes += definitionBytes;
     this.#bytes += bytes;
     this.#memory.otherBytes += bytes;
     this.#memory.series += series;
@@ -286,7 +299,7 @@ export class SeriesStore {
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
     this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
     this.#account(-dropped.length, -dropped.length * SERIES_BYTES);
-    for (const indexed of definitions) if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed));
+    for (const indexed of definitions) if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed), -definitionHeap(indexed.bytes));
   }
 }
 
@@ -300,5 +313,4 @@ function definitionAt({ series }: Schema, column: number): SeriesDefinition {
   return definition;
 }
 
-/** The text of a definition is kept in its labels and in its key. */
-const bytesOf = ({ bytes }: Indexed<StoredSeries>): number => DEFINITION_BYTES + 2 * bytes;
+const bytesOf = ({ bytes }: Indexed<StoredSeries>): number => INDEXED_BYTES + definitionHeap(bytes);
