@@ -86,6 +86,28 @@ test('late, repeated and changed samples give what a plain model gives, above th
   assert.ok((host('h').floor ?? 0) > START, 'chunks were evicted');
 });
 
+test('samples in any order give what a plain model gives, above the floor, also while late ones are evicted', () => {
+  for (const limit of [1e9, 300_000]) {
+    const { store, add, read, host } = open(limit);
+    const [random, schema, model] = [createRandom(3), schemaWith('a'), new Map<number, number>()];
+    for (let step = 1; step <= 20_000; step++) {
+      const time = START + step - (random.next() < 0.8 ? random.integer(0, step % 2_000) : 0);
+      model.set(time, random.next());
+      add('h', schema, time, [model.get(time) ?? 0]);
+      if (step % 1_000 !== 0) continue;
+      store.sweep(0, NEVER);
+      const startMs = Math.max((host('h').floor ?? 0) + 1, START + random.integer(0, step));
+      const expected = [...model].filter(([at]) => at >= startMs).sort(([a], [b]) => a - b);
+      assert.is(String(read('h', 'a', startMs)), String(expected));
+      assert.ok(
+        read('h', 'a').every(([at = 0, value]) => model.get(at) === value),
+        'no replaced value comes back',
+      );
+    }
+    assert.is(host('h').floor !== null, limit < 1e9);
+  }
+});
+
 test('a counter that is scraped regularly takes less than three bytes a sample', () => {
   const { memory, add } = open();
   const schema = schemaWith(...Array.from({ length: 200 }, (_, pod) => `${pod}`));

@@ -182,7 +182,12 @@ test('a follower waits a minute for the file that its leader is writing, and not
   const shard = { id: 0, raft: { status: { leader: 'b2' } } } as unknown as Shard;
   async function waitedMs(storedHere: number): Promise<number> {
     const ask = async () => vedette.v1.HistoryResponse.create({ names: [], next: 1 });
-    const copyPart = copyPartOf(shard, { self: 'b1' as BrokerId, ask, store: { storedThrough: () => storedHere }, clock });
+    const copyPart = copyPartOf(shard, {
+      self: 'b1' as BrokerId,
+      ask,
+      store: { storedThrough: () => storedHere },
+      clock,
+    });
     const began = clock.monotonic();
     let copy: unknown;
     void copyPart({ first: storedHere + 1, last: 20, oldestMs: 0 }).then((answer) => (copy = answer));

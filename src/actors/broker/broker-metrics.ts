@@ -67,7 +67,12 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       'Series of other programs in memory, active or ended.',
       figures.series.inMemory,
     ],
-    ['vedette_series_bytes', 'gauge', 'Estimated bytes of these series: their samples, labels, indexes and caches.', figures.series.bytes],
+    [
+      'vedette_series_bytes',
+      'gauge',
+      'Estimated bytes of these series: their samples, labels, indexes and caches.',
+      figures.series.bytes,
+    ],
     [
       'vedette_refused_samples_total',
       'counter',

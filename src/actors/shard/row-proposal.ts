@@ -60,7 +60,7 @@ export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): 
   a === null || b === null ? (a ?? b) : { samples: a.samples + b.samples, message: a.message };
 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
-export function decodeProposal(bytes: Uint8Array, schemas: SchemaCache): RowProposal {
+export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'find' | 'intern'>): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
   const { schemas: includedSchemas, hosts, mayWait } = vedette.v1.ShardProposal.decode(head);
   const included = new Map<string, Schema>();

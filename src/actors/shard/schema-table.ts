@@ -80,7 +80,9 @@ function schemaIn(kept: Kept): Schema {
 }
 
 /** @param cache keeps schemas that were unpacked for readers of the log. */
-export function createSchemaTable(cache: Pick<SchemaCache, 'find' | 'intern'> = { find: () => undefined, intern: schemaOf }): SchemaTable {
+export function createSchemaTable(
+  cache: Pick<SchemaCache, 'find' | 'intern'> = { find: () => undefined, intern: schemaOf },
+): SchemaTable {
   const byHash = new Map<string, Kept>();
 
   function add(schema: Schema, lastUsedIndex: LogIndex): void {

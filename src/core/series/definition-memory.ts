@@ -15,4 +15,5 @@ export const sharedKey = (definition: SeriesDefinition, key = seriesKey(definiti
  * The heap for a definition with its labels in both forms, its key, and its place in the cache of schemas. Measured with heap snapshots.
  * @param bytes its `definitionBytes`. Its text is in the key, and again in the values that no other series has.
  */
-export const definitionHeap = (bytes: number): number => 400 + Math.min(2 * bytes, Math.max(bytes + 100, 2 * bytes - 150));
+export const definitionHeap = (bytes: number): number =>
+  400 + Math.min(2 * bytes, Math.max(bytes + 100, 2 * bytes - 150));

@@ -19,20 +19,6 @@ export function clip(samples: TimesAndValues, startMs: Millis, endMs: Millis): T
   return to - from === times.length ? samples : { times: times.subarray(from, to), values: values.subarray(from, to) };
 }
 
-/** @param pieces each ends before the next one begins. */
-export function joined(pieces: readonly TimesAndValues[]): TimesAndValues {
-  if (pieces.length <= 1) return pieces[0] ?? NO_SAMPLES;
-  const count = pieces.reduce((sum, { times }) => sum + times.length, 0);
-  const [times, values] = [new Float64Array(count), new Float64Array(count)];
-  let at = 0;
-  for (const piece of pieces) {
-    times.set(piece.times, at);
-    values.set(piece.values, at);
-    at += piece.times.length;
-  }
-  return { times, values };
-}
-
 /** The samples of both. Of two with the same time, the one in `later` stays. */
 export function overlaid(earlier: TimesAndValues, later: TimesAndValues): TimesAndValues {
   if (later.times.length === 0) return earlier;

@@ -7,12 +7,12 @@
 // Invariant: of two samples with the same time, the pending one counts.
 import type { Millis } from '../../../core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { clip, joined, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { clip, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
 
 /** As many as a head of series-memory.ts has. */
 const PENDING_SAMPLES = 32;
-/** A look-up unpacks a leaf, which then takes about 2 µs. In a smaller one, the objects would take more memory than the samples. */
-const LEAF_SAMPLES = 128;
+/** A shuffled sample unpacks a whole leaf, and packs it again. In a smaller one, the objects would take far more memory than the samples. */
+const LEAF_SAMPLES = 64;
 /** The heap for a leaf without its samples, and for a pending sample with the room that its array reserves. */
 const LEAF_BYTES = 300;
 const PENDING_BYTES = 24;
@@ -28,6 +28,7 @@ interface Leaf {
 
 const scratch = new Uint8Array(2 * columnBytesMax(LEAF_SAMPLES));
 const packer = new ColumnCursor(scratch);
+const unpacked = new Float64Array(2 * LEAF_SAMPLES);
 
 export class LateSamples {
   /** A time, its value, the next time, and so on. */
@@ -58,13 +59,13 @@ export class LateSamples {
     if (pending.length === 2 * PENDING_SAMPLES) this.#pack();
   }
 
-  /** Both ends are inclusive. */
+  /** Both ends are inclusive. The arrays are valid only until the next call. */
   read(startMs: Millis, endMs: Millis): TimesAndValues {
     const leaves = this.#leaves;
-    const pieces: TimesAndValues[] = [];
-    for (let at = this.#leafFor(startMs); at < leaves.length && (leaves[at]?.firstMs ?? 0) <= endMs; at++)
-      pieces.push(unpack(leaves[at]));
-    return overlaid(clip(joined(pieces), startMs, endMs), this.#pendingIn(startMs, endMs));
+    const from = this.#leafFor(startMs);
+    let to = from;
+    while (to < leaves.length && (leaves[to]?.firstMs ?? 0) <= endMs) to++;
+    return overlaid(clip(unpack(leaves.slice(from, to)), startMs, endMs), this.#pendingIn(startMs, endMs));
   }
 
   /** Forgets the pending samples up to this time, and the leaves that end by then. */
@@ -120,7 +121,7 @@ export class LateSamples {
       if (isBetween && hasRoom(leaves[at - 1])) at--;
       const old = isBetween && !hasRoom(leaves[at]) ? undefined : leaves[at];
       const nextMs = leaves[old === undefined ? at : at + 1]?.firstMs ?? Number.POSITIVE_INFINITY;
-      const fresh = pack(overlaid(unpack(old), clip(rest, firstMs, nextMs - 1)));
+      const fresh = pack(overlaid(unpack(old === undefined ? [] : [old]), clip(rest, firstMs, nextMs - 1)));
       leaves.splice(at, old === undefined ? 0 : 1, ...fresh);
       if (old !== undefined) this.#leafBytes -= LEAF_BYTES + old.packed.length;
       for (const { packed } of fresh) this.#leafBytes += LEAF_BYTES + packed.length;
@@ -144,14 +145,19 @@ function pack({ times, values }: TimesAndValues): Leaf[] {
   return leaves;
 }
 
-function unpack(leaf: Leaf | undefined): TimesAndValues {
-  if (leaf === undefined) return NO_SAMPLES;
-  const { samples, packed } = leaf;
-  const both = new Float64Array(2 * samples);
-  // A view of a small array would move its bytes out of the heap.
-  scratch.set(packed);
-  packer.at = 0;
-  packer.read(both, 0, samples);
-  packer.read(both, samples, 2 * samples);
-  return { times: both.subarray(0, samples), values: both.subarray(samples) };
+/** The arrays are valid only until the next call. */
+function unpack(leaves: readonly Leaf[]): TimesAndValues {
+  if (leaves.length === 0) return NO_SAMPLES;
+  const count = leaves.reduce((sum, { samples }) => sum + samples, 0);
+  const both = count <= LEAF_SAMPLES ? unpacked : new Float64Array(2 * count);
+  let at = 0;
+  for (const { samples, packed } of leaves) {
+    // A view of a small array would move its bytes out of the heap.
+    scratch.set(packed);
+    packer.at = 0;
+    packer.read(both, at, at + samples);
+    packer.read(both, count + at, count + at + samples);
+    at += samples;
+  }
+  return { times: both.subarray(0, count), values: both.subarray(count, 2 * count) };
 }

@@ -299,7 +299,8 @@ export class SeriesStore {
     for (const host of new Set(dropped.map((series) => series.host))) host.bindings = new WeakMap();
     this.index.remove(definitions, ({ host, indexed }) => !host.series.has(indexed));
     this.#account(-dropped.length, -dropped.length * SERIES_BYTES);
-    for (const indexed of definitions) if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed), -definitionHeap(indexed.bytes));
+    for (const indexed of definitions)
+      if (indexed.series.length === 0) this.#account(0, -bytesOf(indexed), -definitionHeap(indexed.bytes));
   }
 }
 
