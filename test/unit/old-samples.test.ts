@@ -112,6 +112,7 @@ test('an import that is larger than the memory leaves it first, and the live sam
   const live = Array.from({ length: 100 }, (_, at) => NOW + 1000 * at);
   for (const time of live) send(time);
   for (const time of past(30_000)) send(time, time / 7);
+  store.sweep(0, -ALWAYS);
   assert.ok(memory.bytes <= 400_000, `${memory.bytes}`);
   const floor = store.hostOf(HOST).floor ?? NOW;
   assert.ok(floor < NOW);
