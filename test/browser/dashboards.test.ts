@@ -68,6 +68,15 @@ test('a view of Explore is saved under a name, and follows the chosen hosts', as
   assert.match((await query(page, 'hosts')) ?? '', 'web-2, ');
 });
 
+test('a live chart of a week asks for whole steps, and still shows a host that has just begun', async () => {
+  const asked = page.waitForRequest(/query_range/);
+  await page.goto(`${cluster.url}/explore?q=${MEMORY}{instance="web-1"}&name={{instance}}&window=604800`);
+  const form = new URLSearchParams((await asked).postData() ?? '');
+  const [start = 1, end = 1, step = 0] = ['start', 'end', 'step'].map((name) => Number(form.get(name)));
+  assert.equal([step, start % step, end % step], [1_800, 0, 0]);
+  await shows('.results .legend span', 'web-1');
+});
+
 test('panels are moved and edited, but an unseen change is not overwritten', async () => {
   const { panels } = await stored();
   await send('PUT', PATH, { hosts: ['web-1'], panels: [...panels, { title: 'One', kind: 'number', query: '1' }] });

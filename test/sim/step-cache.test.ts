@@ -99,7 +99,7 @@ test('a range that moves on reads only its new steps, whatever the query does wi
   await write(cluster, { instance: 'b', pod: 'x' }, [80, 10]);
   for (const query of queries) assert.match((await ask(cluster, query, [70, 10])).text, '"values":[[');
   for (const instance of ['a', 'b']) await write(cluster, { instance, pod: 'x' }, [9.75, 0]);
-  await write(cluster, { instance: 'a', pod: 'begins' }, [5, 0]);
+  for (const instance of ['a', 'b']) await write(cluster, { instance, pod: 'begins' }, [5, 0]);
   for (const query of queries) assert.ok((await ask(cluster, query, [60, 0])).reused >= 48, query);
 
   assert.is((await ask(cluster, 'jobs_total', [60, 0])).reused, 61);
@@ -225,6 +225,26 @@ test('other brokers keep the steps of their shards, and a shard that has moved i
   await cluster.until('the broker has left', () => cluster.left.length > 0, 2 * MINUTE_MS);
   for (const instance of hosts) await write(cluster, { instance }, [10, 10], 5);
   assert.not.match((await ask(cluster, 'sum(jobs_total)', [20, 0])).text, 'warnings');
+});
+
+test('a replica that gets late rows in a snapshot reads its steps anew', async () => {
+  const snapshots = { everyBytes: 1_000, tailBytesMin: 0, tailBytesMax: 1_000 };
+  const cluster = await started({ brokers: 3, replicas: 3, shards: 1, heartbeatMs: 50, snapshots });
+  const others = cluster.ids.slice(1);
+  await writeRows(cluster, 'h', timesBetween(ago(5), NOW, 5_000));
+  await cluster.advance(1_000);
+  const before = await ask(cluster, 'queue', [10, 0]);
+  for (const id of others) cluster.cut(FIRST, id);
+  await cluster.advance(3_000);
+  for (let part = 0; part < 30; part++) await writeRows(cluster, 'h', timesBetween(ago(10) + part, ago(6), 5_000));
+  await cluster.advance(3_000);
+  const replica = () => cluster.broker(FIRST).shards.get(0);
+  let isRestored = false;
+  replica()?.restored.subscribe(() => (isRestored = true));
+  for (const id of others) cluster.heal(FIRST, id);
+  await cluster.until('the snapshot is installed', () => isRestored);
+  await cluster.advance(2_000);
+  assert.is.not((await ask(cluster, 'queue', [10, 0])).text, before.text);
 });
 
 test('the cache stays within its size, serves the queries that fit, and is empty when nobody asks', async () => {

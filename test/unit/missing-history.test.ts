@@ -81,6 +81,7 @@ const markedIn = (store: HistoryStore, kind: 'damaged' | 'accepted' = 'damaged')
 async function isComplete(store: HistoryStore, hour: number): Promise<boolean> {
   const range = { startMs: START + (hour - 0.75) * HOUR_MS, endMs: START + (hour - 0.25) * HOUR_MS };
   const read = await store.read({ shard: 0, host: 'a' as HostId, ...range, metrics: [], maxRows: 1, recent: [] });
+  assert.is(store.hasAll([0], range.startMs, range.endMs), read.missingThroughMs === null);
   return read.missingThroughMs === null;
 }
 
