@@ -20,7 +20,9 @@ import { usageOf } from './support/process-usage.ts';
 
 /** The time within which all hosts sample. NTP keeps clocks within some milliseconds. */
 const SPREAD_MS: Readonly<Record<string, number>> = { in: 30, out: 1_000 };
-const STARTS_PER_SECOND = 250;
+/** One thread makes the TLS handshakes of all agents. If it began more of them, agents would time out on their own work. */
+const CONNECTING_MAX = 4;
+const STARTS_PER_SECOND = { least: 10, most: 250 };
 const MEMORY_EVERY_SECONDS = 120;
 const PEER_SECONDS_MAX = 60;
 /** A compiled program needs time only for its connections and new series. */
@@ -74,10 +76,11 @@ function figuresOf(empty: Reading, before: Reading, after: Reading, tally: Tally
   };
 }
 
-function print(name: string, figures: ReturnType<typeof figuresOf>, missing: string): void {
+function print(name: string, figures: ReturnType<typeof figuresOf> & { startSeconds: number }, missing: string): void {
   const { brokers, ackP50, ackP99, ackP99FromStart } = figures;
   const line = (what: string, text: string) => report.heading(`  ${what}`, text);
   report.row(name, missing === '' ? 'has all samples' : `FAILED: ${missing}`, { ...figures, missing });
+  line('all have connected after', `${figures.startSeconds.toFixed(1)} s`);
   line('samples/s', whole(figures.samplesPerSecond));
   line('CPU per million samples', `${figures.cpuPerMillion.toFixed(2)} s`);
   line('cores', `${figures.cores.toFixed(2)}${brokers ? `, or ${brokers.coresEach.toFixed(3)} for each broker` : ''}`);
@@ -126,10 +129,11 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   report.progress(`${name}: warming up`);
   const began = now();
   for (const host of hosts) {
-    const aheadMs = began + (senders.length * 1_000) / STARTS_PER_SECOND - now();
-    if (aheadMs > 0) await sleep(aheadMs);
+    const perSecond = () => STARTS_PER_SECOND[senders.length - tally.connected < CONNECTING_MAX ? 'most' : 'least'];
+    while (now() < began + (senders.length * 1_000) / perSecond()) await sleep(2);
     senders.push(target.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, tally));
   }
+  const startSeconds = (now() - began) / 1_000;
   // Rows come in bursts, so the measurement begins and ends between two of them.
   await sleep(warmSeconds * 1_000 + ((1_900 - (clock.now() % 1_000)) % 1_000));
   report.progress(`${name}: measuring for ${seconds} s`);
@@ -139,7 +143,7 @@ async function run(name: string, target: Target, warmSeconds: number, seconds: n
   const after = await read(target, tally);
   report.progress(`${name}: waiting for the last samples`);
   const missing = await drain(target, tally);
-  const figures = figuresOf(empty, before, after, tally);
+  const figures = { ...figuresOf(empty, before, after, tally), startSeconds };
   for (const sender of senders) sender.stop();
   await target.stop();
   print(name, figures, missing);

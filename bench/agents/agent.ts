@@ -23,7 +23,9 @@ export interface AgentAccess {
 
 export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: AgentAccess): { stop(): void } {
   const { brokers, warn } = access;
-  const clients = createMonitorClients(access.credentials, agentChannelOptions);
+  // grpc-js would compare each new connection with those of all other agents.
+  const settings = { ...agentChannelOptions, 'grpc.use_local_subchannel_pool': 1 };
+  const clients = createMonitorClients(access.credentials, settings);
   const agent = createAgent({
     agentId: `agent-of-${host.id}` as AgentId,
     hostId: host.id,
@@ -49,6 +51,12 @@ export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: 
 
 function countSessions(clients: ReporterPorts['clients'], tally: Tally): ReporterPorts['clients'] {
   let last: 'unanswered' | 'accepted' | 'redirected' = 'unanswered';
+  let wasAnswered = false;
+  const answered = ({ moveTo }: { readonly moveTo: string }) => {
+    if (!wasAnswered) tally.connected++;
+    wasAnswered = true;
+    last = moveTo === '' ? 'accepted' : 'redirected';
+  };
   return (address) => ({
     ...clients(address),
     reportMetrics() {
@@ -56,7 +64,7 @@ function countSessions(clients: ReporterPorts['clients'], tally: Tally): Reporte
       if (last === 'redirected') tally.redirects++;
       last = 'unanswered';
       const { inbox, outbox } = clients(address).reportMetrics();
-      return { outbox, inbox: inbox.pipe(tap(({ moveTo }) => (last = moveTo === '' ? 'accepted' : 'redirected'))) };
+      return { outbox, inbox: inbox.pipe(tap(answered)) };
     },
   });
 }

@@ -50,6 +50,8 @@ export class Latencies {
 export class Tally {
   readonly beganAt: Millis = Date.now();
   isSampling = true;
+  /** Senders that have reached the store at least once. */
+  connected = 0;
   sampledRows = 0;
   ackedRows = 0;
   ackedSamples = 0;

@@ -52,6 +52,7 @@ function startSender(host: BenchHost, clock: Clock, tally: Tally, port: number, 
   let known: { readonly series: readonly SeriesDefinition[]; readonly request: Request } | null = null;
   // The rows of a broken connection, or of a refused request, stay unacknowledged, and the run fails.
   socket.on('error', () => {});
+  socket.once('secureConnect', () => tally.connected++);
   socket.on('data', (answers: string) => {
     for (const _ of answers.matchAll(/^HTTP\/1\.1 204/gm)) tally.acked(host, unanswered.shift() ?? 0, clock.now());
   });

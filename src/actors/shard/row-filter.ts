@@ -7,10 +7,10 @@
 import type { HostRows } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { pack, selectRows, unpack } from '../../core/series-codec.ts';
-import type { WritableWindow } from './window/hot-window.ts';
+import { columnOf, type WritableWindow } from './window/hot-window.ts';
 
-/** The value of a series; NaN if there is none. */
-type ValueOf = (key: string) => number;
+/** The value of a series; NaN if there is none. See `columnOf` for `likely`. */
+type ValueOf = (key: string, likely: number) => number;
 
 interface InflightRow<Entry> {
   readonly entry: Entry;
@@ -38,7 +38,7 @@ export function createInflightRows<Entry>(): InflightRows<Entry> {
       byHost.set(host, times);
       const value = valuesByKey(rows);
       timestamps.forEach((time, row) => {
-        const inflightRow = { entry, value: (key: string) => value(key, row) };
+        const inflightRow = { entry, value: (key: string, likely: number) => value(key, likely, row) };
         const sameTime = times.get(time);
         if (sameTime === undefined) times.set(time, [inflightRow]);
         else sameTime.push(inflightRow);
@@ -68,11 +68,11 @@ export function createInflightRows<Entry>(): InflightRows<Entry> {
 }
 
 /** Most rows are never read, so a row is unpacked only when it is first needed. */
-function valuesByKey({ schema, timestamps, packed }: HostRows): (key: string, row: number) => number {
+function valuesByKey({ schema, timestamps, packed }: HostRows): (key: string, likely: number, row: number) => number {
   let values: Float64Array | null = null;
-  return (key, row) => {
+  return (key, likely, row) => {
     values ??= unpack(packed);
-    const column = schema.keys.indexOf(key);
+    const column = columnOf(schema, key, likely);
     return column < 0 ? Number.NaN : (values[column * timestamps.length + row] ?? Number.NaN);
   };
 }
@@ -111,7 +111,7 @@ export function filterRows<Entry>(
       const at = column * timestamps.length + row;
       const value = masked[at] ?? Number.NaN;
       if (Number.isNaN(value)) continue;
-      const known = newestKnown(schema.keys[column] ?? '', stored, inflightRows);
+      const known = newestKnown(schema.keys[column] ?? '', column, stored, inflightRows);
       if (known !== value) newValues++;
       else masked[at] = Number.NaN;
       if (known !== value && !Number.isNaN(known)) conflicts++;
@@ -136,12 +136,13 @@ function selectKept(proposed: HostRows, kept: readonly number[], packed: Uint8Ar
 
 function newestKnown(
   key: string,
+  column: number,
   stored: ValueOf | null,
   inflightRows: readonly { readonly value: ValueOf }[],
 ): number {
   for (const { value } of inflightRows.toReversed()) {
-    const found = value(key);
+    const found = value(key, column);
     if (!Number.isNaN(found)) return found;
   }
-  return stored?.(key) ?? Number.NaN;
+  return stored?.(key, column) ?? Number.NaN;
 }

@@ -64,7 +64,7 @@ export interface CapturedHost {
 export interface WritableWindow extends HotWindow {
   add(rows: HostRows): void;
   /** The values of the host at exactly this time, by series; NaN if there is none. Null if there is no row. */
-  valuesAt(host: HostId, time: Millis): ((key: string) => number) | null;
+  valuesAt(host: HostId, time: Millis): ((key: string, likely?: number) => number) | null;
   /** Removes all rows of a host. */
   forget(host: HostId): void;
   /** Keeps rows that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
@@ -81,6 +81,13 @@ export interface WritableWindow extends HotWindow {
   /** Removes and returns all contents. */
   removeAll(): Contents;
 }
+
+/**
+ * The column of a series, or -1.
+ * @param likely where to look first. A row that is sent again has the same schema, and a search for each of its series would be quadratic.
+ */
+export const columnOf = ({ keys }: Schema, key: string, likely: number): number =>
+  keys[likely] === key ? likely : keys.indexOf(key);
 
 export function createHotWindow(budget: WindowBudget): WritableWindow {
   let contents = emptyContents();
@@ -130,9 +137,10 @@ export function createHotWindow(budget: WindowBudget): WritableWindow {
         return row < 0 ? [] : [{ chunk, row }];
       });
       if (found.length === 0) return null;
-      return (key) => {
-        for (const { chunk, row } of found.toReversed()) {
-          const column = chunk.schema.keys.indexOf(key);
+      found.reverse();
+      return (key, likely = 0) => {
+        for (const { chunk, row } of found) {
+          const column = columnOf(chunk.schema, key, likely);
           const value = column < 0 ? Number.NaN : chunk.value(column, row);
           if (!Number.isNaN(value)) return value;
         }
