@@ -9,6 +9,7 @@ import type { Credentials } from '../../src/actors/transports/credentials.ts';
 import { agentChannelOptions, createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { programVersion } from '../../src/cli/common/process.ts';
 import type { AgentId, Millis } from '../../src/core/ids.ts';
+import type { vedette } from '../../src/core/proto.ts';
 import type { Clock } from '../../src/streams/clock.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -52,7 +53,7 @@ export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: 
 function countSessions(clients: ReporterPorts['clients'], tally: Tally): ReporterPorts['clients'] {
   let last: 'unanswered' | 'accepted' | 'redirected' = 'unanswered';
   let wasAnswered = false;
-  const answered = ({ moveTo }: { readonly moveTo: string }) => {
+  const answered = ({ moveTo }: vedette.v1.ReportResponse) => {
     if (!wasAnswered) tally.connected++;
     wasAnswered = true;
     last = moveTo === '' ? 'accepted' : 'redirected';
