@@ -21,7 +21,7 @@ import { usageOf } from './support/process-usage.ts';
 /** The time within which all hosts sample. NTP keeps clocks within some milliseconds. */
 const SPREAD_MS: Readonly<Record<string, number>> = { in: 30, out: 1_000 };
 /** One thread makes the TLS handshakes of all agents. If it began more of them, agents would time out on their own work. */
-const CONNECTING_MAX = 4;
+const CONNECTING_MAX = 12;
 const STARTS_PER_SECOND = { least: 10, most: 250 };
 const MEMORY_EVERY_SECONDS = 120;
 const PEER_SECONDS_MAX = 60;

@@ -11,6 +11,7 @@ import type { Target } from './target.ts';
 import { freePorts, launcher, type Tls } from './tls.ts';
 
 const READY_WITHIN_MS = 60_000;
+const BALANCED_WITHIN_MS = 10_000;
 /** Each row has one sample of this metric. */
 const IN_EACH_ROW = 'system_uptime_seconds';
 
@@ -26,6 +27,18 @@ function highest(texts: readonly string[], name: string): number {
   for (const { labels, value } of texts.flatMap((metrics) => valuesOf(metrics, name)))
     byLabels.set(labels, Math.max(value, byLabels.get(labels) ?? 0));
   return [...byLabels.values()].reduce((sum, value) => sum + value, 0);
+}
+
+/** A new cluster spreads its leaders in its first seconds. Those changes must not count as elections. */
+async function whenBalanced(metrics: () => Promise<string[]>): Promise<void> {
+  for (const began = now(); now() - began < BALANCED_WITHIN_MS; await sleep(500)) {
+    const shardsLed = (await metrics()).map(
+      (of) =>
+        valuesOf(of, 'vedette_raft_leader').filter(({ labels, value }) => value > 0 && !labels.includes('control'))
+          .length,
+    );
+    if (Math.max(...shardsLed) - Math.min(...shardsLed) <= 1) return;
+  }
 }
 
 export async function startCluster(directory: string, tls: Tls, count: number, shards: number): Promise<Target> {
@@ -65,6 +78,7 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
   const access = { brokers: brokers.map(({ address }) => address), credentials, warn };
   const metrics = () => Promise.all(brokers.map(({ http }) => tls.ask(http, '/metrics')));
   const disk = createNodeDisk();
+  await whenBalanced(metrics);
 
   return {
     processes,
