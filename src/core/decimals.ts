@@ -21,7 +21,8 @@ const DIGITS_MAX = 2 ** 40;
 export function decimalsOf(values: Float64Array): Decimals | null {
   let decimals: Decimals = 0;
   let largest = 0;
-  for (const value of values) {
+  for (let at = 0; at < values.length; at++) {
+    const value = values[at] ?? 0;
     largest = Math.max(largest, Math.abs(value));
     while (roundTo(value, decimals) !== value) {
       if (decimals === 6) return null;

@@ -5,53 +5,76 @@ import type { SeriesRun } from './series-runs.ts';
 /** Columns of equal length, one row for each interval that has samples. */
 export interface Rollup {
   /** The time at which the interval begins. */
-  readonly times: number[];
-  readonly counts: number[];
-  readonly sums: number[];
+  readonly times: Float64Array;
+  readonly counts: Float64Array;
+  readonly sums: Float64Array;
   /** Sum of the squared differences from the interval's average. */
-  readonly squares: number[];
-  readonly mins: number[];
-  readonly maxs: number[];
-  readonly firsts: number[];
-  readonly lasts: number[];
-  readonly firstTimes: number[];
-  readonly lastTimes: number[];
+  readonly squares: Float64Array;
+  readonly mins: Float64Array;
+  readonly maxs: Float64Array;
+  readonly firsts: Float64Array;
+  readonly lasts: Float64Array;
+  readonly firstTimes: Float64Array;
+  readonly lastTimes: Float64Array;
   /** Growth from the first to the last sample. If a value falls, the counter is taken to have restarted from zero. */
-  readonly increases: number[];
+  readonly increases: Float64Array;
 }
-
-const emptyRollup = (): Rollup => ({
-  times: [],
-  counts: [],
-  sums: [],
-  squares: [],
-  mins: [],
-  maxs: [],
-  firsts: [],
-  lasts: [],
-  firstTimes: [],
-  lastTimes: [],
-  increases: [],
-});
 
 /** Returns the rollups of a run, one for each interval of `every` ms. */
 export function rollUp({ times, values }: Pick<SeriesRun, 'times' | 'values'>, every: Millis): Rollup {
-  const into = emptyRollup();
-  for (let from = 0; from < times.length; ) {
-    const begin = Math.floor((times[from] ?? 0) / every) * every;
-    let to = from + 1;
-    while (to < times.length && (times[to] ?? 0) < begin + every) to++;
-    addRollup(times, values, from, to, into);
-    into.times.push(begin);
-    from = to;
+  const starts: number[] = [];
+  for (let at = 0, endMs = Number.NEGATIVE_INFINITY; at < times.length; at++) {
+    const time = times[at] ?? 0;
+    if (time < endMs) continue;
+    starts.push(at);
+    endMs = (Math.floor(time / every) + 1) * every;
+  }
+  const into = emptyRollup(starts.length);
+  for (let row = 0; row < starts.length; row++) {
+    const from = starts[row] ?? 0;
+    setRollup(times, values, from, starts[row + 1] ?? times.length, into, row);
+    into.times[row] = Math.floor((times[from] ?? 0) / every) * every;
   }
   return into;
 }
 
-function addRollup(times: Float64Array, values: Float64Array, from: number, to: number, into: Rollup): void {
+/** The columns share one buffer, because allocating one takes longer than filling it. */
+function emptyRollup(rows: number): Rollup {
+  const buffer = new ArrayBuffer(11 * 8 * rows);
+  let columns = 0;
+  const next = () => new Float64Array(buffer, 8 * rows * columns++, rows);
+  return {
+    times: next(),
+    counts: next(),
+    sums: next(),
+    squares: next(),
+    mins: next(),
+    maxs: next(),
+    firsts: next(),
+    lasts: next(),
+    firstTimes: next(),
+    lastTimes: next(),
+    increases: next(),
+  };
+}
+
+function setRollup(
+  times: Float64Array,
+  values: Float64Array,
+  from: number,
+  to: number,
+  into: Rollup,
+  row: number,
+): void {
   const first = values[from] ?? 0;
   const last = values[to - 1] ?? 0;
-  let [sum, error, min, max, lost, before] = [0, 0, first, first, 0, first];
+  // Destructuring an array here would take as long as the samples of a minute do.
+  let sum = 0;
+  let error = 0;
+  let min = first;
+  let max = first;
+  let lost = 0;
+  let before = first;
   for (let at = from; at < to; at++) {
     const value = values[at] ?? 0;
     // Kahan's summation.
@@ -67,14 +90,14 @@ function addRollup(times: Float64Array, values: Float64Array, from: number, to: 
   const average = sum / (to - from);
   let squares = 0;
   for (let at = from; at < to; at++) squares += ((values[at] ?? 0) - average) ** 2;
-  into.counts.push(to - from);
-  into.sums.push(sum);
-  into.squares.push(squares);
-  into.mins.push(min);
-  into.maxs.push(max);
-  into.firsts.push(first);
-  into.lasts.push(last);
-  into.firstTimes.push(times[from] ?? 0);
-  into.lastTimes.push(times[to - 1] ?? 0);
-  into.increases.push(last - first + lost);
+  into.counts[row] = to - from;
+  into.sums[row] = sum;
+  into.squares[row] = squares;
+  into.mins[row] = min;
+  into.maxs[row] = max;
+  into.firsts[row] = first;
+  into.lasts[row] = last;
+  into.firstTimes[row] = times[from] ?? 0;
+  into.lastTimes[row] = times[to - 1] ?? 0;
+  into.increases[row] = last - first + lost;
 }

@@ -10,7 +10,7 @@ import {
   type SeriesRun,
 } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
-import { isMeasured } from '../../../core/series/sample-record.ts';
+import { isMeasured, STALE } from '../../../core/series/sample-record.ts';
 import { checkedFiles, filesBetween } from './check-files.ts';
 import { filesBeside } from './file-spans.ts';
 import { marksIn, unpackMarks } from './marks.ts';
@@ -45,7 +45,14 @@ export async function rowsAndMarks(
     .filter(([metric]) => metrics.has(metric))
     .flatMap((packed) => unpackMarks(packed).filter(({ times }) => (times.at(-1) ?? 0) >= scan.startMs));
   const isAllNew = rows.length === 0 && marks.length === 0;
-  if (isAllNew && runs.every(({ values }) => values.every(isMeasured))) return { rows: runs, marks: [] };
+  if (isAllNew) {
+    const odd = new Set(runs.filter(({ values }) => values.includes(Number.NaN) || values.includes(STALE)));
+    if (odd.size === 0) return { rows: runs, marks: [] };
+    return {
+      rows: runs.flatMap((run) => (odd.has(run) ? filterRuns([run], isMeasured) : run)),
+      marks: filterRuns([...odd], (value) => !isMeasured(value)),
+    };
+  }
   const [rowAt, markAt] = [lookUp(runs, rows), lookUp(runs, marks)];
   return {
     rows: filterRuns(runs, (value, time, run) => isMeasured(value) && rowAt(run, time) === undefined),

@@ -72,7 +72,7 @@ function appendKeys(appender: DuckDBAppender, { series, labels, host, values }: 
   else appender.appendUTinyInt(decimals);
 }
 
-function columnsOf(run: SeriesRun, every: Millis | null): readonly ArrayLike<number>[] {
+function columnsOf(run: SeriesRun, every: Millis | null): readonly Float64Array[] {
   if (every === null) return [run.times, run.values];
   const { times, counts, sums, squares, mins, maxs, firsts, lasts, firstTimes, lastTimes, increases } = rollUp(
     run,

@@ -14,7 +14,7 @@
 //   3. A series has all its samples that are newer than the `floor` of its host.
 import type { Millis } from '../../../core/ids.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
-import { clip, NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
+import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../../core/series/sorted-samples.ts';
 import { LATE_BYTES, LateSamples } from './late-samples.ts';
 
 export type { TimesAndValues };
@@ -213,7 +213,8 @@ export class SeriesMemory {
       this.#times[at] = chain.headMs + (chain.page?.times[chain.headAt + sample] ?? 0);
       this.#values[at] = chain.page?.values[chain.headAt + sample] ?? 0;
     }
-    let address = count > 0 ? chain.chunk : this.#seek(chain.chunk, endMs);
+    const isInHead = count > 0 && chain.headMs <= startMs;
+    let address = isInHead ? -1 : count > 0 ? chain.chunk : this.#seek(chain.chunk, endMs);
     for (let cursor = this.#open(address); cursor !== undefined; cursor = this.#open(address)) {
       address -= cursor.readInteger();
       cursor.readInteger();
@@ -226,9 +227,11 @@ export class SeriesMemory {
       cursor.read(this.#values, to - samples, to);
       count += samples;
     }
-    if (count === 0) return NO_SAMPLES;
-    const from = this.#times.length - count;
-    return clip({ times: this.#times.subarray(from), values: this.#values.subarray(from) }, startMs, endMs);
+    const times = this.#times;
+    let [from, to] = [times.length - count, times.length];
+    while (from < to && (times[from] ?? 0) < startMs) from++;
+    while (from < to && (times[to - 1] ?? 0) > endMs) to--;
+    return from === to ? NO_SAMPLES : { times: times.subarray(from, to), values: this.#values.subarray(from, to) };
   }
 
   /** The oldest chunk that ends at or after `time`, or else the newest one. */
