@@ -357,6 +357,10 @@ export interface Scenario {
     readonly past?: Duration;
     /** Between two of those samples */
     readonly 'past-every'?: Duration;
+    /** After this time, the first exporter has only an `up` of 0 */
+    readonly 'scrape-fails'?: Duration;
+    /** After this time, the exporters send nothing */
+    readonly 'sender-stops'?: Duration;
     /** The ways in which samples are untidy */
     readonly untidy?: readonly (
       | 'churn'

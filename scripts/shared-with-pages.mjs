@@ -6,6 +6,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/errors.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',
+  'src/core/labels.ts',
   'src/core/names.ts',
   'src/core/programs/program.ts',
   'src/core/prometheus/names.ts',

@@ -1,4 +1,5 @@
 // The samples of a host. A row has one timestamp and one value for each series.
+import type { HostJob } from './host-jobs.ts';
 import type { HostId, Millis } from './ids.ts';
 
 export type SeriesKind = 'gauge' | 'counter';
@@ -86,6 +87,8 @@ export interface HostRecord {
   readonly duplicates?: readonly AgentAddress[];
   /** The reason why its rows are rejected; missing or '' if they are not. */
   readonly rejection?: string;
+  /** The jobs that report for it. Their labels are not in `labels`, which only agents give. */
+  readonly jobs?: readonly HostJob[];
   /** True if the host reports by remote write or OTLP, so that a forwarder sends its heartbeats. */
   readonly isForwarded?: boolean;
   /** The time at which the state changed last. Set when the record is applied, like the next field. */

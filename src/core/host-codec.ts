@@ -1,6 +1,7 @@
 // Converts host records to and from protobuf.
 import { assert } from './assert.ts';
 import type { AgentAddress, HostChange, HostState } from './frame.ts';
+import { jobsFromProto } from './host-jobs.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
 
@@ -29,6 +30,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     lastSeenMs: change.lastSeenMs ?? 0,
     clockSkewMs: change.clockSkewMs ?? 0,
     ...(change.stateKept === true ? { stateKept: true } : {}),
+    ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
@@ -41,12 +43,13 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
 }
 
 export function hostToProto(change: HostChange): vedette.v1.IHostChange {
-  const { host, labels, duplicates = [], forgottenIndex, ...rest } = change;
+  const { host, labels, duplicates = [], jobs = [], forgottenIndex, ...rest } = change;
   return {
     ...rest,
     ...(forgottenIndex === undefined ? {} : { forgottenAt: forgottenIndex }),
     hostId: host,
     labels: { ...labels },
+    jobs: [...jobs],
     duplicates: agentsToProto(duplicates),
   };
 }

@@ -13,7 +13,7 @@ import { redis } from './limits/redis.ts';
 import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
-import { figures, series } from './limits/series.ts';
+import { figures, jobs, series } from './limits/series.ts';
 import { KIB, MIB } from './limits/units.ts';
 
 export const limits = {
@@ -25,6 +25,7 @@ export const limits = {
   scrape,
   series,
   figures,
+  jobs,
   shard,
   subscriptions,
   queries,
@@ -285,7 +286,7 @@ export function checkLimits(): void {
   );
   assert(queries.attemptMs < queries.deadlineMs, 'a query must have time for a second attempt');
   // Labels of a host: names and values of up to four bytes a character.
-  const labelBytes = frames.hostLabelsMax * (200 + 4 * frames.hostLabelValueMax);
+  const labelBytes = frames.hostLabelsMax * (200 + 4 * frames.hostLabelValueMax) + jobs.bytesMax;
   assert(
     shard.batchBytes + ingest.proposalBytes + frames.seriesBytesMax + labelBytes < raft.entryBytesMax,
     'the largest entry of a shard must be within the limit of Raft',

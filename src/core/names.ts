@@ -62,8 +62,8 @@ export function compileGlob(pattern: string): (text: string) => boolean {
   return (text) => globMatches(glob, text);
 }
 
-/** Returns a function that tests labels against names or globs. A missing label matches only '', and not `*`. */
-export function matchLabels<Labelled>(
+/** Tests the labels that an agent states, for tokens and checks. Unlike labels.ts, it takes no other spelling, because it guards secrets. A missing label matches only '', and not `*`. */
+export function matchStatedLabels<Labelled>(
   patterns: Readonly<Record<string, string>>,
   valueOf: (labelled: Labelled, name: string) => string | undefined,
 ): (labelled: Labelled) => boolean {

@@ -161,6 +161,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   );
   const { id = '' } = (await call('GET /api/v1/alerts')).alerts.find(({ rule }) => rule === 'always') ?? {};
   await call('POST /api/v1/alerts/acknowledge', { body: { id, by: 'a test' } });
+  await call('POST /api/v1/alerts/end', { body: { id } });
   for (const list of ['alerts/receivers', 'alerts/rules', 'silences', 'recording-rules'] as const)
     await call(`GET /api/v1/${list}`);
   await call('GET /prometheus/api/v1/rules');

@@ -200,14 +200,14 @@ test('the alert of a Prometheus rule is not called resolved because its host has
   await scrape(4, 500);
   await scrape(3, null);
   assert.is(active('long'), undefined, 'it ends as in Prometheus');
-  assert.equal(got('ops'), ['long/db firing', 'host-offline/db firing']);
+  assert.equal(got('ops'), ['long/db firing', 'target-down/db firing']);
   await scrape(2, 500);
-  assert.equal(got('ops').slice(2), ['host-offline/db ended'], 'the queue is still long');
+  assert.equal(got('ops').slice(2), ['target-down/db ended'], 'the queue is still long');
   await scrape(2, 500);
   assert.equal(got('ops').slice(3), ['long/db ended', 'long/db firing']);
   await scrape(2, null);
   await scrape(3, 0);
-  assert.equal(got('ops').slice(5), ['host-offline/db firing', 'host-offline/db ended', 'long/db ended']);
+  assert.equal(got('ops').slice(5), ['target-down/db firing', 'target-down/db ended', 'long/db ended']);
 });
 
 test('a name that selects less than it seems to gets a warning', async () => {

@@ -72,7 +72,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
     state: { brokers: new Map(), events: createClusterEvents() },
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
-    verdicts: () => new Map(),
+    ...{ verdicts: () => new Map(), rules: () => builtInRules, alerts: () => ({ active: new Map(), past: [] }) },
   });
   await readings.refresh();
   const offline = present(builtInRules.get('host-offline'), () => 'it is built in');

@@ -13,6 +13,7 @@ import { crc32c } from '../../src/core/crc32c.ts';
 import { unavailable, VedetteError } from '../../src/core/errors.ts';
 import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { present } from '../../src/core/assert.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -71,6 +72,12 @@ test('a large page is stored whole, its series end with the service, and the hos
   assert.equal(await valuesOf(cluster, 'up{job="shop"}'), ['0']);
   assert.equal(await valuesOf(cluster, 'container_tasks or idle'), []);
   assert.equal(host.warnings, ['http://shop/metrics: connection refused']);
+  await cluster.advance(6_000);
+  const { alerts } = cluster.broker(present(cluster.ids[0], () => 'there is a broker')).alerts.list();
+  assert.equal(
+    alerts.map(({ text }) => text),
+    ['Target web-1 is down (job shop): connection refused'],
+  );
   agent.stop();
   await cluster.advance(30_000);
   assert.equal(await states(cluster), ['web-1 offline']);

@@ -101,6 +101,8 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
       outcomes: () => new Map(),
       verdicts: () => new Map(),
       runs: () => [],
+      rules: () => builtInRules,
+      alerts: createAlertLog,
       warn: () => {},
     }),
     rules: () => builtInRules,

@@ -143,6 +143,7 @@ const hostNamed = (hostId: string, labels: Record<string, string> = {}): Host =>
   clockSkewMs: 0,
   firstSeen: 0,
   duplicates: [],
+  jobs: [],
   rejection: '',
 });
 

@@ -15,6 +15,18 @@ export const workload = record({
   everyMs: field('every', duration, 1_000, 'Between two samples'),
   pastMs: field('past', duration, 0, 'Each sender begins with the samples of this much time before the run'),
   pastEveryMs: field('past-every', duration, 15_000, 'Between two of those samples'),
+  scrapeFailsMs: field(
+    'scrape-fails',
+    orNull(duration),
+    null as number | null,
+    'After this time, the first exporter has only an `up` of 0',
+  ),
+  senderStopsMs: field(
+    'sender-stops',
+    orNull(duration),
+    null as number | null,
+    'After this time, the exporters send nothing',
+  ),
   untidy: field('untidy', list(oneOf('quirk', QUIRKS)), [] as readonly Quirk[], 'The ways in which samples are untidy'),
 });
 

@@ -26,13 +26,13 @@ export interface Exporter {
 
 type Request = readonly SentSample[];
 
-const METRICS = { jobs: 'scenario_jobs_total', queue: 'scenario_queue' };
+const METRICS = { jobs: 'scenario_jobs_total', queue: 'scenario_queue', up: 'up' };
 const ODD_INSTANCES = ['[2001:db8::7]:9100', 'münchen 1', '..'];
 const SCRAPES_PER_REQUEST = 25;
 const RETRY_MS = 300;
 const FORMATS_MS = 10_000;
 
-function nameOf(instance: string, name: Reading['name'], own: Labels): SeriesName {
+function nameOf(instance: string, name: keyof typeof METRICS, own: Labels): SeriesName {
   const [metric, labels] = [METRICS[name], { ...own, job: 'scenario' }];
   // docs/prometheus.md, "Names".
   const isDotted = Object.keys(labels).some((label) => label.includes('.'));
@@ -136,7 +136,13 @@ function startExporter(
   );
   for (let at = 0; at < past.length; at += SCRAPES_PER_REQUEST)
     offer(past.slice(at, at + SCRAPES_PER_REQUEST).flat(), 0.25);
-  const scraping = repeat(clock, workload.everyMs, () => offer(scrape(Math.floor(stage.clock.now())), 0.1));
+  const [up, beganAt] = [nameOf(instance, 'up', {}), clock.monotonic()];
+  const isPast = (ms: Millis | null) => ms !== null && clock.monotonic() - beganAt >= ms;
+  const scraping = repeat(clock, workload.everyMs, () => {
+    const time = Math.floor(stage.clock.now());
+    if (isPast(workload.senderStopsMs)) return;
+    offer(number === 0 && isPast(workload.scrapeFailsMs) ? [{ series: up, time, value: 0 }] : scrape(time), 0.1);
+  });
 
   return {
     get isSettled() {

@@ -5,7 +5,7 @@ import { labelsOf } from '../../core/alerts/fields.ts';
 import type { ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
-import { labelOf, matchLabels } from '../../core/names.ts';
+import { labelOf, matchStatedLabels } from '../../core/names.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
@@ -108,7 +108,7 @@ export function vouchedLabels(stated: Labels, bound: Labels): Labels {
   return Object.fromEntries(
     Object.entries(bound).map(([name, pattern]) => {
       const value = labelOf(stated, name) ?? '';
-      if (matchLabels({ [name]: pattern }, labelOf)(stated)) return [name, value];
+      if (matchStatedLabels({ [name]: pattern }, labelOf)(stated)) return [name, value];
       const has = value === '' ? 'no such label' : `${name}=${value}`;
       throw new VedetteError(
         'PERMISSION_DENIED',

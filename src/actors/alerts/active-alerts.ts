@@ -1,5 +1,12 @@
-// Lists the recorded alerts with what becomes of them, and acknowledges them.
-import { activeAlert, type AgreedAlert, alertId, hostOrSubject, PAST_KEPT } from '../../core/alerts/alert-log.ts';
+// Lists the recorded alerts with what becomes of them, and acknowledges or ends them.
+import {
+  activeAlert,
+  type AgreedAlert,
+  alertId,
+  alertToProto,
+  hostOrSubject,
+  PAST_KEPT,
+} from '../../core/alerts/alert-log.ts';
 import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import { ruleJson } from '../../core/alerts/rule.ts';
 import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
@@ -12,6 +19,8 @@ export interface ActiveAlertsPorts {
   readonly dispatch: () => Dispatch;
   readonly hasLeader: () => boolean;
   readonly hasNewFormats: () => boolean;
+  /** True once the cluster has the format `jobs`. A leader of release 0.2.0 would record an ended alert again. */
+  readonly mayEnd: () => boolean;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
   readonly change: (change: ControlChange) => Promise<number>;
   readonly caughtUp: () => Promise<void>;
@@ -60,7 +69,7 @@ function firedAlert({ alerts }: Dispatch, id: string): AgreedAlert {
   throw new VedetteError('NOT_FOUND', `there is no alert ${quoted}; "vedette alerts list" shows the ids`, options);
 }
 
-export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list' | 'acknowledge'> {
+export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list' | 'acknowledge' | 'end'> {
   return {
     list() {
       const dispatch = ports.dispatch();
@@ -70,6 +79,14 @@ export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list
         past: dispatch.alerts.past.slice(-PAST_KEPT).sort(newestFirst).map(describe),
         complete: ports.hasLeader(),
       };
+    },
+    async end(id) {
+      await ports.caughtUp();
+      if (!ports.mayEnd()) throw needsFormat('jobs', 'id', 'ending an alert');
+      const dispatch = ports.dispatch();
+      const ended: AgreedAlert = { ...firedAlert(dispatch, id), state: 'ended', sinceMs: dispatch.now };
+      await ports.change({ alertsChanged: { alerts: [alertToProto(ended)] } });
+      return describer(dispatch)(ended);
     },
     async acknowledge(id, by) {
       await ports.caughtUp();

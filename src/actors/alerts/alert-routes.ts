@@ -35,6 +35,9 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by }, caller = localCaller }) =>
       changed(await alerts.acknowledge(id, nameOf(caller, by)), `acknowledged the alert ${id}`),
     ),
+    route('POST /api/v1/alerts/end', async ({ body: { id } }) =>
+      changed(await alerts.end(id), `ended the alert ${id}`),
+    ),
     route('POST /api/v1/alerts/test', async ({ body, signal }) => {
       const { since = '1d', ...rule } = fieldsOf(body);
       const span = typeof since === 'string' ? durationOf(since) : null;

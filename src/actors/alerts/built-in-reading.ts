@@ -4,10 +4,8 @@ import type { Rule } from '../../core/alerts/rule.ts';
 import type { Verdict } from '../../core/checks/vote.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
-import { formerHostId } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
-import { labelOf, matchNames } from '../../core/names.ts';
-import { matchHosts, OWN_HOSTS } from '../../core/own-hosts.ts';
+import { OWN_HOSTS } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { CallOptions, MonitorClient } from '../api/monitor-client.ts';
@@ -17,9 +15,11 @@ import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { toTimestamp } from '../queries/timestamps.ts';
 import { certificateReading, downReading, notRunReading } from './check-readings.ts';
 import type { ClusterTrouble } from './excuses.ts';
+import type { HostList } from './host-list.ts';
 import type { Reading } from './readings.ts';
+import { createTargetReadings, selectorOf, type TargetReadingsPorts } from './target-readings.ts';
 
-export interface BuiltInPorts {
+export interface BuiltInPorts extends TargetReadingsPorts {
   readonly pool: QueryPool;
   readonly clock: Clock;
   readonly state: Pick<ControlState, 'brokers' | 'events'>;
@@ -38,13 +38,6 @@ export interface BuiltInPorts {
   readonly runs: () => readonly RuleRuns[];
   /** The verdict about each check. */
   readonly verdicts: () => ReadonlyMap<string, Verdict>;
-}
-
-interface KnownHosts {
-  /** @throws VedetteError if they cannot be listed. */
-  readonly hosts: () => ReadonlyMap<string, HostAnswer>;
-  /** False if the host may only be missing from an incomplete list. */
-  readonly isDeleted: (host: string) => boolean;
 }
 
 const ELECTIONS_WITHIN_MS: Millis = 10 * 60 * 1000;
@@ -77,17 +70,17 @@ function ruleReading(kinds: readonly RuleRuns[]): Reading {
   };
 }
 
+/** @param isDeleted false if the host may only be missing from an incomplete list. */
 export function createBuiltInReading(
   ports: BuiltInPorts,
-  { hosts, isDeleted }: KnownHosts,
-): (metric: BuiltInMetric, rule: Rule) => Reading | Promise<Reading> {
+  list: HostList,
+  isDeleted: (host: string) => boolean,
+): (metric: BuiltInMetric, rule: Rule, alerted: ReadonlySet<string>) => Reading | Promise<Reading> {
   const { pool, clock, state, leaderlessShards } = ports;
+  const [hosts, targets] = [list.current, createTargetReadings(ports, list)];
 
   function hostReading(rule: Rule, valueOf: (host: HostAnswer) => number | null): Reading {
-    const isNamed = matchHosts(rule.hosts);
-    const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchNames([value])] as const);
-    const isWanted = (host: HostAnswer) =>
-      isNamed(host.hostId) && labels.every(([name, matches]) => matches(labelOf(host.labels, name) ?? ''));
+    const isWanted = selectorOf(rule);
     const values = new Map<string, number>();
     for (const host of hosts().values()) {
       const value = host.current && isWanted(host) ? valueOf(host) : null;
@@ -171,15 +164,15 @@ export function createBuiltInReading(
     return value === null ? { values: new Map(), isGone: () => false } : clusterReading(value);
   };
 
-  return (metric, rule) => {
+  return (metric, rule, alerted) => {
     switch (metric) {
-      case 'vedette.host.offline': {
-        // A host that release 0.1.0 named differently goes on under its new id.
-        const renamed = new Set<string>([...hosts().keys()].filter((id) => id.includes('~')).map(formerHostId));
-        return hostReading(rule, ({ hostId, state: now }) =>
-          now === 'unseen' ? null : Number(now === 'offline' && !renamed.has(hostId)),
-        );
-      }
+      case 'vedette.host.offline':
+      case 'vedette.machine.offline':
+        return targets.offline(rule, alerted);
+      case 'vedette.target.down':
+        return targets.down(rule);
+      case 'vedette.job.silent':
+        return targets.silent(rule);
       case 'vedette.host.clock_skew':
         return hostReading(rule, (host) => (host.state === 'online' ? Math.abs(host.clockSkewMs) / 1000 : null));
       case 'vedette.host.agents':

@@ -3,7 +3,8 @@ import { levelOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { type CheckState, expiryText, type Verdict } from '../../core/checks/vote.ts';
 import type { Millis } from '../../core/ids.ts';
-import { labelOf, matchLabels, matchNames } from '../../core/names.ts';
+import { matchLabels } from '../../core/labels.ts';
+import { matchNames } from '../../core/names.ts';
 import { DAY_MS } from '../../core/units.ts';
 import type { Reading } from './readings.ts';
 
@@ -11,7 +12,7 @@ type Verdicts = ReadonlyMap<string, Verdict>;
 
 /** A rule selects checks by `hosts`, or by the label `check`. */
 function selected({ hosts, labels }: Rule, verdicts: Verdicts): Verdicts {
-  const [isNamed, hasLabels] = [matchNames(hosts), matchLabels(labels, labelOf)];
+  const [isNamed, hasLabels] = [matchNames(hosts), matchLabels(labels)];
   return new Map([...verdicts].filter(([check]) => isNamed(check) && hasLabels({ check })));
 }
 

@@ -8,6 +8,7 @@ import { DEFAULT_SEVERITY } from '../../core/alerts/rule.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
+import { labelsOfHost } from '../../core/labels.ts';
 import type { TokenHosts } from '../../core/spare-room.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -83,12 +84,12 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const { state } = control;
   const stores = openAlertStores({ ...ports, state });
   const hasNewFormats = () => control.features.has('alerts');
-  const documents = createAlertDocuments(stores, hasNewFormats);
+  const hasJobs = () => control.features.has('jobs');
+  const documents = createAlertDocuments(stores, (feature) => control.features.has(feature));
   const readings = createReadings({
-    pool,
-    promql,
-    clock,
-    state,
+    ...{ pool, promql, clock, state },
+    rules: documents.rules,
+    alerts: () => state.alerts,
     leaderlessShards: ports.leaderlessShards,
     overloadedBrokers: () => ports.trouble().overloaded.length,
     clocks: () => ports.trouble(),
@@ -113,7 +114,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       versionOf: stores.receivers.versionOf,
       now: clock.now(),
     });
-  const labelsOf = (host: string) => readings.hosts().get(host)?.labels;
+  const labelsOf = (id: string) => (readings.hosts().has(id) ? labelsOfHost(readings.hosts().get(id)) : undefined);
   const silences = () => [...documents.silences().values()];
   const explainer = createExplainer({
     ...common,
@@ -129,7 +130,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     readings,
     tokenHosts: ports.tokenHosts,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
-    router: () => createRouter(dispatch(), { labelsOf, hasNewFormats: hasNewFormats() }),
+    router: () => createRouter(dispatch(), { labelsOf, hasNewFormats: hasNewFormats(), hasJobs: hasJobs() }),
     recorded: () => state.alerts.active,
     inspector,
   });
@@ -189,7 +190,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   return {
-    ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, change, caughtUp }),
+    ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
     ...silenceStore,
     ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
     ...createReceivers({

@@ -1,9 +1,10 @@
 // Rules, silences and receivers as they are stored now.
-import { builtInRules } from '../../core/alerts/built-in.ts';
+import { builtInRules, withFormerMetric } from '../../core/alerts/built-in.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
+import type { Feature } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({
@@ -23,19 +24,23 @@ export interface AlertDocuments {
   allReceivers(): ReadonlyMap<string, Receiver>;
 }
 
-/** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
-const builtInByHost: ReadonlyMap<string, Rule> = new Map(
-  [...builtInRules].map(([name, rule]) => [name, { ...rule, each: 'host' }]),
+const builtInWithoutJobs: ReadonlyMap<string, Rule> = new Map(
+  [...builtInRules].map(([name, rule]) => [name, withFormerMetric(rule)]),
 );
 
-/** @param hasNewFormats true once the cluster has the feature `alerts`. */
-export function createAlertDocuments(stores: AlertStores, hasNewFormats: () => boolean): AlertDocuments {
+/** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
+const builtInByHost: ReadonlyMap<string, Rule> = new Map(
+  [...builtInWithoutJobs].map(([name, rule]) => [name, { ...rule, each: 'host' }]),
+);
+
+export function createAlertDocuments(stores: AlertStores, has: (feature: Feature) => boolean): AlertDocuments {
   let before: readonly unknown[] = [];
   let all = builtInRules;
   const allReceivers = stores.receivers.all;
   return {
     rules() {
-      const [builtIn, stored] = [hasNewFormats() ? builtInRules : builtInByHost, stores.rules.all()];
+      const builtIn = has('jobs') ? builtInRules : has('alerts') ? builtInWithoutJobs : builtInByHost;
+      const stored = stores.rules.all();
       if (builtIn !== before[0] || stored !== before[1])
         [before, all] = [[builtIn, stored], new Map([...builtIn, ...stored])];
       return all;

@@ -76,6 +76,12 @@ const differs = (before: Alert, now: Alert): boolean =>
 const isOutdated = (before: Alert, now: Alert): boolean =>
   isFromPrometheus(now) && !(Object.is(before.value, now.value) && sameLabels(before.annotations, now.annotations));
 
+/** Notes whether the alert is recorded. If its record has gone while it is active, somebody has ended it (active-alerts.ts). */
+function isEndedByPerson(alert: WatchedAlert, record: AgreedAlert | undefined): boolean {
+  if (record !== undefined) alert.recordedMs = record.beganMs;
+  return record === undefined && alert.recordedMs === alert.facts.beganMs;
+}
+
 /** Splits changes into log entries. An alert that is too large for one comes last, so that it holds up no other. */
 function entriesOf(changes: readonly Alert[]): Alert[][] {
   const [entries, large]: [Alert[][], Alert[][]] = [[], []];
@@ -158,7 +164,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
 
   /** Sends the values of a rule to the statecharts of its alerts. Returns the number of alerts for which there is no room. */
   function* applyReading(rule: Rule, reading: Reading): Work<number> {
-    const { values, reasons, series, isGone } = reading;
+    const { values, series, isGone } = reading;
     const isPartial = reading.isPartial === true;
     const isExcused = ports.excuses.isExcused(rule, isPartial);
     const at = clock.monotonic();
@@ -182,7 +188,7 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       alert ??= watch(rule.name, subject, null);
       if (level !== 'normal') alert.seemsOverMs = null;
       else if (!isRecoveryConfirmed(alert, reading)) continue;
-      updateAlert(alert, rule, finding, reasons?.get(subject) ?? '', at);
+      updateAlert(alert, rule, finding, reading, at);
       alert.machine.send({ type: level, at, forMs: level === 'breached' ? forMs : recoveryMs(rule) });
     }
     // The rules of Prometheus do not wait for the rows of a host, but they do wait for the brokers.
@@ -252,8 +258,9 @@ export function createEvaluator(ports: EvaluatorPorts): { readonly runs: RuleRun
       const { machine } = alert;
       const at = clock.monotonic();
       if (watched.get(alertKey(alert.facts)) !== alert) return;
-      if (rules.get(alert.facts.rule)?.off !== false) machine.send({ type: 'gone', at });
       const before = recorded().get(alertKey(alert.facts));
+      if (rules.get(alert.facts.rule)?.off !== false || isEndedByPerson(alert, before))
+        machine.send({ type: 'gone', at });
       machine.send({ type: router.isSilenced(alert.facts, before) ? 'silenced' : 'unsilenced', at });
       const { facts } = alert;
       if (before?.acknowledged && before.beganMs === facts.beganMs) machine.send({ type: 'acknowledged', at });

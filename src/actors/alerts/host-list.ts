@@ -1,5 +1,6 @@
 // The hosts, as they were at the start of a round of the rules. Targets that Prometheus has removed count as deleted.
 import { describeError, unavailable } from '../../core/errors.ts';
+import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
 import type { QueryPool } from '../api/query-client.ts';
@@ -12,9 +13,15 @@ export interface HostList {
   readonly hosts: () => Hosts;
   /** For rules about the hosts themselves. @throws VedetteError UNAVAILABLE if the last refresh failed. */
   readonly current: () => Hosts;
+  /** The targets that were removed a short while ago. */
+  readonly removed: () => readonly HostAnswer[];
+  /** Of these hosts that are not listed, returns those that were deleted or removed. The others have only been silent for long. */
+  readonly deletedOf: (ids: readonly string[]) => Promise<ReadonlySet<string>>;
   readonly isComplete: () => boolean;
   readonly refresh: () => Promise<void>;
 }
+
+const { patternsMax } = limits.queries;
 
 export function createHostList(ports: {
   readonly pool: QueryPool;
@@ -24,10 +31,19 @@ export function createHostList(ports: {
   const fetchHosts = createFetchHosts(ports.pool);
   const report = createProblemLog('listing the hosts for alerts', ports, LASTING_MS);
   let hosts: Hosts = new Map();
+  let removed: readonly HostAnswer[] = [];
   let isComplete = false;
   let failure: string | null = null;
   return {
     hosts: () => hosts,
+    removed: () => removed,
+    async deletedOf(ids) {
+      const deleted = new Set<string>();
+      for (let from = 0; from < ids.length; from += patternsMax)
+        for (const { hostId, state } of (await fetchHosts(ids.slice(from, from + patternsMax))).hosts)
+          if (state === 'retired' || state === 'removed') deleted.add(hostId);
+      return deleted;
+    },
     isComplete: () => isComplete,
     current() {
       if (failure !== null) throw unavailable(`the hosts cannot be listed: ${failure}`);
@@ -37,6 +53,7 @@ export function createHostList(ports: {
       try {
         const answer = await fetchHosts([]);
         hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
+        removed = answer.hosts.filter(({ state }) => state === 'removed');
         [isComplete, failure] = [answer.complete, null];
         report(answer.reason);
       } catch (error) {

@@ -51,7 +51,7 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
     addLabels(group ?? {});
   };
   await runWork(each(series, 200, add), clock);
-  for (const host of all) addLabels(host.labels);
+  for (const host of all) for (const { labels: named } of [host, ...host.jobs]) addLabels(named);
   // Rules, silences and receivers select a check as they select a host.
   const checks = state.documents.all(checkKind.name).map(({ name }) => name);
   for (const check of checks) addLabels({ check });

@@ -16,11 +16,12 @@ import {
   hasFurtherSeries,
   isFromPrometheus,
 } from '../../core/alerts/alert-log.ts';
-import { deliveryOf, type Dispatch, type Due, watchesOffline } from '../../core/alerts/dispatch.ts';
+import { deliveryOf, type Dispatch, type Due } from '../../core/alerts/dispatch.ts';
 import { formerTargetOf, targetOf } from '../../core/alerts/former-keys.ts';
 import { gather, type Gathering, isGathered } from '../../core/alerts/gathering.ts';
 import { type NotifiedAlert, toNotification } from '../../core/alerts/notification.ts';
 import { maskedUrl, type Receiver } from '../../core/alerts/receiver.ts';
+import { watchesOffline } from '../../core/alerts/stand-ins.ts';
 import { cached } from '../../core/cached.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import type { Feature } from '../../core/control/features.ts';
@@ -137,8 +138,10 @@ export function createNotifier(ports: NotifierPorts): Notifier {
 
   /** The hosts that have missed heartbeats, and may soon have an alert about that. */
   function fadingHosts({ rules, now, offlineAlertOf }: Dispatch): Set<string> {
-    const isFading = ({ hostId, state, stateSince }: HostAnswer): boolean =>
-      (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) && !offlineAlertOf(hostId);
+    const isFading = ({ hostId, kind, state, stateSince }: HostAnswer): boolean =>
+      kind !== 'target' &&
+      (state === 'suspect' || (state === 'offline' && now - (stateSince ?? 0) < groupMaxMs)) &&
+      !offlineAlertOf(hostId);
     const hosts = [...rules.values()].some(watchesOffline) ? [...ports.hosts().values()] : [];
     return new Set(hosts.filter(isFading).map(({ hostId }) => hostId));
   }

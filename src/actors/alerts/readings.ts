@@ -5,8 +5,8 @@ import { levelOf, worseOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { TREND_STEPS, valueAhead } from '../../core/alerts/trend.ts';
 import type { Millis } from '../../core/ids.ts';
+import { findLabel, type Labels, labelsOfHost, matchValues } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
-import { matchNames } from '../../core/names.ts';
 import { isOwnHost, matchHosts, ownHostOf, shownName } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
 import { each, type Work } from '../../core/work.ts';
@@ -26,6 +26,8 @@ export interface Reading {
   readonly reasons?: ReadonlyMap<string, string>;
   /** The series behind the value of a subject. They may be missing if the value is normal. */
   readonly series?: SeriesByHost;
+  /** Further labels of the alerts of a subject, for silences and receivers. */
+  readonly labels?: ReadonlyMap<string, Labels>;
   /** True if the rows of some shards are missing from the values. */
   readonly isPartial?: boolean;
   /** The rule fails for this reason, but the values count. */
@@ -77,13 +79,14 @@ export function createReadings(ports: ReadingsPorts): Readings {
   /** Like `arrivedUntil`, for all hosts of a rule that have reported since its alert fired. */
   function allArrivedUntil(rule: Rule, firedMs: Millis): Millis | null {
     const isNamed = matchHosts(rule.hosts);
-    const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchNames([value])] as const);
+    const labels = Object.entries(rule.labels).map(([name, value]) => [name, matchValues(value)] as const);
     let until = clock.now() - rowsLateMs;
     for (const host of list.hosts().values()) {
       // If a host does not have a label, its series may have it.
-      const isOther = labels.some(
-        ([name, matches]) => Object.hasOwn(host.labels, name) && !matches(host.labels[name] ?? ''),
-      );
+      const isOther = labels.some(([name, matches]) => {
+        const text = findLabel(labelsOfHost(host), name);
+        return text !== undefined && !matches(text);
+      });
       if (isOther || !isNamed(host.hostId) || (host.lastSeen ?? 0) < firedMs) continue;
       const arrived = arrivedUntil(host.hostId, true);
       if (arrived === null) return null;
@@ -97,7 +100,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
       ? ![...state.brokers.keys()].some((id) => id === shownName(subject))
       : list.isComplete() && !list.hosts().has(subject);
 
-  const builtInReading = createBuiltInReading(ports, { hosts: list.current, isDeleted });
+  const builtInReading = createBuiltInReading(ports, list, isDeleted);
 
   async function queryReading(rule: Rule): Promise<Reading> {
     const now = clock.now();
@@ -171,7 +174,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     hosts: list.hosts,
     refresh: list.refresh,
     async read(rule, alerted = new Set()) {
-      if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule);
+      if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
       return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },

@@ -4,8 +4,8 @@ import type { Dispatch } from '../../core/alerts/dispatch.ts';
 import type { Labels, Selectable } from '../../core/alerts/selection.ts';
 import { sameLabels } from '../../core/names.ts';
 
-type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs'>;
-type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'raisedMs'>;
+type Watched = Omit<Selectable, 'hostLabels'> & Pick<Alert, 'beganMs' | 'firedMs'>;
+type RoutingFields = Pick<Alert, 'to' | 'hostLabels' | 'seriesLabels' | 'raisedMs' | 'waitsUntilMs'>;
 
 /** Holds for one round of the evaluator. `before` is the record with the same rule and subject. */
 export interface Router {
@@ -18,29 +18,39 @@ export interface RouterPorts {
   readonly labelsOf: (host: string) => Labels | undefined;
   /** False while the cluster keeps to the formats of release 0.1.0. */
   readonly hasNewFormats: boolean;
+  /** True once the cluster has the format `jobs`. */
+  readonly hasJobs?: boolean;
 }
 
-export function createRouter(dispatch: Dispatch, { labelsOf, hasNewFormats }: RouterPorts): Router {
-  const withHost = (alert: Watched, before: AgreedAlert | undefined): Selectable => ({
+export function createRouter(dispatch: Dispatch, { labelsOf, hasNewFormats, hasJobs }: RouterPorts): Router {
+  const withHost = (alert: Watched, before: AgreedAlert | undefined) => ({
     ...alert,
+    seriesLabels: (hasJobs === true && alert.seriesLabels) || {},
     hostLabels: (hasNewFormats ? labelsOf(alert.host) : undefined) ?? before?.hostLabels ?? {},
   });
   return {
     isSilenced: (alert, before) => dispatch.isSilenced(withHost(alert, before)),
     fieldsOf(watched, state, before) {
       const alert = withHost(watched, before);
-      const { hostLabels } = alert;
+      const { hostLabels, seriesLabels } = alert;
       const same = before?.beganMs === watched.beganMs ? before : undefined;
       const { to = [], notified = [], raisedMs: raisedBefore = 0, acknowledged = null } = same ?? {};
-      if (state === 'recovering') return { hostLabels, to, raisedMs: raisedBefore };
+      const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
+      const fields = { hostLabels, seriesLabels, waitsUntilMs };
+      if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
       const isSent = state === 'firing' && hasNewFormats && dispatch.heldBy(alert) === undefined;
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
-      const receivers = state === 'firing' ? dispatch.receiversOf({ ...alert, raisedMs, acknowledged }) : [];
-      return { hostLabels, to: receivers, raisedMs };
+      const receivers =
+        state === 'firing' ? dispatch.receiversOf({ ...alert, ...fields, raisedMs, acknowledged, notified }) : [];
+      return { ...fields, to: receivers, raisedMs };
     },
   };
 }
 
 export const isRoutedAlike = (one: RoutingFields, other: RoutingFields): boolean =>
-  one.raisedMs === other.raisedMs && one.to.join() === other.to.join() && sameLabels(one.hostLabels, other.hostLabels);
+  one.raisedMs === other.raisedMs &&
+  one.to.join() === other.to.join() &&
+  sameLabels(one.hostLabels, other.hostLabels) &&
+  sameLabels(one.seriesLabels ?? {}, other.seriesLabels ?? {}) &&
+  (one.waitsUntilMs ?? 0) === (other.waitsUntilMs ?? 0);

@@ -2,17 +2,21 @@
 import { type AgreedAlert, type Alert, isFromPrometheus } from '../../core/alerts/alert-log.ts';
 import { type Description, describe } from '../../core/alerts/describe.ts';
 import { createFailingSeries, type FailingSeries } from '../../core/alerts/failing-series.ts';
-import type { Finding } from '../../core/alerts/findings.ts';
+import type { Finding, SeriesValue } from '../../core/alerts/findings.ts';
 import { levelOf } from '../../core/alerts/level.ts';
 import { DEFAULT_SEVERITY, type Rule } from '../../core/alerts/rule.ts';
 import type { BrokerId, Millis } from '../../core/ids.ts';
-import { sameLabels } from '../../core/names.ts';
+import { joinLabels, type Labels, SEPARATOR } from '../../core/labels.ts';
+import { limits } from '../../core/limits.ts';
+import { sameLabels, VERBATIM } from '../../core/names.ts';
+import type { Reading } from './readings.ts';
 import { type AlertEvent, alertMachine, type AlertPhase, phaseOf } from '../../machines/alert.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
 import { runMachine, type Running } from '../../streams/run-machine.ts';
 
-type Facts = Description & Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value'>;
+type Facts = Description &
+  Pick<Alert, 'rule' | 'subject' | 'beganMs' | 'sinceMs' | 'firedMs' | 'value' | 'seriesLabels'>;
 
 export interface WatchedAlert {
   readonly machine: Running<{ readonly value: unknown }, AlertEvent>;
@@ -22,6 +26,8 @@ export interface WatchedAlert {
   seemsOverMs: Millis | null;
   /** The monotonic time at which it was last sent to the control group. */
   savedAt: Millis;
+  /** Its `beganMs` when it was last seen in the control group's state; 0 if it never was. */
+  recordedMs: Millis;
 }
 
 export interface WatchPorts {
@@ -64,15 +70,41 @@ export function watchAlert(
       },
     }),
     failing: createFailingSeries(before?.series ?? []),
-    facts: { rule, subject, beganMs, sinceMs, firedMs, value, text, labels, host, severity, annotations },
+    facts: {
+      rule,
+      subject,
+      beganMs,
+      sinceMs,
+      firedMs,
+      value,
+      text,
+      labels,
+      host,
+      severity,
+      annotations,
+      seriesLabels: before?.seriesLabels ?? {},
+    },
+    recordedMs: before?.beganMs ?? 0,
     seemsOverMs: null,
     savedAt: clock.monotonic(),
   };
   return alert;
 }
 
+/** An alert for a whole host has no labels of its own, but silences and receivers see those of its series. */
+function seriesLabelsOf(series: readonly SeriesValue[]): Labels {
+  const { [VERBATIM]: _, alertname: __, ...all } = joinLabels(series.map(({ labels }) => labels));
+  const { labelLengthMax } = limits.jobs;
+  // The last value stands for those that are cut, so that no silence of the first ones covers the alert.
+  const cut = (text: string) =>
+    `${text.slice(0, Math.max(0, text.lastIndexOf(SEPARATOR, labelLengthMax)))}${SEPARATOR}…`;
+  return Object.fromEntries(
+    Object.entries(all).map(([name, text]) => [name, text.length > labelLengthMax ? cut(text) : text]),
+  );
+}
+
 /** Brings the facts of an alert up to date. Call it before the statechart gets the value. @param at monotonic. */
-export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, reason: string, at: Millis): void {
+export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, reading: Reading, at: Millis): void {
   // Prometheus knows an alert by its labels. If those of the rule have changed, this is another alert.
   const [{ labels } = alert.facts] = finding.series;
   if (rule.prometheus !== null && isFromPrometheus(alert.facts) && !sameLabels(labels, alert.facts.labels))
@@ -80,7 +112,12 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
   const mode = !hasFired(alert) ? 'quiet' : phaseOfAlert(alert) === 'silenced' ? 'held' : 'told';
   const isWhole = finding.subject === finding.owner;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
-  const description = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : {};
+  const reason = reading.reasons?.get(finding.subject) ?? '';
+  const described = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : null;
+  const series = Object.keys(described?.labels ?? {}).length > 0 ? [] : failing.length > 0 ? failing : finding.series;
+  // The series of a host cannot always be read. Then the alert keeps their labels.
+  const seriesLabels = reading.labels?.get(finding.owner) ?? (series.length > 0 ? seriesLabelsOf(series) : undefined);
+  const description = described && { ...described, ...(seriesLabels && { seriesLabels }) };
   // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
   const kept = hasFired(alert) ? { labels: alert.facts.labels } : {};
   alert.facts = { ...alert.facts, ...description, ...kept, value: finding.value };

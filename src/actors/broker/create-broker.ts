@@ -190,6 +190,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
         budget,
         seriesMemory,
         seriesLimits,
+        mayLogJobs: () => control.features.has('jobs'),
         mayLogSamples: () => control.features.has('samples'),
         mayDrop: () => false,
         filedHosts: async () => null,

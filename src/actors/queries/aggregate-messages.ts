@@ -5,6 +5,7 @@ import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts'
 import { decodeSeries } from '../../core/compute/series-group.ts';
 import { invalidArgument, renameField } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
+import { SEPARATOR } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { matchSeries, splitSelectors } from '../../core/names.ts';
 import { vedette } from '../../core/proto.ts';
@@ -108,7 +109,7 @@ function groupOf(by: readonly string[], key: readonly string[], fn: string): ved
   let kind = vedette.v1.MetricKind.GAUGE;
   by.forEach((name, at) => {
     const value = key[at] ?? '';
-    if (name !== 'series') group[name] = value;
+    if (name !== 'series') group[name] = value.replaceAll(SEPARATOR, ', ');
     else {
       const series = decodeSeries(value);
       Object.assign(group, series.labels, { metric: series.metric });

@@ -1,5 +1,6 @@
 // Fetches the list of hosts from the brokers. If a shard has no quorum, or no broker responds, the last known state is returned and marked.
 import { VedetteError } from '../../core/errors.ts';
+import { jobsFromProto } from '../../core/host-jobs.ts';
 import { vedette } from '../../core/proto.ts';
 import { countText } from '../../core/units.ts';
 import { fromTimestamp } from './timestamps.ts';
@@ -26,6 +27,7 @@ function hostJson(host: vedette.v1.IHost, current: boolean): HostAnswer {
     owner: host.owner ?? '',
     clockSkewMs: host.clockSkewMs ?? 0,
     rejection: host.rejection ?? '',
+    jobs: jobsFromProto(host.jobs ?? []),
     duplicates: (host.duplicates ?? []).map(({ agentId, address }) => ({
       agentId: agentId ?? '',
       address: address ?? '',

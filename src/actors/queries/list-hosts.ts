@@ -203,6 +203,8 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
       rejection: record.rejection ?? '',
+      // The copy in Redis has no jobs.
+      jobs: [...(directory.shards.get(directory.shardOf(host))?.hosts.get(host)?.jobs ?? [])],
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }

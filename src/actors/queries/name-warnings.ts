@@ -5,6 +5,8 @@ import { VedetteError } from '../../core/errors.ts';
 import { foreignHint, foreignLabelWarnings } from '../../core/foreign-patterns.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { DISK_USE, FULLEST_DISK } from '../../core/host-figures/fullest-disk.ts';
+import { labelsOfHost } from '../../core/labels.ts';
+import { promqlLabel } from '../../core/prometheus/names.ts';
 import { compileGlob, matchSeries, parseSelector } from '../../core/names.ts';
 import { nearestMetric } from '../../core/nearest-metric.ts';
 import { inStoredSpelling } from '../../core/other-spelling.ts';
@@ -67,12 +69,12 @@ export async function nameWarnings(
       .filter((name) => by.length === 0 && series.has(name));
     const known =
       wanted.length === 0 ? series : new Map([...series, ...(await recent(wanted.join(), 'series')).series]);
-    const labels = [...knownHosts.flatMap((host) => Object.keys(host.labels)), ...labelNames];
+    const labels = [...knownHosts.flatMap((host) => Object.keys(labelsOfHost(host))), ...labelNames];
     return [
       ...selectors.flatMap((selector) => metricWarning(selector, known, hosts)),
       ...by
         .slice(0, WARNINGS_MAX)
-        .filter((label) => !labels.includes(label))
+        .filter((label) => !labels.map(promqlLabel).includes(promqlLabel(label)))
         .map((label) => `no host or series has the label ${JSON.stringify(label)}${hint(label, labels, 'labels')}`),
     ];
   } catch {

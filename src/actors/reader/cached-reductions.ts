@@ -14,6 +14,7 @@ import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import { crc32c } from '../../core/crc32c.ts';
 import type { AppliedEntry, HostRecord } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
+import { labelsOfHost } from '../../core/labels.ts';
 import { limits } from '../../core/limits.ts';
 import { sameLabels } from '../../core/names.ts';
 import { matchHostNames } from '../../core/own-hosts.ts';
@@ -86,7 +87,7 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
         else records.set(record.host, record);
         // A host that is deleted, or returns, changes which rows in files count.
         const changesRows = isDeleted || (record.forgottenIndex !== undefined && before?.state !== record.state);
-        if (!changesRows && sameLabels(before?.labels ?? {}, record.labels)) continue;
+        if (!changesRows && sameLabels(labelsOfHost(before), labelsOfHost(record))) continue;
         for (const one of watched) if (one.hasHost(record.host) && (changesRows || usesLabels(one.request))) drop(one);
       }
       if (watched.size === 0) return;

@@ -11,6 +11,7 @@ import type { PartialGroup, PartialResult } from '../../core/compute/partial.ts'
 import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
+import { labelsOfHost } from '../../core/labels.ts';
 import { each, mapped, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import { later } from './find-series.ts';
@@ -128,7 +129,7 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
       if (few !== null && few.push([host, window]) > FEW_HOSTS) few = null;
       hosts[number] = isByHostOnly
         ? names.push(host) - 1
-        : groups.numberOf(hostKey(by, host, records.get(host)?.labels));
+        : groups.numberOf(hostKey(by, host, labelsOfHost(records.get(host))));
     });
   const keyOf = (group: number) => (isByHostOnly ? [names[group]] : groups.keys[group]);
   return { hosts, few, groups: { count: isByHostOnly ? names.length : groups.keys.length, keyOf } };

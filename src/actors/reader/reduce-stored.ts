@@ -9,6 +9,7 @@ import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/requ
 import { mergeSketches, type Sketch, tally } from '../../core/compute/sketch.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
+import { labelsOfHost } from '../../core/labels.ts';
 import { matchHostNames } from '../../core/own-hosts.ts';
 import { each, type Work } from '../../core/work.ts';
 import { addMetrics, columnsOfMetrics, type FoundHost, foundHost, later, missingAt, partsOf } from './find-series.ts';
@@ -76,7 +77,7 @@ export function* reduceStored(hosts: readonly FoundHost[], asked: ReduceRequest)
   }
 
   for (const host of hosts) {
-    const ofHost = hostKey(by, host.id, host.shard.hosts.get(host.id)?.labels);
+    const ofHost = hostKey(by, host.id, labelsOfHost(host.shard.hosts.get(host.id)));
     const own = (groupsByHost[hostGroups.numberOf(ofHost)] ??= new Map());
     for (const parts of partsOf(host, request, columnsOf)) {
       const { definition } = parts;

@@ -3,6 +3,7 @@
 //   start ───────── files, and rows that are not stored yet ─────────┤ cut ├───────── memory ───────── end
 import { VedetteError } from '../../core/errors.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
+import { labelsOfHost } from '../../core/labels.ts';
 import { matchHostNames } from '../../core/own-hosts.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { ReducePool } from '../compute/reduce-pool.ts';
@@ -70,9 +71,9 @@ export function storedHosts(
   return shards.flatMap(({ hosts }) =>
     [...hosts.values()]
       .filter(({ host, state }) => state !== 'retired' && isWanted(host))
-      .map(({ host, labels, forgottenIndex, firstSeenMs }) => ({
+      .map(({ host, labels, jobs, forgottenIndex, firstSeenMs }) => ({
         host,
-        labels,
+        labels: labelsOfHost({ labels, jobs }),
         sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
       })),
   );

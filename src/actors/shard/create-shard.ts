@@ -22,6 +22,7 @@ import { createFigureDeriver } from './hosts/derive-figures.ts';
 import { createRecordDropper, type RecordDropperPorts } from './hosts/drop-records.ts';
 import { createHostStates, type ShardHeartbeats } from './hosts/host-states.ts';
 import { createHostTable } from './hosts/host-table.ts';
+import { createJobWatcher, type JobWatcherPorts } from './hosts/watch-jobs.ts';
 import { createHotWindow } from './window/hot-window.ts';
 import type { WindowBudget } from './window/window-budget.ts';
 import { createProposer } from './proposer.ts';
@@ -37,7 +38,9 @@ import { createShardDecoder, encodeShard } from './shard-snapshot.ts';
 import type { Tick } from './tick.ts';
 import { createStampIndex } from './window/stamp-index.ts';
 
-export interface ShardPorts extends Pick<RecordDropperPorts, 'mayDrop' | 'filedHosts'> {
+export interface ShardPorts
+  extends Pick<RecordDropperPorts, 'mayDrop' | 'filedHosts'>,
+    Pick<JobWatcherPorts, 'mayLogJobs'> {
   readonly id: ShardId;
   readonly self: BrokerId;
   /** Creates the Raft group member that applies entries to `machine`. */
@@ -136,6 +139,7 @@ export function createShard(ports: ShardPorts): Shard {
     propose: (proposal, done) => proposer.propose({ ...proposal, mayWait: ports.tick.isOn() }, done),
     clock,
   });
+  const jobs = createJobWatcher({ ...ports, series: () => series, hosts: hosts.records, announce: proposer.announce });
   const dropper = createRecordDropper({
     ...ports,
     table: hosts,
@@ -153,7 +157,7 @@ export function createShard(ports: ShardPorts): Shard {
     if (status.serving === serving) return;
     serving = status.serving;
     proposer.leadershipChanged();
-    for (const part of [hostStates, figures, dropper]) part[serving ? 'begin' : 'end']();
+    for (const part of [hostStates, figures, jobs, dropper]) part[serving ? 'begin' : 'end']();
   });
 
   /** A broker without a history has nothing to wait for. */
@@ -205,7 +209,7 @@ export function createShard(ports: ShardPorts): Shard {
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
     hostStates.storedSamples(decoded.samples);
-    figures.stored(decoded.samples);
+    for (const part of [figures, jobs]) part.stored(decoded.samples);
     if (decoded.samples.length > 0) dropper.wake();
     if (entry.index % limits.shard.forgetEvery === 0) {
       const { firstIndex } = raft.status;
@@ -356,8 +360,7 @@ export function createShard(ports: ShardPorts): Shard {
       stopped = true;
       statusSubscription.unsubscribe();
       hostStates.stop();
-      figures.end();
-      dropper.end();
+      for (const part of [figures, jobs, dropper]) part.end();
       proposer.stop();
       raft.stop();
       applied.complete();

@@ -9,6 +9,7 @@ import { refuseNewerFormat } from '../../core/errors.ts';
 import type { InternSchema } from '../../core/frame-check.ts';
 import type { HostRecord, HostRows, Schema, SchemaChange } from '../../core/frame.ts';
 import { hostFromProto, hostToProto } from '../../core/host-codec.ts';
+import { jobBytes } from '../../core/host-jobs.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesBytes } from '../../core/series-codec.ts';
@@ -107,7 +108,8 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
   }
   for (const record of hosts) {
     const labels = Object.entries(record.labels).reduce((sum, [key, value]) => sum + key.length + value.length, 0);
-    yield { size: RECORD_BYTES + labels, put: ({ state }) => void state.hosts.push(hostToProto(record)) };
+    const jobs = (record.jobs ?? []).reduce((sum, job) => sum + jobBytes(job), 0);
+    yield { size: RECORD_BYTES + labels + jobs, put: ({ state }) => void state.hosts.push(hostToProto(record)) };
   }
   for (const { host, newest, floor, blocks } of captured) {
     const isEmpty = newest === Number.NEGATIVE_INFINITY;

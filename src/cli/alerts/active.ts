@@ -1,4 +1,4 @@
-// `vedette alerts list` and `vedette alerts acknowledge`.
+// `vedette alerts list`, `acknowledge` and `end`.
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
 import { invalidArgument } from '../../core/errors.ts';
@@ -71,11 +71,12 @@ function userName(): string {
   }
 }
 
-export async function acknowledge(values: Values, words: readonly string[]): Promise<number> {
+/** Returns the ids of the alerts that the words name. */
+async function findAlerts(action: string, values: Values, words: readonly string[]) {
   if (words.length === 0)
     throw invalidArgument(
       'words',
-      'vedette alerts acknowledge takes the id of an alert, or RULE/HOST; vedette alerts list shows the ids',
+      `vedette alerts ${action} takes the id of an alert, or RULE/HOST; vedette alerts list shows the ids`,
     );
   const ask = await findBrokers(values);
   const { alerts } = await ask('GET /api/v1/alerts');
@@ -86,6 +87,20 @@ export async function acknowledge(values: Values, words: readonly string[]): Pro
     const meant = fired.length > 0 ? fired : named;
     return meant.length === 0 ? word : meant.map(({ id }) => id);
   });
+  return { ask, ids };
+}
+
+export async function end(values: Values, words: readonly string[]): Promise<number> {
+  const { ask, ids } = await findAlerts('end', values, words);
+  for (const id of ids) {
+    const alert = await ask('POST /api/v1/alerts/end', { body: { id } });
+    print(values.switch('json') ? jsonLine(alert) : `${printable(`ended: ${alert.text}`)}\n`);
+  }
+  return 0;
+}
+
+export async function acknowledge(values: Values, words: readonly string[]): Promise<number> {
+  const { ask, ids } = await findAlerts('acknowledge', values, words);
   for (const id of ids) {
     const alert = await ask('POST /api/v1/alerts/acknowledge', { body: { id, by: userName() } });
     const { by = '', atMs = 0 } = alert.acknowledged ?? {};

@@ -6,7 +6,7 @@ import { credentialFlags } from '../common/connect.ts';
 import type { Command, Values } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { findBrokers } from '../common/ask-brokers.ts';
-import { acknowledge, list } from './active.ts';
+import { acknowledge, end, list } from './active.ts';
 import { print } from './output.ts';
 import { apply, check, deleteRule, exportAll, printRules, test } from './rules.ts';
 import { silence, silenceFlags, silences, unsilence } from './silences.ts';
@@ -15,6 +15,7 @@ import { SUMMARIES } from '../summaries.ts';
 const ACTIONS = {
   list,
   acknowledge,
+  end,
   rules: printRules,
   export: exportAll,
   check,
@@ -31,7 +32,7 @@ export const alertsCommand: Command = {
   name: 'alerts',
   summary: SUMMARIES.alerts,
   words:
-    'list | acknowledge ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
+    'list | acknowledge ID | end ID | rules | export | check FILE… | apply FILE… | test FILE|RULE | delete RULE | silence HOST [RULE] | silences | unsilence ID | notify-test [RECEIVER]',
   flags: {
     brokers: brokersFlag,
     ...credentialFlags,

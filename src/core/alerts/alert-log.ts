@@ -42,6 +42,10 @@ export interface Alert {
   readonly to: string[];
   /** The labels of the host. They are recorded, because a new leader may not know them at first. */
   readonly hostLabels: Readonly<Record<string, string>>;
+  /** The labels of its failing series that `labels` lacks, with all their values (core/labels.ts). Needs the format `jobs`, like the next. */
+  readonly seriesLabels?: Readonly<Record<string, string>>;
+  /** A built-in alert waits after the end of one that stood in for it (stand-ins.ts). */
+  readonly waitsUntilMs?: Millis;
   /** The time at which the alert could first be sent; 0 until then. The `after` of a receiver counts from it. */
   readonly raisedMs: Millis;
 }
@@ -291,6 +295,8 @@ export function alertFromProto(saved: vedette.v1.IAlert): AgreedAlert {
     notified: saved.notified ?? [],
     notifiedOfEnd: saved.notifiedOfEnd ?? [],
     hostLabels: saved.hostLabels ?? {},
+    ...(Object.keys(saved.seriesLabels ?? {}).length > 0 && { seriesLabels: saved.seriesLabels ?? {} }),
+    ...(saved.waitsUntilMs ? { waitsUntilMs: saved.waitsUntilMs } : {}),
     raisedMs: saved.raisedMs ?? 0,
     deliveries: (saved.deliveries ?? []).map(deliveryFromProto),
     acknowledged: saved.acknowledged ? acknowledgementFromProto(saved.acknowledged) : null,

@@ -6,6 +6,9 @@ import { parseRule, type Rule, type RuleJson } from './rule.ts';
 /** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
   'vedette.host.offline',
+  'vedette.machine.offline',
+  'vedette.target.down',
+  'vedette.job.silent',
   'vedette.host.clock_skew',
   'vedette.host.agents',
   'vedette.host.rejected',
@@ -30,6 +33,12 @@ export const isBuiltInMetric = (metric: string): metric is BuiltInMetric =>
 /** Selects the hosts under which the brokers report their own metrics (core/own-hosts.ts). */
 const OWN = ['vedette/*'];
 
+/** The first is about hosts and targets, the second only about hosts. */
+export const HOST_OFFLINE_METRIC: BuiltInMetric = 'vedette.host.offline';
+export const MACHINE_OFFLINE_METRIC: BuiltInMetric = 'vedette.machine.offline';
+export const TARGET_DOWN_METRIC: BuiltInMetric = 'vedette.target.down';
+export const JOB_SILENT_METRIC: BuiltInMetric = 'vedette.job.silent';
+
 export const OVERLOAD_RULE = 'brokers-overloaded';
 export const OVERLOAD_METRIC: BuiltInMetric = 'vedette.cluster.overloaded_brokers';
 export const RULE_FAILING_METRIC: BuiltInMetric = 'vedette.rule.failing';
@@ -52,10 +61,25 @@ export const SYMPTOMS_OF_OVERLOAD: ReadonlyMap<string, Millis> = new Map([
 const RULES: Readonly<Record<string, RuleJson>> = {
   'host-offline': {
     severity: 'critical',
-    metric: 'vedette.host.offline',
+    metric: MACHINE_OFFLINE_METRIC,
     threshold: 0.5,
     message: '{host} is offline',
     why: 'Three heartbeats in a row are missing: the host, its agent or its network is down.',
+  },
+  'target-down': {
+    severity: 'critical',
+    metric: TARGET_DOWN_METRIC,
+    each: 'series',
+    threshold: 0.5,
+    message: 'Target {host} is down{reason}',
+    why: 'Its scrape fails: the service or the network is down, or its page of metrics cannot be read.',
+  },
+  'job-silent': {
+    severity: 'critical',
+    metric: JOB_SILENT_METRIC,
+    threshold: 0.5,
+    message: 'No samples arrive from the {reason}',
+    why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...HOST_RULES,
   'check-down': {
@@ -296,6 +320,10 @@ const RULES: Readonly<Record<string, RuleJson>> = {
 export const builtInRules: ReadonlyMap<string, Rule> = new Map(
   Object.entries(RULES).map(([name, json]) => [name, parseRule(name, json)]),
 );
+
+/** Until the format `jobs` is on, nothing else reports a target that is down, and release 0.2.0 knows only this metric. */
+export const withFormerMetric = (rule: Rule): Rule =>
+  rule.metric === MACHINE_OFFLINE_METRIC ? { ...rule, metric: HOST_OFFLINE_METRIC } : rule;
 
 /** The least time between two evaluations. Most rules about the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
 export const restOf = ({ name, forMs }: Rule): Millis =>

@@ -10,7 +10,7 @@ import { type Named, type Resource, resourceOf } from '../explain/topics.ts';
 import { labelOf, parseSelector } from '../names.ts';
 import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME, UNIT_NAME } from '../programs/program.ts';
 import type { Alert } from './alert-log.ts';
-import { watchesOffline } from './dispatch.ts';
+import { watchesOffline } from './stand-ins.ts';
 import type { Rule } from './rule.ts';
 
 export interface Concern {

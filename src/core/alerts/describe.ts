@@ -25,7 +25,9 @@ export function describe(rule: Rule, finding: Finding, failing: readonly SeriesV
   // A sum can be beyond the threshold while none of its series is. Then the text names one only if the message asks for it.
   const shown = first ?? (/\{(?:labels|related)\./.test(rule.message) ? worst : undefined);
   const value = first === undefined || first === worst ? finding.value : first.value;
-  const text = alertText(rule, finding.owner, value, { ...shown, reason, others });
+  const isNamed =
+    shown?.reason !== undefined && rule.message.includes('{reason}') && !rule.message.includes('{labels.');
+  const text = alertText(rule, finding.owner, value, { reason, ...shown, ...(isNamed && { labels: {} }), others });
   const labels = rule.metric.startsWith('vedette.check.') ? { check: finding.owner } : labelsOf(rule, host, worst);
   return { host, text, labels, annotations: {}, severity: rule.severity };
 }

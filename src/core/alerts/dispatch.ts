@@ -10,17 +10,20 @@
 //   4. An offline host hides no page. The alert about it also goes to the receivers of those alerts that it holds back and that are at least
 //      as urgent. If no receiver chooses it, it goes to the receivers of all that it holds back.
 //   5. An alert of Prometheus's rules ends when its host dies, because its series do. Only Alertmanager hears of that before the host is back.
+//   6. A user's alert about a failed scrape is never held back. The built-in one gives way to it (stand-ins.ts).
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { type AgreedAlert, type Alert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
+import { type AgreedAlert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
+import { createHolding, type Holding } from './holding.ts';
 import { URGENCIES, urgencyOf } from './messages/facts.ts';
 import type { Receiver } from './receiver.ts';
 import { isRoutedTo, routeOf } from './routing.ts';
 import type { Rule } from './rule.ts';
 import type { Selectable } from './selection.ts';
 import { type Silence, silencer } from './silence.ts';
+import { createStandIns, type StandIns, type Timed } from './stand-ins.ts';
 
 export interface DispatchState {
   readonly alerts: Pick<AlertLog, 'active' | 'past'>;
@@ -38,14 +41,8 @@ export interface Due {
   readonly occasion: 'fired' | 'escalation' | 'ended' | 'reminder' | 'acknowledged' | 'again';
 }
 
-export interface Dispatch extends DispatchState {
+export interface Dispatch extends DispatchState, Omit<Holding, 'isEndHeld'>, Pick<StandIns, 'waitsUntil'> {
   isSilenced(alert: Selectable): boolean;
-  /** True if the rule of the alert watches whether hosts are offline. */
-  isAboutOffline(alert: Pick<Alert, 'rule'>): boolean;
-  /** The alert that says that this host is offline, or was until a moment ago. */
-  offlineAlertOf(host: string): AgreedAlert | undefined;
-  /** The alert about the offline host, because of which this one is not sent. */
-  heldBy(alert: Selectable): AgreedAlert | undefined;
   /** The receivers that must know of a firing alert now. */
   receiversOf(alert: Routable): string[];
   /** The receivers that will get the alert unless somebody acknowledges it. */
@@ -56,43 +53,17 @@ export interface Dispatch extends DispatchState {
   knownTo(name: string): Due[];
 }
 
-type Routable = Selectable & Pick<AgreedAlert, 'raisedMs' | 'acknowledged'>;
+type Routable = Timed & Pick<AgreedAlert, 'raisedMs' | 'acknowledged' | 'notified'>;
 
-const { backOnlineMs, endsHeld, resendEndsMs, reminderSlack } = limits.alerts;
+const { resendEndsMs, reminderSlack } = limits.alerts;
 
 const rankOf = (alert: Selectable): number => URGENCIES.indexOf(urgencyOf(alert));
-
-export const watchesOffline = (rule: Rule | undefined): boolean =>
-  rule?.metric === 'vedette.host.offline' && rule.when === 'above' && !rule.off;
 
 export function createDispatch(state: DispatchState): Dispatch {
   const { alerts, rules, receivers, now } = state;
   const isSilenced = silencer([...state.silences.values()], now);
-  const isAboutOffline = ({ rule }: Pick<Alert, 'rule'>): boolean => watchesOffline(rules.get(rule));
-  // A host that is back needs a moment to send its rows. Then the alerts that only their absence caused are over.
-  const justBack = alerts.past.filter(({ sinceMs }) => Math.abs(now - sinceMs) < backOnlineMs.query);
-  const offline = new Map(
-    [...justBack, ...alerts.active.values()].filter(isAboutOffline).map((alert) => [alert.host, alert]),
-  );
-
-  function heldBy(alert: Selectable): AgreedAlert | undefined {
-    const cause = isAboutOffline(alert) ? undefined : offline.get(alert.host);
-    const waitMs = rules.get(alert.rule)?.promql ? backOnlineMs.query : backOnlineMs.metric;
-    return cause?.state === 'ended' && now - cause.sinceMs >= waitMs ? undefined : cause;
-  }
-
-  const backOnlineAt = new Map(alerts.past.filter(isAboutOffline).map(({ host, sinceMs }) => [host, sinceMs]));
-
-  /** True while the alert may have ended only because its host has stopped reporting. */
-  function isEndHeld(alert: AgreedAlert): boolean {
-    const [rule, ageMs] = [rules.get(alert.rule), Math.abs(now - alert.sinceMs)];
-    if (!rule?.prometheus || rule.off || alert.host === '' || ageMs >= endsHeld.maxMs) return false;
-    if (heldBy(alert) !== undefined) return true;
-    const next = alerts.active.get(alertKey(alert));
-    // An end must not come after the alert that follows it.
-    if (next?.firedMs) return false;
-    return ageMs < endsHeld.minMs || (next !== undefined && (backOnlineAt.get(alert.host) ?? 0) > alert.sinceMs);
-  }
+  const standIns = createStandIns(alerts, rules, now);
+  const { isAboutOffline, offlineAlertOf, heldBy, isEndHeld } = createHolding(alerts, rules, standIns, now);
 
   const held = new Map<string, AgreedAlert[]>();
   for (const alert of alerts.active.values())
@@ -102,7 +73,9 @@ export function createDispatch(state: DispatchState): Dispatch {
   const fits = (alert: Selectable, name: string, receiver: Receiver): boolean =>
     isRoutedTo(alert, rules.get(alert.rule), [name, receiver], receivers);
 
-  function isChosen(alert: Selectable, name: string, receiver: Receiver): boolean {
+  function isChosen(alert: Routable, name: string, receiver: Receiver): boolean {
+    const isRouted = (other: Selectable) => fits(other, name, receiver);
+    if (!alert.notified.includes(name) && standIns.givesWay(alert, name, isRouted)) return false;
     if (receiver.kind === 'alertmanager') return fits(alert, name, receiver);
     if (!isAboutOffline(alert)) return heldBy(alert) === undefined && fits(alert, name, receiver);
     if (fits(alert, name, receiver)) return true;
@@ -149,7 +122,8 @@ export function createDispatch(state: DispatchState): Dispatch {
     ...state,
     isSilenced,
     isAboutOffline,
-    offlineAlertOf: (host) => offline.get(host),
+    offlineAlertOf,
+    waitsUntil: standIns.waitsUntil,
     heldBy,
     receiversOf: (alert) => [...receivers].flatMap(([name, receiver]) => (mustKnow(alert, name, receiver) ? name : [])),
     escalationsOf(alert) {

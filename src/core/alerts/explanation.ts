@@ -11,7 +11,7 @@ import { MINUTE_MS } from '../units.ts';
 import type { Alert, Explanation } from './alert-log.ts';
 import { isBuiltInMetric } from './built-in.ts';
 import { concernOf } from './concern.ts';
-import { watchesOffline } from './dispatch.ts';
+import { watchesOffline } from './stand-ins.ts';
 import type { Rule } from './rule.ts';
 
 /** The times of a host, by the brokers' clock. */

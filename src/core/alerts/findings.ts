@@ -21,6 +21,8 @@ export interface SeriesValue {
   readonly value: number;
   /** The values of the rule's `related`, by name. */
   readonly related?: Readonly<Record<string, number>>;
+  /** The text for `{reason}`. It says which series this is, so the message names no labels. */
+  readonly reason?: string;
   /** Only the rules of Prometheus have them. Then `labels` include those of the rule. */
   readonly annotations?: Labels;
 }

@@ -1,7 +1,7 @@
 // Rules, silences and receivers as kinds of documents.
 import { documentKind, type Format } from '../control/document-kind.ts';
 import { checkLogin } from '../url-login.ts';
-import { withBuiltIn } from './built-in.ts';
+import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC, withBuiltIn, withFormerMetric } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
@@ -21,7 +21,11 @@ export const ruleKind = documentKind({
   onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
-  stored: (rule, has) => storedRule(rule, has('alerts')),
+  stored: (rule, has) => storedRule(has('jobs') ? rule : withFormerMetric(rule), has('alerts')),
+  formats: ({ metric }): Format[] =>
+    metric === TARGET_DOWN_METRIC || metric === JOB_SILENT_METRIC
+      ? [{ feature: 'jobs', field: 'metric', what: metric }]
+      : [],
   shown: ruleJson,
 });
 

@@ -10,7 +10,8 @@ const ADDS_UP = /\b(?:count|count_values|sum|(?:count|sum|present)_over_time|rat
 const LOOKS_FOR_LESS = /<|==|!=/;
 
 /** For PromQL this is a guess from the words of the query. If it is wrong, an alert is late or early while the brokers are in trouble. */
-export function firesOnMissingRows({ promql, fn, together, when }: Rule): boolean {
+export function firesOnMissingRows({ promql, fn, together, when, metric }: Rule): boolean {
+  if (metric === 'vedette.job.silent') return true;
   if (promql === '') return when === 'below' && (together || ADDS_UP.test(fn));
   const code = promql.replaceAll(NOT_CODE, ' ');
   return FINDS_GAPS.test(code) || (ADDS_UP.test(code) && (when === 'below' || LOOKS_FOR_LESS.test(code)));

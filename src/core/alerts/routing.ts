@@ -92,7 +92,7 @@ export const routeOf = (routing: Routing): Route =>
   cached(routes, routing, ({ match = {}, after = '', repeat = '' }) => {
     const { severity = [], hosts = [], labels = {}, matchers = [] } = match;
     const hasSeverity = matchNames(severity.map((word) => word.toLowerCase()));
-    const isSelected = selectAlerts(hosts, labels, matchers);
+    const isSelected = selectAlerts(hosts, labels, matchers, 'some');
     return {
       matches: (alert) => hasSeverity(alert.severity.toLowerCase()) && isSelected(alert),
       afterMs: durationOf(after) ?? 0,

@@ -11,7 +11,7 @@ import { type Rule, THRESHOLD_NONE } from './rule.ts';
 export function ruleQuery(rule: Rule): string {
   const { promql, when, threshold } = rule;
   if (threshold === THRESHOLD_NONE) return promql;
-  if (rule.metric === 'vedette.host.offline') return 'up == 0';
+  if (/^vedette\.(?:(?:host|machine)\.offline|target\.down)$/.test(rule.metric)) return 'up == 0';
   const value = promql === '' ? valueOf(rule) : /^[\w:]+(?:\{[^{}]*\})?$/.test(promql) ? promql : `(${promql})`;
   return `${value} ${when === 'above' ? '>' : '<'} ${threshold}`;
 }

@@ -3,6 +3,7 @@
 import { didYouMean } from '../did-you-mean.ts';
 import { foreignLabelHint } from '../foreign-patterns.ts';
 import { instanceName } from '../instances.ts';
+import { splitValues } from '../labels.ts';
 import { compileGlob } from '../names.ts';
 import { promqlLabel } from '../prometheus/names.ts';
 import { shownName } from '../own-hosts.ts';
@@ -32,7 +33,7 @@ function valuesOf({ names, rules, alerts }: LabelSources, isLabel: (name: string
   if (names === null && !isLabel('severity') && !isLabel('alertname')) return null;
   return [
     ...ofRules,
-    ...alerts.flatMap(({ labels, hostLabels }) => [...within(labels), ...within(hostLabels)]),
+    ...alerts.flatMap(({ labels, hostLabels }) => [...within(labels), ...within(hostLabels).flatMap(splitValues)]),
     ...[...(names?.labels ?? [])].flatMap(([name, values]) => (isLabel(name) ? [...values] : [])),
     ...(isLabel('alertname') ? builtInAlerts : []),
     ...(isLabel('instance') ? (names?.hosts ?? []).flatMap((host) => [instanceName(host), shownName(host)]) : []),
@@ -47,7 +48,7 @@ const labelNamesOf = ({ names, alerts }: LabelSources): string[] => [
 ];
 
 function labelWarning(name: string, pattern: string, sources: LabelSources): string[] {
-  const values = valuesOf(sources, (other) => other === name);
+  const values = valuesOf(sources, (other) => promqlLabel(other) === promqlLabel(name));
   const hint = foreignLabelHint(name, pattern, USE_MATCHERS);
   if (values === null) return hint === '' ? [] : [`labels has ${name}=${pattern}: ${hint}`];
   if (hint === '' && pattern === '') return [];
@@ -71,7 +72,7 @@ function matcherHint({ op, value }: LabelMatcher): string {
 
 function matcherWarning(matcher: LabelMatcher, sources: LabelSources): string[] {
   const { label, op, value, matches } = matcher;
-  const values = valuesOf(sources, (name) => name === label || promqlLabel(name) === label);
+  const values = valuesOf(sources, (name) => promqlLabel(name) === promqlLabel(label));
   const [text, hint] = [matcherText(matcher), matcherHint(matcher)];
   if (values === null) return hint === '' ? [] : [`matchers has ${text}: ${hint}`];
   // To exclude a label or a value that does not exist yet is usual. It is worth a warning only if it looks misread or misspelt.

@@ -1,14 +1,20 @@
 // Selects alerts by their host and labels, for silences and receivers.
 import { instanceName } from '../instances.ts';
-import { labelOf, matchLabels } from '../names.ts';
+import { findLabel, type Labels, matchValues, SEPARATOR, splitValues } from '../labels.ts';
+import { labelOf } from '../names.ts';
 import { matchHostNames } from '../own-hosts.ts';
-import { promqlLabel } from '../prometheus/names.ts';
 import { type Alert, hostOrSubject } from './alert-log.ts';
 import { parseMatchers } from './matchers.ts';
 
-export type Labels = Readonly<Record<string, string>>;
+export type { Labels };
 
-export type Selectable = Pick<Alert, 'rule' | 'subject' | 'host' | 'severity' | 'labels' | 'hostLabels'>;
+export type Selectable = Pick<
+  Alert,
+  'rule' | 'subject' | 'host' | 'severity' | 'labels' | 'hostLabels' | 'seriesLabels'
+>;
+
+/** In `seriesLabels`: another rule, whose silences and receivers also get the alert. Stored data depends on it. */
+export const ALSO_NAMED = '__also__';
 
 /** An alert about the cluster as a whole. */
 export const ofCluster = (rule: string, severity: string): Selectable => ({
@@ -16,32 +22,41 @@ export const ofCluster = (rule: string, severity: string): Selectable => ({
   ...{ labels: {}, hostLabels: {} },
 });
 
-/** The labels of the alert come before those of its host. */
-function selectableLabel(alert: Selectable, name: string): string {
-  if (name === 'severity') return alert.severity;
-  const implied = { alertname: alert.rule, instance: instanceName(alert.host) };
-  return labelOf(alert.labels, name) ?? labelOf(alert.hostLabels, name) ?? labelOf(implied, name) ?? '';
+export const rulesOf = ({ rule, seriesLabels }: Selectable): string[] => [
+  rule,
+  ...splitValues(seriesLabels?.[ALSO_NAMED]),
+];
+
+/** Returns the values of a label, for each series of the alert. The labels of the alert come first, and those of its host last. */
+function valuesOf(alert: Selectable, name: string): string[] {
+  if (name === 'severity') return [alert.severity];
+  const own = findLabel(alert.labels, name);
+  if (own !== undefined) return [own];
+  const [ofSeries, ofHost] = [findLabel(alert.seriesLabels ?? {}, name), findLabel(alert.hostLabels, name)];
+  if (ofSeries !== undefined && ofSeries !== ofHost) return ofSeries.split(SEPARATOR);
+  const implied = { alertname: rulesOf(alert).join(SEPARATOR), instance: instanceName(alert.host) };
+  return [ofHost ?? labelOf(implied, name) ?? ''];
 }
 
-/** Alertmanager knows the label `os.type` as `os_type`, so a matcher may use either name. */
-function matchedLabel(alert: Selectable, name: string): string {
-  const value = selectableLabel(alert, name);
-  if (value !== '' || !name.includes('_')) return value;
-  const others = [...Object.entries(alert.labels), ...Object.entries(alert.hostLabels)];
-  return others.find(([other]) => promqlLabel(other) === name)?.[1] ?? '';
-}
-
-/** Hosts and the values of labels are names or globs. A missing label matches only '', and not `*`. */
+/**
+ * Hosts and the values of labels are names or globs.
+ * @param series if an alert stands for several: a receiver gets it for some of them, but a silence must cover every one.
+ */
 export function selectAlerts(
   hosts: readonly string[],
   labels: Labels,
   matchers: readonly string[],
+  series: 'some' | 'every',
 ): (alert: Selectable) => boolean {
   const isHost = matchHostNames(hosts);
-  const hasLabels = matchLabels(labels, selectableLabel);
-  const tests = parseMatchers(matchers);
+  const tests = [
+    ...Object.entries(labels).map(([label, pattern]) => ({ label, test: matchValues(pattern) })),
+    ...parseMatchers(matchers).map(({ label, op, matches }) => ({
+      label,
+      test: (text: string) => text.split(SEPARATOR)[op.startsWith('!') ? 'every' : 'some']((value) => matches(value)),
+    })),
+  ];
   return (alert) =>
     isHost(hostOrSubject(alert)) &&
-    hasLabels(alert) &&
-    tests.every(({ label, matches }) => matches(matchedLabel(alert, label)));
+    tests.every(({ label, test }) => valuesOf(alert, label)[series]((text) => test(text)));
 }

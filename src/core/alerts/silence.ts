@@ -8,7 +8,7 @@ import { durationOf, durationText, parseDate } from '../units.ts';
 import { checkFields, labelsOf, listOf, textOf } from './fields.ts';
 import { matchersOf } from './matchers.ts';
 import { type RuleJson } from './rule.ts';
-import { type Labels, type Selectable, selectAlerts } from './selection.ts';
+import { type Labels, type Selectable, rulesOf, selectAlerts } from './selection.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
 
 /** Optional fields are left out if they have no effect, so that release 0.1.0 can read a silence that does not use them. */
@@ -134,8 +134,8 @@ const selections = new WeakMap<Silence, (alert: Selectable) => boolean>();
 
 export const selectionOf = (silence: Silence): ((alert: Selectable) => boolean) =>
   cached(selections, silence, ({ hosts, rules, labels = {}, matchers = [] }) => {
-    const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels, matchers)];
-    return (alert) => isRule(alert.rule) && isSelected(alert);
+    const [isRule, isSelected] = [matchNames(rules), selectAlerts(hosts, labels, matchers, 'every')];
+    return (alert) => rulesOf(alert).some(isRule) && isSelected(alert);
   });
 
 /** Returns a function that tells whether an alert is silenced at that time. */

@@ -17,7 +17,7 @@ import { VedetteError } from '../errors.ts';
 import { hash32 } from '../hash.ts';
 import type { Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
-import { labelOf, matchLabels, sameLabels } from '../names.ts';
+import { labelOf, matchStatedLabels, sameLabels } from '../names.ts';
 import { vedette } from '../proto.ts';
 import { createSpareRoom, type TokenHosts, withSpare } from '../spare-room.ts';
 import { checkJson, type ServiceCheck } from './check.ts';
@@ -118,7 +118,7 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
     for (const [name, { check }] of checks) {
       if (check.kind !== 'service') continue;
       const candidates = cached(byLabels, JSON.stringify(check.from), () => {
-        const matches = matchLabels(check.from, labelOf);
+        const matches = matchStatedLabels(check.from, labelOf);
         return all.filter(({ labels }) => matches(labels));
       });
       const team = teamOf(name, candidates, at);
@@ -151,7 +151,7 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
       if (check?.kind !== 'service' || version === undefined) return [];
       const isKnown = reports.get(name)?.version === version;
       // The plan may be older than the check, and its secrets must reach only the agents that it names.
-      if (!isKnown && !matchLabels(check.from, labelOf)(labels)) return [];
+      if (!isKnown && !matchStatedLabels(check.from, labelOf)(labels)) return [];
       const definition = isKnown || room <= 0 ? '' : JSON.stringify(checkJson(check));
       room -= definition.length;
       return [{ name, version, agents: teams.get(name)?.size ?? 0, definition }];
@@ -159,7 +159,7 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
   }
 
   function withoutAgents({ from }: ServiceCheck, at: Millis): Verdict {
-    const matches = matchLabels(from, labelOf);
+    const matches = matchStatedLabels(from, labelOf);
     if (at < settledAt || [...runners.values()].some(({ labels }) => matches(labels))) return waitingFor('its agents');
     if (runners.size === 0) return undecided('no agent with --run-checks is online');
     const labels = Object.entries(from).map(([name, value]) => `${name}=${value}`);

@@ -5,7 +5,7 @@ import type { PartialGroup } from './partial.ts';
 import type { ReduceRequest } from './request.ts';
 import { encodeSeries } from './series-group.ts';
 import type { SeriesDefinition } from '../frame.ts';
-import { labelOf, matchNames } from '../names.ts';
+import { findLabel, matchValues } from '../labels.ts';
 import { each, type Work } from '../work.ts';
 
 /** One value for each name that the request groups by (`by`); undefined if the host or series does not have it. */
@@ -23,13 +23,15 @@ export class Groups {
 }
 
 export const hostKey = (by: readonly string[], host: string, labels: Readonly<Record<string, string>> = {}): Key =>
-  by.map((name) => (name === 'host' ? host : ['metric', 'series'].includes(name) ? undefined : labelOf(labels, name)));
+  by.map((name) =>
+    name === 'host' ? host : ['metric', 'series'].includes(name) ? undefined : findLabel(labels, name),
+  );
 
 export const seriesGroupKey = (by: readonly string[], series: SeriesDefinition): Key =>
   by.map((name) => {
     if (name === 'host') return undefined;
     if (name === 'series') return encodeSeries(series);
-    return name === 'metric' ? series.metric : labelOf(series.labels, name);
+    return name === 'metric' ? series.metric : findLabel(series.labels, name);
   });
 
 export const joinedKey = (series: Key = [], host: Key = []): readonly string[] =>
@@ -54,7 +56,7 @@ export function selectLabels(request: ReduceRequest): LabelSelection | null {
   const names = Object.keys(labels);
   if (names.length === 0) return null;
   const grouped = [...new Set([...by, ...names])];
-  const filters = names.map((name) => ({ at: grouped.indexOf(name), matches: matchLabel(labels[name] ?? '') }));
+  const filters = names.map((name) => ({ at: grouped.indexOf(name), matches: matchValues(labels[name] ?? '') }));
   return {
     request: { ...request, by: grouped, labels: {}, top: null },
     *select(groups) {
@@ -69,9 +71,4 @@ export function selectLabels(request: ReduceRequest): LabelSelection | null {
       return { groups: kept, groupsWithValue: withValue.size };
     },
   };
-}
-
-function matchLabel(pattern: string): (value: string) => boolean {
-  const matches = matchNames([pattern]);
-  return (value) => (value === '' ? pattern === '' : matches(value));
 }

@@ -9,6 +9,7 @@ import { VedetteError } from '../errors.ts';
  * `matchers`: the fields `matchers` and `fallback`. Release 0.2.0 would ignore a silence or a receiver that has one.
  * `schema-changes`: schemas as changes of others, in proposals, log entries and snapshots (shard/schema-codec.ts).
  * `targets`: entries that drop the record of a target, or keep that of a deleted host. Release 0.2.0 reads files only for hosts with a record.
+ * `jobs`: the jobs in the records of hosts, and the alerts about them. Release 0.2.0 would drop the first, and end the second.
  */
 export const FEATURES = [
   'samples',
@@ -18,6 +19,7 @@ export const FEATURES = [
   'matchers',
   'schema-changes',
   'targets',
+  'jobs',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -56,3 +56,31 @@ export const figures = {
   scrapesAtOnce: 250,
   samplesAtOnce: 50_000,
 } as const;
+
+/** The jobs that report for a host or a target (actors/shard/hosts/watch-jobs.ts), and the alerts about them. */
+export const jobs = {
+  /** A shard looks at hosts with new samples at this interval, and at the others every `recheckMs`. It sorts their series again after `replanMs`. */
+  everyMs: 1_000,
+  recheckMs: 15_000,
+  replanMs: 60_000,
+  /** A job of one host is silent after `quietMs`. `job-silent` fires after `silentMs`, which is above the longest usual interval of scrapes. */
+  quietMs: 150_000,
+  silentMs: 315_000,
+  /** Jobs whose last samples are this close share an alert. It begins only within `beginsWithinMs` of them. */
+  togetherMs: 90_000,
+  beginsWithinMs: 60 * 60_000,
+  /** A failed scrape of a machine waits at most this long to see whether the whole machine is down: a scrape, and three heartbeats. */
+  machineWaitMs: 90_000,
+  /** A built-in alert waits at most this long for a user's rule about `up` to begin its own. */
+  ruleWaitMaxMs: 10 * 60_000,
+  /** When an alert that stood in for a built-in one is over, the built-in one has this long to end, too; after `job-silent`, `togetherMs`. */
+  standInMs: 30_000,
+  /** A host keeps as many jobs as fit into this size, failing ones first, and each this many labels. Longer values are left out. */
+  bytesMax: 24 * KIB,
+  labelsMax: 40,
+  valueLengthMax: 200,
+  /** An alert about several series keeps this many characters of their values for each label. Receivers do not see the others. */
+  labelLengthMax: 2_000,
+  /** The series that are read without a pause. */
+  seriesAtOnce: 100_000,
+} as const;

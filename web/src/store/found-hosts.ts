@@ -23,7 +23,7 @@ export function useFoundHosts(search: Accessor<string>, until: Accessor<number |
     }
   }
   createEffect(() => isNeeded() && poll(() => EVERY_MS, load));
-  const targets = useTargetLabels(search, until);
+  const targets = useTargetLabels(search, until, () => hosts() ?? []);
   return {
     /** Null until the search has a result. */
     found: createMemo(() => {

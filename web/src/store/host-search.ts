@@ -3,9 +3,11 @@
 //   web  eu-west             parts of the name or of a label's value; all must match
 //   db-*  web-1,web-3        globs and lists of names; one must match. `web-1 web-3` is a list, too, if both are hosts
 //   role=db  rack=r*         labels; all must match, but of several with the same key only one
+import { labelsOfHost, splitValues } from '../../../src/core/labels.ts';
+import { promqlLabel } from '../../../src/core/prometheus/names.ts';
 import { type Host, hostName } from './host.ts';
 
-type Named = Pick<Host, 'hostId' | 'labels'>;
+type Named = Pick<Host, 'hostId' | 'labels'> & Partial<Pick<Host, 'jobs'>>;
 type Labels = readonly (readonly [key: string, value: string])[];
 
 interface Candidate {
@@ -39,14 +41,14 @@ export function matchGlob(glob: string): (text: string) => boolean {
   };
 }
 
-function candidateOf({ hostId, labels }: Named, more: ReadonlyMap<string, Labels>): Candidate {
-  const name = hostName(hostId);
+function candidateOf(host: Named, more: ReadonlyMap<string, Labels>): Candidate {
+  const name = hostName(host.hostId);
+  const own = Object.entries(labelsOfHost(host)).flatMap(([key, text]) =>
+    splitValues(text).map((value) => [key, value] as const),
+  );
   return {
     names: [name, name.replace(/:\d+$/, '')].map((text) => text.toLowerCase()),
-    labels: [...Object.entries(labels), ...(more.get(name) ?? [])].map(([key, value]) => [
-      key.toLowerCase(),
-      value.toLowerCase(),
-    ]),
+    labels: [...own, ...(more.get(name) ?? [])].map(([key, value]) => [key.toLowerCase(), value.toLowerCase()]),
   };
 }
 
@@ -88,10 +90,9 @@ export function searchHosts<Item extends Named>(
   }
   for (const [key, globs] of valuesByKey) {
     const tests = globs.map((glob) => matchGlob(glob.replace(/^"(.*)"$/, '$1')));
-    // The Collector's attribute `cloud.region` is the label `cloud_region` of its series.
-    const keys = [key, key.replaceAll('.', '_')];
+    const spelt = promqlLabel(key);
     required.push(({ labels }) =>
-      labels.some(([name, value]) => keys.includes(name) && tests.some((test) => test(value))),
+      labels.some(([name, value]) => promqlLabel(name) === spelt && tests.some((test) => test(value))),
     );
   }
   // A single name may be the beginning of another one that the user is typing.

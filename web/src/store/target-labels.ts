@@ -1,6 +1,7 @@
-// The labels that Prometheus or the Collector gives a host without an agent. They are on its series, and not in the list of hosts.
+// The labels of hosts without an agent, where the list of hosts lacks them: in the past, and until the cluster has the format `jobs`.
 import { type Accessor, createMemo } from 'solid-js';
 import { request } from '../parts/api.ts';
+import type { Host } from './host.ts';
 import { usePastAnswer } from './moment.ts';
 
 /** By the name of the host. Several jobs may scrape a host, so a label can have several values. */
@@ -22,8 +23,13 @@ export const missingHosts = (reason: string): string => reason && `Some hosts ma
  * Asks only while the search has a label. Null while it waits.
  * @param until the labels are those of the hour before this time, in seconds since 1970; null for now.
  */
-export function useTargetLabels(search: Accessor<string>, until: Accessor<number | null>): Accessor<Found | null> {
-  const isNeeded = createMemo(() => search().includes('='));
+export function useTargetLabels(
+  search: Accessor<string>,
+  until: Accessor<number | null>,
+  hosts: Accessor<readonly Partial<Host>[]>,
+): Accessor<Found | null> {
+  const isListed = () => until() === null && hosts().some(({ jobs = [] }) => jobs.length > 0);
+  const isNeeded = createMemo(() => search().includes('=') && !isListed());
   const end = createMemo(until);
   const { answer, problem } = usePastAnswer(() => (isNeeded() ? askLabels(end()) : null));
   return () =>

@@ -63,7 +63,13 @@ export function startScraper(ports: ScraperPorts): AgentScraper {
   async function scrapeService(service: (typeof services)[number], at: Millis): Promise<void> {
     const { job, read, known } = service;
     const { signal } = service.stopping;
-    const scrape = new Scrape({ known, at, number: ++service.scrapes, limits: { ...limits.scrape, ...ports.options } });
+    const scrape = new Scrape({
+      known,
+      at,
+      number: ++service.scrapes,
+      namesError: true,
+      limits: { ...limits.scrape, ...ports.options },
+    });
     const pace = createPace(clock, signal);
     const began = clock.monotonic();
     try {

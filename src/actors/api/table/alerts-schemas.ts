@@ -125,6 +125,8 @@ const AlertToAcknowledge = z.strictObject({
   by: text.max(100).exactOptional().describe('Your name. It counts only if the request has no token.'),
 });
 
+const AlertToEnd = z.strictObject({ id: text.describe('The id of an alert that has fired.') });
+
 const matchers = texts.describe('In the syntax of Alertmanager, such as `team=~"shop|pay"`. An alert must fit all.');
 
 const Matching = z
@@ -254,6 +256,7 @@ export const alertSchemas = {
   Alert,
   AlertList,
   AlertToAcknowledge,
+  AlertToEnd,
   Receiver,
   NewReceiver,
   ReceiverList: z.object({ receivers: z.array(Receiver), ...completeness }),

@@ -15,6 +15,12 @@ export const alerts = {
     body: 'AlertToAcknowledge',
     answer: 'Alert',
   },
+  'POST /api/v1/alerts/end': {
+    summary: 'Ends an alert about a job or a target that is gone on purpose.',
+    ...change,
+    body: 'AlertToEnd',
+    answer: 'Alert',
+  },
   'POST /api/v1/alerts/test': {
     summary: 'Finds when a rule would have fired.',
     ...save,

@@ -15,6 +15,17 @@ const Host = z.object({
   owner: text.describe("The broker that leads the host's shard."),
   clockSkewMs: z.number().describe("Says how far the host's clock is ahead of the broker's."),
   rejection: text.describe('The reason why the brokers reject rows of this host; empty if they do not.'),
+  jobs: z
+    .array(
+      z.object({
+        labels: labels.describe('Those of its `up`, or those that its series share; and those of its `target_info`.'),
+        state: z.enum(['reporting', 'silent', 'ended']),
+        sinceMs: time.describe('When it began to report; afterwards, the time of its last sample.'),
+        isDown: z.boolean().describe('True if its last `up` is 0.'),
+        error: text.describe('The reason why the scrape fails; empty if it is not known.'),
+      }),
+    )
+    .describe("The jobs of Prometheus, of OTLP or of its agent's scrapes that report for it."),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),

@@ -3,6 +3,7 @@
 import type { AgentAddress, HostChange, HostKind, HostRecord, HostState } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
+import { type HostJob, sameJobs } from '../../../core/host-jobs.ts';
 import { isAheadOf } from '../../../core/trusted-time.ts';
 import { sameAgents } from './host-agents.ts';
 
@@ -21,6 +22,7 @@ export interface HostUpdate {
   readonly isForwarded?: boolean;
   readonly duplicates?: readonly AgentAddress[];
   readonly rejection?: string;
+  readonly jobs?: readonly HostJob[];
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }
@@ -76,6 +78,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     (a.isForwarded ?? false) === (b.isForwarded ?? false) &&
     (a.rejection ?? '') === (b.rejection ?? '') &&
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
+    sameJobs(a.jobs, b.jobs) &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );
 }

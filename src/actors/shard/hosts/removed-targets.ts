@@ -10,7 +10,7 @@ import type { SeriesStore, StoredSeries } from '../series/series-store.ts';
 const isUp = ({ indexed }: StoredSeries): boolean => indexed.definition.metric === 'up';
 
 /** Rules go on for as long as their ranges reach back to the target. */
-const isComputed = ({ indexed: { definition } }: StoredSeries): boolean =>
+export const isComputed = ({ indexed: { definition } }: StoredSeries): boolean =>
   /:|^ALERTS/.test(definition.metric) || isDerived(definition);
 
 export const endsUp = ({ schema, columns, values }: Pick<SampleRecord, 'schema' | 'columns' | 'values'>): boolean =>

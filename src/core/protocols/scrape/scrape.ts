@@ -5,6 +5,7 @@
 //   2. A scrape that fails has no samples of the page, even if a part of it was read.
 //   3. A series that the last scrape had and this one lacks gets one stale marker, unless the page gave it a timestamp.
 //   4. `up` is the first sample, so it is the last that a limit of the brokers refuses.
+import { SCRAPE_ERROR } from '../../host-jobs.ts';
 import type { Millis } from '../../ids.ts';
 import { limits } from '../../limits.ts';
 import type { PromqlType } from '../../prometheus/series.ts';
@@ -41,10 +42,16 @@ export interface ScrapeOptions {
   readonly known: KnownSeries;
   /** Counts the scrapes of the service, from 1. */
   readonly number: number;
+  /** True to add the series `scrape_error` to a scrape that fails. */
+  readonly namesError?: boolean;
   /** The time of the samples without a timestamp. */
   readonly at: Millis;
   readonly limits: { readonly [Name in 'samplesMax' | 'pageSizeMax' | 'lineSizeMax']: number };
 }
+
+/** Only printable ASCII is kept, because an error may quote any bytes of a page. */
+const errorSeries = (text: string): string =>
+  `${SCRAPE_ERROR}{error=${JSON.stringify(text.slice(0, limits.jobs.valueLengthMax).replaceAll(/[^ -~]/g, '?'))}}`;
 
 export class Scrape {
   readonly #options: ScrapeOptions;
@@ -99,10 +106,12 @@ export class Scrape {
       up: Number(isUp),
       scrape_duration_seconds: durationMs / 1000,
       scrape_samples_scraped: isUp ? this.#samples : 0,
+      ...(!isUp && this.#options.namesError === true && { [errorSeries(this.problems[0] ?? '')]: 1 }),
     };
     const written = new Set<Series>();
     for (const [name, value] of Object.entries(own)) {
-      const series = known.known(name) ?? (known.add(name) as Series);
+      const series = known.known(name) ?? known.add(name);
+      if (typeof series === 'string') continue;
       // The page may have a series of this name. It is kept, unless it is `up`.
       if (isUp && series.scrape === number && name !== 'up') continue;
       series.type = 'gauge';

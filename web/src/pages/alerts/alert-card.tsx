@@ -49,6 +49,8 @@ function notificationText(alert: Alert, silencedUntil: number): string {
 
 export const canAcknowledge = ({ firedMs, acknowledged }: Alert): boolean => firedMs > 0 && acknowledged === null;
 
+const canEnd = ({ firedMs, ruleNow }: Alert): boolean => firedMs > 0 && ruleNow?.metric === 'vedette.job.silent';
+
 /** The state of the statechart. For programs, an acknowledged alert is still `firing`. */
 export const shownState = ({ state, acknowledged }: Alert): string =>
   state === 'firing' && acknowledged !== null ? 'acknowledged' : state;
@@ -96,6 +98,7 @@ export function AlertCard(props: {
   /** True if there are silences that cover only this alert or only its host. */
   canEndSilence: boolean;
   onAcknowledge: () => void;
+  onEnd: () => void;
   onSilence: () => void;
   onEndSilence: () => void;
   onEdit: () => void;
@@ -153,6 +156,16 @@ export function AlertCard(props: {
             onClick={() => props.onAcknowledge()}
           >
             Acknowledge
+          </button>
+        </Show>
+        <Show when={canEnd(props.alert)}>
+          <button
+            type="button"
+            title="For a job that is gone on purpose"
+            {...onlyAdmin()}
+            onClick={() => props.onEnd()}
+          >
+            End
           </button>
         </Show>
         <Show when={props.alert.state !== 'silenced' && props.silencedUntil === 0}>

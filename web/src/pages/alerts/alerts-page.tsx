@@ -25,6 +25,12 @@ const FEW = 5;
 
 const groupOf = (alert: Alert): string => (shownState(alert) === 'firing' && alert.heldBy ? 'held' : shownState(alert));
 
+async function end({ id }: Alert, setProblem: (problem: string | null) => void): Promise<void> {
+  setProblem(null);
+  await request('POST /api/v1/alerts/end', { body: { id } }).catch((error) => setProblem(messageOf(error)));
+  await reloadAlerts();
+}
+
 const mostUrgentFirst = (a: Alert, b: Alert): number =>
   ORDER.indexOf(groupOf(a)) - ORDER.indexOf(groupOf(b)) ||
   rankOf(a.severity) - rankOf(b.severity) ||
@@ -164,6 +170,7 @@ function Alerts() {
               silencedUntil={endOf(silencesOf(alert))}
               canEndSilence={ownSilences(alert).length > 0}
               onAcknowledge={() => void acknowledge([alert])}
+              onEnd={() => void end(alert, setProblem)}
               onSilence={() => void silence(alert)}
               onEndSilence={() => void endSilences(alert)}
               onEdit={() => setOpen(draftOf(alert, data.rules()))}

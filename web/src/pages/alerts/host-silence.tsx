@@ -1,5 +1,6 @@
 // For the page of a host: until when it is silenced, and the buttons that begin and end a silence.
 import { createSignal, For, Show } from 'solid-js';
+import { findLabel, matchValues } from '../../../../src/core/labels.ts';
 import { compileGlob } from '../../../../src/core/names.ts';
 import { link } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
@@ -28,8 +29,8 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
   );
   poll(() => EVERY_MS, load);
 
-  const ofHost = ([name, glob]: [string, string]) =>
-    Object.hasOwn(props.labels, name) && matches(glob, props.labels[name] ?? '');
+  const hasLabel = (name: string) => findLabel(props.labels, name) !== undefined;
+  const ofHost = ([name, glob]: [string, string]) => hasLabel(name) && matchValues(glob)(findLabel(props.labels, name));
 
   /** `some` if the silence names rules, or labels that only an alert can have. */
   function coverage({ id, hosts, rules, labels = {}, matchers }: Silence): 'all' | 'some' | 'none' {
@@ -40,7 +41,7 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
         : 'none';
     const pairs = Object.entries(labels);
     const isNamed = hosts.some((glob) => matches(glob, props.hostId) || matches(glob, hostName(props.hostId)));
-    const isOther = pairs.some((pair) => Object.hasOwn(props.labels, pair[0]) && !ofHost(pair));
+    const isOther = pairs.some((pair) => hasLabel(pair[0]) && !ofHost(pair));
     if (isOther || !(hosts.length === 0 ? pairs.some(ofHost) : isNamed)) return 'none';
     return rules.length === 0 && pairs.every(ofHost) ? 'all' : 'some';
   }

@@ -1,5 +1,6 @@
 // The page of one host. Its charts share cursor and zoom.
 import { createMemo, createSignal, For, Show } from 'solid-js';
+import { labelsOfHost } from '../../../../src/core/labels.ts';
 import './host.css';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
 import { HeatChart } from '../../charts/heat-chart.tsx';
@@ -122,7 +123,7 @@ function HostView(props: { id: string }) {
                 {stateText(host(), (newestRow() ?? 0) * 1000) || 'online'}
               </span>
               <AlertNote hostId={props.id} />
-              <HostSilence hostId={props.id} labels={host().labels} />
+              <HostSilence hostId={props.id} labels={labelsOfHost(host())} />
               <Show when={stateOf(host()) === 'offline'}>
                 <DeleteHost hostId={props.id} onDeleted={() => go('/')}>
                   Delete

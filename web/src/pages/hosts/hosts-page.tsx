@@ -47,7 +47,7 @@ function Hosts() {
     const chosen = VIEWS.find(([name]) => name === query('as'));
     return chosen?.[0] ?? (hosts().length > CARDS_MAX ? 'table' : 'cards');
   });
-  const targetLabels = useTargetLabels(search, at);
+  const targetLabels = useTargetLabels(search, at, hosts);
   const found = createMemo(() => searchHosts(hosts(), search(), targetLabels()?.labels));
   const notice = () => fleet().notice() || targetLabels()?.problem;
   const shown = createMemo(() => {

@@ -29,7 +29,7 @@ interface Past {
 /** The list no longer has a target that Prometheus has removed, but its samples stay. */
 const unlisted = (hostId: string): Host => ({
   ...{ hostId, state: 'removed', stateSince: null, current: true, labels: {}, firstSeen: 0, lastSeen: 0 },
-  ...{ shard: 0, owner: '', clockSkewMs: 0, rejection: '', duplicates: [] },
+  ...{ shard: 0, owner: '', clockSkewMs: 0, rejection: '', duplicates: [], jobs: [] },
 });
 
 async function askPast(at: number): Promise<Past> {

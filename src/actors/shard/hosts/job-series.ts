@@ -1,0 +1,64 @@
+// Sorts the series of a host into jobs (core/host-jobs.ts), and finds the labels of each.
+import { cached } from '../../../core/cached.ts';
+import { jobName, SCRAPE_ERROR } from '../../../core/host-jobs.ts';
+import type { Millis } from '../../../core/ids.ts';
+import type { Labels } from '../../../core/labels.ts';
+import { limits } from '../../../core/limits.ts';
+import { labelOf } from '../../../core/names.ts';
+import type { SeriesHost, StoredSeries } from '../series/series-store.ts';
+import { isComputed } from './removed-targets.ts';
+
+export interface JobSeries {
+  readonly labels: Labels;
+  /** If it is true, `series` has only the job's `up`. */
+  readonly hasUp: boolean;
+  readonly series: readonly StoredSeries[];
+  readonly error: string;
+}
+
+const { quietMs, labelsMax, valueLengthMax } = limits.jobs;
+
+export const newestOf = (all: readonly StoredSeries[]): StoredSeries | undefined =>
+  all.reduce<StoredSeries | undefined>((best, one) => (best && best.newest >= one.newest ? best : one), undefined);
+
+const nameOf = ({ indexed }: StoredSeries): string => indexed.labels['__name__'] ?? '';
+
+/** The labels that the recent series share. Those of a single metric describe that metric, and not its source. */
+function sharedLabels(all: readonly StoredSeries[], newest: Millis): Labels {
+  const [first, ...others] = all.filter((one) => one.newest >= newest - quietMs);
+  if (first === undefined) return {};
+  const { labels } = first.indexed;
+  let names = others.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
+  for (const { indexed } of others)
+    if (!names.every((name) => indexed.labels[name] === labels[name]))
+      names = names.filter((name) => indexed.labels[name] === labels[name]);
+  return Object.fromEntries(names.map((name) => [name, labels[name] ?? '']));
+}
+
+/** Earlier sets win, and are the last to be left out. */
+function limited(...sets: readonly Labels[]): Labels {
+  const kept = new Map<string, string>();
+  for (const [name, value] of sets.flatMap((labels) => Object.entries(labels))) {
+    const fits = name === 'job' || (value.length <= valueLengthMax && kept.size < labelsMax);
+    if (fits && value !== '' && name !== '__name__' && !kept.has(name)) kept.set(name, value);
+  }
+  return Object.fromEntries(kept);
+}
+
+export function jobSeriesOf(host: SeriesHost): JobSeries[] {
+  const byJob = new Map<string, StoredSeries[]>();
+  for (const series of host.series.values())
+    if (!isComputed(series)) cached(byJob, jobName(series.indexed), () => []).push(series);
+  return [...byJob.values()].flatMap((all): JobSeries[] => {
+    const named = (name: string) => all.filter((one) => nameOf(one) === name);
+    const current = (name: string) => newestOf(named(name).filter(({ isActive }) => isActive))?.indexed.labels;
+    const info = current('target_info') ?? newestOf(named('target_info'))?.indexed.labels ?? {};
+    const error = (labelOf(current(SCRAPE_ERROR) ?? {}, 'error') ?? '').slice(0, valueLengthMax);
+    const ups = named('up');
+    if (ups.length > 0)
+      return ups.map((up) => ({ labels: limited(up.indexed.labels, info), hasUp: true, series: [up], error }));
+    const own = all.filter((one) => nameOf(one) !== 'target_info');
+    const labels = limited(sharedLabels(own, newestOf(own)?.newest ?? 0), info);
+    return Object.keys(labels).length === 0 ? [] : [{ labels, hasUp: false, series: all, error: '' }];
+  });
+}

@@ -1,0 +1,203 @@
+// Runs on the leader of a shard: keeps the jobs of each host in its record (core/host-jobs.ts). Alerts and labels follow from them.
+//
+//   a current sample ─▶ reporting ─┬─ no newer sample for a while ─▶ silent
+//                                  └─ a stale marker ──────────────▶ ended
+//
+// Invariants
+//   1. Only a current sample begins a job. It can become silent only after a sample that was taken later, so an import never does.
+//   2. A new leader gives every job the full time again.
+import { cached } from '../../../core/cached.ts';
+import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
+import { type HostJob, jobBytes, jobName, sameJobs } from '../../../core/host-jobs.ts';
+import type { HostId, Millis } from '../../../core/ids.ts';
+import { NO_HOST } from '../../../core/instances.ts';
+import { limits } from '../../../core/limits.ts';
+import { seriesKey } from '../../../core/names.ts';
+import { STALE } from '../../../core/series/sample-record.ts';
+import type { Clock, Timer } from '../../../streams/clock.ts';
+import type { SeriesStore } from '../series/series-store.ts';
+import type { HostUpdate } from './host-records.ts';
+import { type JobSeries, jobSeriesOf, newestOf } from './job-series.ts';
+
+export interface JobWatcher {
+  /** This broker became the leader, or no longer is. */
+  begin(): void;
+  end(): void;
+  stored(samples: readonly SampleRecord[]): void;
+}
+
+export interface JobWatcherPorts {
+  readonly series: () => SeriesStore;
+  readonly hosts: ReadonlyMap<HostId, HostRecord>;
+  /** False until the cluster has the format `jobs`. */
+  readonly mayLogJobs: () => boolean;
+  readonly announce: (update: HostUpdate) => void;
+  readonly clock: Clock;
+}
+
+/** Times that end in `At` are monotonic. */
+interface Watched {
+  jobs: readonly HostJob[];
+  /** The newest sample of each job, and when it was found. */
+  heard: ReadonlyMap<string, { readonly newest: Millis; readonly at: Millis }>;
+  dueAt: Millis;
+  /** The time at which the first samples since the last look arrived; null if there are none. */
+  arrivedMs: Millis | null;
+  plan: { readonly shape: string; readonly at: Millis; readonly jobs: readonly JobSeries[] } | null;
+}
+
+/** The samples of a job in memory. */
+interface Seen extends JobSeries {
+  readonly newest: Millis;
+  readonly isMarked: boolean;
+  /** The time since which `up` is 0; null if it is not. */
+  readonly downMs: Millis | null;
+  /** The time of the first sample after a recent 0; otherwise 0. */
+  readonly backMs: Millis;
+}
+
+const { everyMs, recheckMs, replanMs, quietMs, silentMs, machineWaitMs, bytesMax, seriesAtOnce } = limits.jobs;
+const RANKS = ['reporting', 'silent', 'ended'];
+
+const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
+
+function look(store: SeriesStore, job: JobSeries): Seen[] {
+  const last = newestOf(job.series.filter(({ isActive }) => isActive)) ?? newestOf(job.series);
+  if (last === undefined || !Number.isFinite(last.newest)) return [];
+  const { newest } = last;
+  const { times, values } = store.samples(last, job.hasUp ? newest - silentMs : newest, newest);
+  let downMs: Millis | null = null;
+  for (let at = values.length - 1; job.hasUp && values[at] === 0; at--) downMs = times[at] ?? newest;
+  const lastZero = job.hasUp ? values.lastIndexOf(0) : -1;
+  const backMs = lastZero < 0 ? 0 : (times[lastZero + 1] ?? 0);
+  return [{ ...job, newest, isMarked: values[values.length - 1] === STALE, downMs, backMs }];
+}
+
+/** The jobs of a machine without an agent fail one by one when it dies, and return one by one. Then none of them is down by itself. */
+function isJobDown(seen: Seen, wasDown: boolean, all: readonly Seen[], record: HostRecord, now: Millis): boolean {
+  const { downMs, newest } = seen;
+  if (downMs === null) return false;
+  if (record.kind === 'target' || Object.keys(record.labels).length > 0) return true;
+  const isOffline = record.state === 'offline' || record.state === 'unseen';
+  if (wasDown && !isOffline) return true;
+  const working = all.filter((other) => other.hasUp && other.downMs === null && !other.isMarked);
+  if (working.some(({ backMs }) => backMs > newest)) return false;
+  return isOffline || now - downMs >= machineWaitMs || working.some((other) => other.newest >= downMs + everyMs);
+}
+
+/** @param quietForMs the time since the newest sample of the job was found. */
+function nextState(
+  before: HostJob | undefined,
+  { newest, isMarked }: Pick<Seen, 'newest' | 'isMarked'>,
+  { now, arrivedMs, quietForMs }: { now: Millis; arrivedMs: Millis; quietForMs: Millis },
+): Pick<HostJob, 'state' | 'sinceMs'> | undefined {
+  if (before?.state === 'reporting') {
+    const isSteady = newest > before.sinceMs;
+    if (!isMarked && quietForMs < (isSteady ? quietMs : silentMs)) return before;
+    // After an outage of the brokers, the time for an alert must not be over already.
+    const sinceMs = Math.round(Math.min(now, Math.max(newest, now - silentMs)));
+    return { state: isSteady && !isMarked ? 'silent' : 'ended', sinceMs };
+  }
+  const isNew = newest >= now - silentMs && newest > (before?.sinceMs ?? 0) && quietForMs < quietMs;
+  if (!isNew) return before;
+  if (isMarked) return before && { state: 'ended', sinceMs: Math.round(newest) };
+  // A job with a long interval goes on.
+  const goesOn = before !== undefined && now - before.sinceMs < 2 * silentMs;
+  return { state: 'reporting', sinceMs: goesOn ? before.sinceMs : Math.round(Math.max(arrivedMs, newest)) };
+}
+
+function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, clock: Clock): HostJob[] {
+  const [now, at] = [clock.now(), clock.monotonic()];
+  const before = new Map(watched.jobs.map((job) => [keyOf(job), job]));
+  const heard = new Map<string, { newest: Millis; at: Millis }>();
+  const jobs = new Map<string, HostJob>();
+  for (const seen of all) {
+    const { labels, newest, hasUp } = seen;
+    const key = keyOf(seen);
+    // The labels of a job without `up` change in place.
+    const old = before.get(key) ?? (hasUp ? undefined : watched.jobs.find((job) => jobName(job) === jobName(seen)));
+    const known = watched.heard.get(key);
+    const last = known?.newest === newest ? known : { newest, at };
+    heard.set(key, last);
+    const next = nextState(old, seen, { now, arrivedMs: watched.arrivedMs ?? now, quietForMs: at - last.at });
+    if (next === undefined) continue;
+    const isDown = isJobDown(seen, old?.isDown === true, all, record, now);
+    jobs.set(key, { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' });
+  }
+  watched.heard = heard;
+  const reporting = new Set([...jobs.values()].filter(({ state }) => state === 'reporting').map(jobName));
+  // A host keeps its last labels when its series leave memory.
+  if (jobs.size === 0)
+    for (const [key, job] of before) jobs.set(key, job.state === 'reporting' ? { ...job, state: 'ended' } : job);
+  const rankOf = ({ state, isDown }: HostJob) => 2 * RANKS.indexOf(state) + Number(!isDown);
+  let bytes = 0;
+  return [...jobs]
+    .filter(([, job]) => job.state === 'reporting' || !reporting.has(jobName(job)))
+    .sort(([keyA, a], [keyB, b]) => rankOf(a) - rankOf(b) || (keyA < keyB ? -1 : 1))
+    .map(([, job]) => job)
+    .filter((job) => (bytes += jobBytes(job)) <= bytesMax);
+}
+
+export function createJobWatcher(ports: JobWatcherPorts): JobWatcher {
+  const { clock, hosts } = ports;
+  /** The hosts that have a job that reports, or new samples. */
+  const all = new Map<HostId, Watched>();
+  let isLeading = false;
+  let timer: Timer | null = null;
+
+  function watch(id: HostId): Watched {
+    timer ??= clock.after(everyMs, pass);
+    const jobs = hosts.get(id)?.jobs ?? [];
+    return cached(all, id, () => ({ jobs, heard: new Map(), dueAt: 0, arrivedMs: null, plan: null }));
+  }
+
+  function pass(): void {
+    const at = clock.monotonic();
+    let read = 0;
+    for (const [id, watched] of all) {
+      if (read >= seriesAtOnce) break;
+      if (watched.dueAt <= at) read += check(id, watched, at);
+    }
+    timer = all.size === 0 ? null : clock.after(read >= seriesAtOnce ? 1 : everyMs, pass);
+  }
+
+  /** @returns the work, in series. */
+  function check(id: HostId, watched: Watched, at: Millis): number {
+    const [store, record] = [ports.series(), hosts.get(id)];
+    const host = store.hosts.get(id);
+    if (record === undefined || record.state === 'retired' || !ports.mayLogJobs()) return Number(all.delete(id));
+    const shape = `${host?.series.size} ${host?.activeSeries}`;
+    const kept = watched.plan?.shape === shape && at - watched.plan.at < replanMs ? watched.plan : null;
+    const plan = kept ?? { shape, at, jobs: host === undefined ? [] : jobSeriesOf(host) };
+    const seen = plan.jobs.flatMap((job) => look(store, job));
+    const jobs = nextJobs(watched, seen, record, clock);
+    const isLogged = sameJobs(jobs, record.jobs);
+    const isOpen = seen.some(({ downMs }) => downMs !== null) && !jobs.some(({ isDown }) => isDown);
+    Object.assign(watched, { jobs, plan, arrivedMs: null, dueAt: at + (isOpen ? everyMs : recheckMs) });
+    if (!isLogged) ports.announce({ host: id, jobs });
+    else if (!jobs.some(({ state }) => state === 'reporting')) all.delete(id);
+    return plan.jobs.reduce((sum, { series }) => sum + 50 + series.length, kept ? 0 : 4 * (host?.series.size ?? 0));
+  }
+
+  return {
+    begin() {
+      isLeading = true;
+      for (const { host, jobs } of hosts.values()) if (jobs?.some(({ state }) => state === 'reporting')) watch(host);
+    },
+    end() {
+      isLeading = false;
+      timer?.cancel();
+      timer = null;
+      all.clear();
+    },
+    stored(samples) {
+      if (!isLeading) return;
+      for (const { host } of samples) {
+        if (host === NO_HOST) continue;
+        const watched = all.get(host) ?? watch(host);
+        watched.dueAt = 0;
+        watched.arrivedMs ??= clock.now();
+      }
+    },
+  };
+}

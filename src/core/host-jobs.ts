@@ -1,0 +1,47 @@
+// The jobs that report for a host or a target. The leader of its shard keeps them in its record (actors/shard/hosts/watch-jobs.ts).
+import type { Millis } from './ids.ts';
+import type { Labels } from './labels.ts';
+import { labelOf, sameLabels } from './names.ts';
+import type { vedette } from './proto.ts';
+import { labelBytes } from './series-codec.ts';
+
+/** One `up` of a host, or the series that have the same label `job` and no `up`. */
+export interface HostJob {
+  /** As PromQL names them, without `instance`. */
+  readonly labels: Labels;
+  /** A job is `ended` after a stale marker, or if it has reported only once. Otherwise it becomes `silent`. */
+  readonly state: 'reporting' | 'silent' | 'ended';
+  /** While the job reports, the time at which it began. Afterwards, the time of its last sample. */
+  readonly sinceMs: Millis;
+  /** True if its last `up` is 0. */
+  readonly isDown: boolean;
+  /** The reason why the scrape fails; '' if it is not known. */
+  readonly error: string;
+}
+
+/** An agent sends this series, with the label `error`, while its scrape fails. */
+export const SCRAPE_ERROR = 'scrape_error';
+
+export const jobName = ({ labels }: Pick<HostJob, 'labels'>): string => labelOf(labels, 'job') ?? '';
+
+/** At least its size in a message. */
+export const jobBytes = ({ labels, error }: HostJob): number => 40 + labelBytes(labels) + 3 * error.length;
+
+const sameJob = (a: HostJob, b: HostJob | undefined): boolean =>
+  a.state === b?.state &&
+  a.sinceMs === b.sinceMs &&
+  a.isDown === b.isDown &&
+  a.error === b.error &&
+  sameLabels(a.labels, b.labels);
+
+export const sameJobs = (a: readonly HostJob[] = [], b: readonly HostJob[] = []): boolean =>
+  a === b || (a.length === b.length && a.every((job, at) => sameJob(job, b[at])));
+
+export const jobsFromProto = (jobs: readonly vedette.v1.IHostJob[]): HostJob[] =>
+  jobs.map(({ labels, state, sinceMs, isDown, error }) => ({
+    labels: labels ?? {},
+    state: state === 'reporting' || state === 'silent' ? state : 'ended',
+    sinceMs: sinceMs ?? 0,
+    isDown: isDown ?? false,
+    error: error ?? '',
+  }));

@@ -1,0 +1,43 @@
+// What becomes of alerts when their targets have left the list of hosts. test/sim/target-alerts.test.ts has the stories before that.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createHostList } from '../../src/actors/alerts/host-list.ts';
+import { createTargetReadings } from '../../src/actors/alerts/target-readings.ts';
+import type { QueryClient, QueryPool } from '../../src/actors/api/query-client.ts';
+import { alertFromProto, createAlertLog } from '../../src/core/alerts/alert-log.ts';
+import { builtInRules } from '../../src/core/alerts/built-in.ts';
+import { parseRule } from '../../src/core/alerts/rule.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+
+const test = suite('targets that have left the list');
+
+/** The brokers list no host, and know only of one that was deleted. */
+async function readings(active: readonly vedette.v1.IAlert[] = []) {
+  const clock = createVirtualClock({ startMs: 1_700_000_000_000 });
+  const client = {
+    async listHosts({ hostIds }: vedette.v1.IListHostsRequest) {
+      const hosts = hostIds?.includes('deleted') ? [{ hostId: 'deleted', state: 'retired' }] : [];
+      return vedette.v1.ListHostsResponse.create({ hosts, complete: true });
+    },
+  } as QueryClient;
+  const pool = { call: (ask) => ask(client, 1_000) } as QueryPool;
+  const list = createHostList({ pool, clock, warn: () => {} });
+  await list.refresh();
+  const log = createAlertLog(active.map(alertFromProto));
+  return createTargetReadings({ clock, rules: () => builtInRules, alerts: () => log }, list);
+}
+
+test('job-silent goes on', async () => {
+  const alert = { rule: 'job-silent', subject: 'job=api', state: 'firing', seriesLabels: { job: 'api' } };
+  const rule = parseRule('job-silent', { metric: 'vedette.job.silent', threshold: 0.5 });
+  assert.equal([...(await readings([alert])).silent(rule).values], [['job=api', 1]]);
+});
+
+test("a user's alert about an offline target ends only if the target was deleted", async () => {
+  const rule = parseRule('gone', { metric: 'vedette.host.offline', threshold: 0.5 });
+  const { isGone } = await (await readings()).offline(rule, new Set(['silent', 'deleted']));
+  assert.equal([isGone('silent'), isGone('deleted')], [false, true]);
+});
+
+test.run();
