@@ -18,7 +18,9 @@ import { cpuSeconds, sleep, start, stop } from './support/children.ts';
 import { createReport, now } from './support/figures.ts';
 
 const SPREAD_MS = 30;
-const STARTS_PER_SECOND = 250;
+/** One thread makes the handshakes of all agents. If it began more of them, agents would time out on their own work. */
+const CONNECTING_MAX = 8;
+const START_EVERY_MS_MAX = 50;
 const DOWN_MS = 5_000;
 const CURRENT_WITHIN_MS = 120_000;
 /** Reading the brokers costs them time, too. */
@@ -48,9 +50,9 @@ function confine(): void {
 }
 
 async function connect(from: number, to: number, into: Tally): Promise<void> {
-  const began = now();
   for (const [at, host] of hosts.slice(from, to).entries()) {
-    await sleep(Math.max(0, began + (at * 1_000) / STARTS_PER_SECOND - now()));
+    const latest = now() + START_EVERY_MS_MAX;
+    while (at - into.connected >= CONNECTING_MAX && now() < latest) await sleep(2);
     cluster.connect(host, { ...clock, now: () => clock.now() - host.lateMs }, into);
   }
 }

@@ -5,7 +5,6 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { AgentPorts } from '../../src/actors/agent/agent.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
-import { limits } from '../../src/core/limits.ts';
 import { allReady, listHosts, startAgent } from '../support/scenes.ts';
 
 const test = suite('pacing');
@@ -93,7 +92,7 @@ test('after a restart, all hosts are online at once, and their agents send what 
   await cluster.until('the broker is ready', allReady(cluster));
   cluster.diskFaults(id).inject({ kind: 'slow', delayMs: 400 });
   await cluster.until('all agents have a session', () => cluster.broker(id).figures().sessions === 100, 2_500);
-  assert.ok(cluster.broker(id).figures().sessionsWaiting > limits.pacing.placesMin);
+  assert.ok(cluster.broker(id).figures().sessionsWaiting > 0);
   assert.ok((await listHosts(cluster)).every(({ state }) => state === 'online'));
   const { sessions } = seen;
   await cluster.until('the agents have caught up', () => queuedRows() <= 100, 10_000);

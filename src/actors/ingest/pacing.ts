@@ -32,7 +32,7 @@ export interface PacingPorts {
   readonly warn: (message: string) => void;
 }
 
-const { checkEveryMs, lateAgentsMin, lateShare, lateMs } = limits.pacing;
+const { checkEveryMs, calmLineMs, lateAgentsMin, lateShare, lateMs } = limits.pacing;
 
 export function createPacing({ self, isStrained, clock, random, inspector, warn }: PacingPorts): Pacing {
   let timer: Timer | null = null;
@@ -62,7 +62,7 @@ export function createPacing({ self, isStrained, clock, random, inspector, warn 
     const isLate = turns.countLate() >= Math.max(lateAgentsMin, lateShare * turns.agents);
     // New sessions wait in the line at any time. That is a reason to slow the others only if it takes long.
     if (strained && (isLate || turns.lineMs() >= Math.max(2 * lateMs, paceMs()))) return 'behind';
-    return turns.lineMs() >= checkEveryMs ? 'busy' : 'calm';
+    return turns.lineMs() >= calmLineMs ? 'busy' : 'calm';
   }
 
   function check(): void {

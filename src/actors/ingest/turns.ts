@@ -15,7 +15,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
 
-const { placesMin, placesShareMin, unusedTurnMs, turnMaxMs, slowTurnMs, lateMs } = limits.pacing;
+const { placesMin, placesShareMin, unusedTurnMs, turnMaxMs, strainedTimes, slowTurnMs, lateMs } = limits.pacing;
 const SHRINK = 0.7;
 const GROW = 1.1;
 /** With fewer turns than this in progress, an agent gets its usual window for its turn. */
@@ -63,6 +63,7 @@ export class Turns {
   /** Those with unacknowledged batches. */
   readonly #sending = new Set<Agent>();
   #placesMax: number = placesMin;
+  #isStrained = false;
   #shrunkAt: Millis = Number.NEGATIVE_INFINITY;
   /** The turns that have ended since the last `adapt`. */
   #ended = { quick: 0, slow: 0 };
@@ -81,11 +82,7 @@ export class Turns {
     return {
       window: (usual) => Math.min(usual, agent.windowMax),
       heldMs: () => Math.max(agent.lastHeldMs, agent.windowMax === 0 ? this.#now() - agent.heldSince : 0),
-      arrived: () => {
-        agent.arrivals.push(this.#now());
-        this.#sending.add(agent);
-        this.#ports.wake();
-      },
+      arrived: () => this.#arrived(agent),
       acknowledged: (hasMore) => this.#acknowledged(agent, hasMore),
       leave: () => {
         agent.rest?.cancel();
@@ -136,6 +133,7 @@ export class Turns {
    * @param isStrained false if no broker waits for its processor. Then disks or links are slow, and fewer places would not help.
    */
   adapt(isStrained: boolean): void {
+    this.#isStrained = isStrained;
     this.#expire();
     const { quick, slow } = this.#ended;
     this.#ended = { quick: 0, slow: 0 };
@@ -147,12 +145,23 @@ export class Turns {
       }
     } else if (this.#line.size > 0 && (quick > 0 || !isStrained)) this.#placesMax *= GROW;
     const agents = this.#all.size;
-    this.#placesMax = Math.max(placesMin, placesShareMin * agents, Math.min(this.#placesMax, agents / 2));
+    this.#placesMax = Math.max(placesMin, placesShareMin * agents, Math.min(this.#placesMax, agents));
     this.#serve();
   }
 
   #now(): Millis {
     return this.#ports.clock.monotonic();
+  }
+
+  #arrived(agent: Agent): void {
+    agent.arrivals.push(this.#now());
+    this.#sending.add(agent);
+    // An agent that had no row at the start of its turn takes a place again.
+    if (agent.windowMax === 1) {
+      agent.turnSince = this.#now();
+      this.#places.add(agent);
+    }
+    this.#ports.wake();
   }
 
   #acknowledged(agent: Agent, hasMore: boolean): void {
@@ -224,9 +233,10 @@ export class Turns {
 
   /** The agent keeps its window, so it still sends when it has a row. */
   #expire(): void {
+    const times = this.#isStrained ? strainedTimes : 1;
     for (const agent of this.#places) {
       const isUsed = agent.arrivals.length > 0;
-      if (this.#now() - agent.turnSince < (isUsed ? turnMaxMs : unusedTurnMs)) continue;
+      if (this.#now() - agent.turnSince < times * (isUsed ? turnMaxMs : unusedTurnMs)) continue;
       this.#places.delete(agent);
       if (isUsed) this.#ended.slow++;
     }

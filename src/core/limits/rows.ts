@@ -162,18 +162,21 @@ export const pacing = {
   /** The mean time between two batches of a slowed agent. The longest wait stays below `shard.staleAfterMs`. */
   paceMinMs: 1_000,
   paceMaxMs: 8_000,
-  /** The time between batches is halved when no agent has had to wait in line for that time and this. */
+  /** The time between batches is halved when, for that time and `calmMs`, no agent has waited in line for `calmLineMs`. */
   calmMs: 3_000,
+  calmLineMs: 500,
   /** A broker that has slowed its agents for this time counts as overloaded. After a restart it has caught up sooner. */
   overloadedAfterMs: 60_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
-  placesMin: 16,
-  placesShareMin: 0.05,
-  /** The number shrinks when most batches take longer than this. */
-  slowTurnMs: 700,
+  placesMin: 32,
+  placesShareMin: 0.1,
+  /** The number shrinks when most batches take longer than this. Two ticks are usual. */
+  slowTurnMs: 1_000,
   /** A turn frees its place after the first time if no batch has arrived, and else after the second. */
-  unusedTurnMs: 500,
+  unusedTurnMs: 200,
   turnMaxMs: 2_000,
+  /** Both are so many times as long while a broker waits for its processor. A new turn would then only add to the work. */
+  strainedTimes: 5,
   /** If so many Hellos and heartbeats wait, new sessions are refused with RESOURCE_EXHAUSTED. Their agents come back within this time. */
   urgentMax: 500,
   comeBackMs: 4_000,
