@@ -25,20 +25,20 @@ export interface PaceEvent {
 
 export type PaceEffect = { readonly type: 'slowAgents' } | { readonly type: 'announceOpen' };
 
-const { paceMinMs, paceMaxMs, calmMs } = limits.pacing;
+const { paceMinMs, paceMaxMs, calmMs, openAfterMs } = limits.pacing;
 
 type Scope = { readonly context: PaceContext; readonly event: PaceEvent };
 
 const changeTo = (paceMs: Millis, { at }: PaceEvent) => ({ paceMs, changedAt: at, calmSince: at });
-const wasCalm = ({ context, event }: Scope): boolean => event.at - context.calmSince >= context.paceMs + calmMs;
+const calmForMs = ({ context, event }: Scope): Millis => event.at - context.calmSince;
 const noEffect = () => {};
 
 export const paceMachine = setup({
   types: { context: {} as PaceContext, events: {} as PaceEvent },
   guards: {
     maySlowMore: ({ context, event }: Scope) => event.at - context.changedAt >= 2 * context.paceMs,
-    wasCalm,
-    wasCalmAtFullPace: (scope: Scope) => scope.context.paceMs <= paceMinMs && wasCalm(scope),
+    wasCalm: (scope: Scope) => scope.context.paceMs > paceMinMs && calmForMs(scope) >= scope.context.paceMs + calmMs,
+    wasCalmAtFullPace: (scope: Scope) => scope.context.paceMs <= paceMinMs && calmForMs(scope) >= openAfterMs,
   },
   actions: {
     begin: assign(({ event }: Scope) => ({ ...changeTo(2 * paceMinMs, event), slowingSince: event.at })),

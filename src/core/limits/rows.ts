@@ -165,6 +165,8 @@ export const pacing = {
   /** The time between batches is halved when, for that time and `calmMs`, no agent has waited in line for `calmLineMs`. */
   calmMs: 3_000,
   calmLineMs: 500,
+  /** The last step takes this long, so that a broker at its limit does not keep changing. */
+  openAfterMs: 10_000,
   /** A broker that has slowed its agents for this time counts as overloaded. After a restart it has caught up sooner. */
   overloadedAfterMs: 60_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
