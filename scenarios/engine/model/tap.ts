@@ -1,12 +1,18 @@
 // Listens to the sessions of agents, and tells the model what they send and what the brokers acknowledge.
 import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
+import { hashOf } from '../../../src/actors/shard/schemas.ts';
 import { cached } from '../../../src/core/cached.ts';
 import { vedette } from '../../../src/core/proto.ts';
+import { DeltaReader } from '../../../src/core/row-deltas.ts';
+import { pack, seriesFromProto } from '../../../src/core/series-codec.ts';
 import type { Stage } from '../run/stage.ts';
 import type { Model, SentSample, SeriesName } from './model.ts';
 
+type SeriesList = readonly vedette.v1.ISeries[];
+
 /** Returns the same stage, except that the model sees the sessions of all its clients. */
 export function tapStage(stage: Stage, model: Model): Stage {
+  const byHash = new Map<string, SeriesList>();
   return {
     ...stage,
     get brokers() {
@@ -16,22 +22,38 @@ export function tapStage(stage: Stage, model: Model): Stage {
       const clients = stage.clientsOf(caller);
       return (address) => {
         const client = clients(address);
-        return { ...client, reportMetrics: () => tapSession(client, model) };
+        return { ...client, reportMetrics: () => tapSession(client, model, byHash) };
       };
     },
   };
 }
 
-function tapSession(client: MonitorClient, model: Model): ReturnType<MonitorClient['reportMetrics']> {
+/** @param byHash the schemas of all sessions, because a Hello may name an earlier one. */
+function tapSession(
+  client: MonitorClient,
+  model: Model,
+  byHash: Map<string, SeriesList>,
+): ReturnType<MonitorClient['reportMetrics']> {
   const { inbox, outbox } = client.reportMetrics();
-  const schemas = new Map<number, readonly vedette.v1.ISeries[]>();
+  const schemas = new Map<number, SeriesList>();
+  const reader = new DeltaReader();
   const names = new Map<string, readonly SeriesName[]>();
   const unanswered = new Map<number, () => void>();
   let sessionHost = '';
 
-  function samplesOf({ hostId, schemaId, timestampsMs, packed }: vedette.v1.IHostFrame): SentSample[] {
+  function announce({ schemaId, series, baseSchemaId, runs }: vedette.v1.ISchema): void {
+    const all = [...(schemas.get(baseSchemaId ?? 0) ?? []), ...(series ?? [])];
+    const whole = baseSchemaId
+      ? (runs ?? []).flatMap((from, at) => (at % 2 === 0 ? all.slice(from, runs?.[at + 1]) : []))
+      : all;
+    schemas.set(schemaId ?? 0, whole);
+    byHash.set(hashOf(whole.map(seriesFromProto)), whole);
+  }
+
+  function samplesOf({ hostId, schemaId, timestampsMs, deltas, packed: plain }: vedette.v1.IHostFrame): SentSample[] {
     const host = hostId || sessionHost;
     const times = timestampsMs ?? [];
+    const packed = deltas?.length ? pack(reader.read(deltas, times.length, () => {})) : plain;
     const columns = cached(names, `${schemaId} ${host}`, () =>
       (schemas.get(schemaId ?? 0) ?? []).map((series) => nameOf(host, series)),
     );
@@ -67,7 +89,9 @@ function tapSession(client: MonitorClient, model: Model): ReturnType<MonitorClie
       next(request) {
         const { hello, batch } = request;
         if (hello) sessionHost = hello.hostId ?? '';
-        for (const { schemaId, series } of batch?.schemas ?? []) schemas.set(schemaId ?? 0, series ?? []);
+        const offered = byHash.get(String.fromCharCode(...(hello?.schemaHash ?? [])));
+        if (offered !== undefined) schemas.set(hello?.schemaId ?? 0, offered);
+        batch?.schemas?.forEach(announce);
         if (batch) unanswered.set(batch.sequence ?? 0, model.send((batch.frames ?? []).flatMap(samplesOf)));
         outbox.next(request);
       },
