@@ -1,5 +1,5 @@
 // Keeps the steps of selections, so that a range query that is repeated reads only its new ones. It sits between the evaluator and this
-// broker's shards, so everything above a selector is computed anew each time (docs/decisions/0015-kept-steps-follow-the-shard.md).
+// broker's shards, so everything above a selector is computed anew each time (docs/decisions/0021-kept-steps-follow-the-shard.md).
 //
 //   kept      ├───────────────────────────────┤
 //   changed                               ├──────────▶      since the kept steps were read (shard/sample-changes.ts)

@@ -1,5 +1,5 @@
 // Tells from which time on the samples of a replica have changed since some earlier moment. The step cache of PromQL relies on it
-// (docs/decisions/0015-kept-steps-follow-the-shard.md).
+// (docs/decisions/0021-kept-steps-follow-the-shard.md).
 //
 //   mark() ─── entries, each with the oldest time that it changes ───▶ changedFromMs(mark): the oldest of these times
 //
