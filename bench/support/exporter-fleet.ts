@@ -4,7 +4,6 @@ import { prometheus } from '../../src/core/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { listening, sleep, start, stop } from './children.ts';
 
-export const SCRAPE_MS = 15_000;
 const CORES = 32;
 const QUEUES = 4;
 const REQUEST_SAMPLES = 2_000;
@@ -65,6 +64,8 @@ export interface ExporterFleet {
   readonly hosts: number;
   /** The share of the series that get a new label every ten minutes. */
   readonly churn: number;
+  /** The time between two samples of a series. */
+  readonly scrapeMs: number;
 }
 
 export interface Request {
@@ -88,7 +89,12 @@ const powerOf = ({ value, change }: Template): number =>
   change >= 10 ? 1 : ([1e2, 1e3, 1e6].find((power) => Math.round(value * power) / power === value) ?? 1e9);
 
 /** Returns a function for each queue, which gives the requests of one scrape. The same fleet always gives the same samples. */
-export function createQueues({ templates, hosts, churn }: ExporterFleet): ((time: number) => Iterable<Request>)[] {
+export function createQueues({
+  templates,
+  hosts,
+  churn,
+  scrapeMs,
+}: ExporterFleet): ((time: number) => Iterable<Request>)[] {
   const random = createRandom('exporters');
   const queues = Array.from({ length: QUEUES }, (): Series[] => []);
   for (let host = 0; host < hosts; host++)
@@ -105,7 +111,9 @@ export function createQueues({ templates, hosts, churn }: ExporterFleet): ((time
     const own = random.fork(`${queue}`);
     return function* (time) {
       for (let from = 0; from < all.length; from += REQUEST_SAMPLES) {
-        const parts = all.slice(from, from + REQUEST_SAMPLES).map((series) => nextSample(series, time, own.next()));
+        const parts = all
+          .slice(from, from + REQUEST_SAMPLES)
+          .map((series) => nextSample(series, time, scrapeMs, own.next()));
         yield { body: compress(Buffer.concat(parts)), samples: parts.length };
       }
     };
@@ -113,7 +121,7 @@ export function createQueues({ templates, hosts, churn }: ExporterFleet): ((time
 }
 
 /** Overwrites the last sample, because encoding the labels each time would take longer than the servers need to read them. */
-function nextSample(series: Series, time: number, chance: number): Buffer {
+function nextSample(series: Series, time: number, scrapeMs: number, chance: number): Buffer {
   const { template, host, churns, power } = series;
   const generation = churns ? Math.floor(time / CHURN_EVERY_MS) : 0;
   if (series.generation !== generation) {
@@ -131,13 +139,13 @@ function nextSample(series: Series, time: number, chance: number): Buffer {
     series.generation = generation;
   }
   if (template.change > 0) {
-    const change = template.change * (SCRAPE_MS / 1000) * (series.isCounter ? 2 * chance : chance - 0.5);
+    const change = template.change * (scrapeMs / 1000) * (series.isCounter ? 2 * chance : chance - 0.5);
     series.value = Math.max(0, Math.round((series.value + change) * power) / power);
   }
   const { bytes } = series;
   bytes.writeDoubleLE(series.value, bytes.length - VALUE_FROM_END);
   // Each host is scraped at its own moment, and none at a step of a query, where Prometheus 2 and 3 differ.
-  let rest = time + 1 + ((host * 137) % (SCRAPE_MS - 1));
+  let rest = time + 1 + ((host * 137) % (scrapeMs - 1));
   for (let left = TIME_BYTES; left > 0; left--, rest = Math.floor(rest / 128))
     bytes[bytes.length - left] = (rest % 128) | (left > 1 ? 128 : 0);
   return bytes;

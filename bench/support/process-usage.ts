@@ -11,6 +11,8 @@ export interface Usage {
   readonly childSeconds: number;
   /** The resident memory of the largest server. */
   readonly serverBytes: number;
+  /** The resident memory of the largest server together with its children. */
+  readonly familyBytes: number;
   /** The most resident memory that a server, and a running child, has ever had. */
   readonly serverPeakBytes: number;
   readonly childPeakBytes: number;
@@ -18,12 +20,17 @@ export interface Usage {
 
 export function usageOf(servers: readonly ChildProcess[]): Usage {
   const own = servers.map(({ pid }) => statOf(`${pid}`));
-  const children = servers.flatMap(({ pid }) => childrenOf(`${pid}`)).map(statOf);
+  const families = servers.map(({ pid }) => childrenOf(`${pid}`).map(statOf));
+  const children = families.flat();
   const cpuSeconds = [...own, ...children].reduce((sum, { seconds, endedSeconds }) => sum + seconds + endedSeconds, 0);
   return {
     cpuSeconds,
     childSeconds: cpuSeconds - own.reduce((sum, { seconds }) => sum + seconds, 0),
     serverBytes: Math.max(0, ...own.map(({ bytes }) => bytes)),
+    familyBytes: Math.max(
+      0,
+      ...own.map((one, at) => (families[at] ?? []).reduce((sum, { bytes }) => sum + bytes, one.bytes)),
+    ),
     serverPeakBytes: Math.max(0, ...own.map(({ peakBytes }) => peakBytes)),
     childPeakBytes: Math.max(0, ...children.map(({ peakBytes }) => peakBytes)),
   };

@@ -2,6 +2,8 @@
 //
 //   BENCH_SMALL_FILES=1   files are written all the time, with the smallest size that there is
 //   BENCH_HOURS_BACK=N    the broker's clock is N hours behind, and SIGUSR2 advances it by one hour
+//   BENCH_CLOCK_FILE=F    the broker's clock is behind by the milliseconds in that file, which it reads again at SIGUSR2
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { limits } from '../../src/core/limits.ts';
 
@@ -23,4 +25,15 @@ if (hoursBack > 0) {
   const { now } = Date;
   Date.now = () => now() - hoursBack * HOUR_MS;
   process.on('SIGUSR2', () => hoursBack--);
+}
+
+const clockFile = process.env['BENCH_CLOCK_FILE'];
+if (clockFile !== undefined) {
+  const { now } = Date;
+  const read = () => Number(readFileSync(clockFile, 'utf8'));
+  let behindMs = read();
+  Date.now = () => now() - behindMs;
+  process.on('SIGUSR2', () => (behindMs = read()));
+  // The broker trusts each jump at once, so its log is cleaned as after a real day.
+  Object.assign(bundled.limits.clock, { waitMs: 0 });
 }

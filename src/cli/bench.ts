@@ -65,8 +65,13 @@ const PUSH_FLAGS: Flags = {
   viewers: { value: 'N', help: 'push: browsers (default: 100, then 1000)' },
 };
 const EXPORTER_FLAGS: Flags = {
-  minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120)' },
+  minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120; 0 leaves that part out)' },
+  hours: { value: 'N', help: 'exporters: length of the day (default 24; 0 leaves it out)' },
+  port: { value: 'N', help: 'exporters: the first of the ports that it uses (default 19400)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
+};
+const DAY_FLAGS: Flags = {
+  keep: { value: 'DIR', help: 'exporters: saves the day there; if it is there already, loads nothing' },
 };
 const EXPLAIN_FLAGS: Flags = {
   faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
@@ -81,7 +86,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   overload: { shards: CLUSTER_FLAGS.shards, agents: AGENT_FLAGS.agents, ...OVERLOAD_FLAGS },
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
-  exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS },
+  exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
   culprits: CULPRIT_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },
@@ -89,7 +94,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   push: { ...CLUSTER_FLAGS, ...PUSH_FLAGS },
 };
 const NUMBER_FLAGS: Flags = { ...CLUSTER_FLAGS, ...INGEST_FLAGS, ...PUSH_FLAGS, ...EXPORTER_FLAGS, ...CULPRIT_FLAGS };
-const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...AGENT_FLAGS, ...OVERLOAD_FLAGS, ...EXPLAIN_FLAGS };
+const SOME_FLAGS: Flags = { ...NUMBER_FLAGS, ...AGENT_FLAGS, ...OVERLOAD_FLAGS, ...EXPLAIN_FLAGS, ...DAY_FLAGS };
 
 export const benchCommand: Command = {
   name: 'bench',
