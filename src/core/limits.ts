@@ -157,6 +157,12 @@ export const limits = {
     exactSamplesMax: 30_000_000,
     /** The lists of the series in files that the history process keeps (engine/catalog.ts). */
     catalogBytes: 48 * MIB,
+    /** The samples from files that the history process keeps, packed (engine/pieces.ts). That is a day of about 15 exporters. */
+    pieceBytes: 48 * MIB,
+    /** A selector that has more samples in its files is read anew each time, so that it does not displace all others. */
+    pieceSamplesMax: 8_000_000,
+    /** The rows that one statement reads for that. */
+    pieceBatchRows: 1_000_000,
     /** Aggregates over at least this time are computed from the summaries of each minute (history/rollup.ts). */
     minutesFromMs: 60 * 60 * 1000,
     /** A query for rows that are older than this may have to read files, … */
@@ -170,14 +176,16 @@ export const limits = {
     tidyMs: 60_000,
     /** The amount of data that is read at the same interval, to find damaged files. */
     scrubBytes: 64 * MIB,
-    /** The process that reads and writes files ends when it has been idle for this long. */
+    /** The process that writes files ends when it has been idle for this long. */
     idleMs: 60_000,
-    /** The process is killed if a query or a write takes longer. Nobody waits for writes, and on a busy host they come last. */
+    /** The same for the process that reads them. What it keeps should outlast the time between two refreshes of a dashboard. */
+    readerIdleMs: 6 * 60_000,
+    /** A process is killed if a query or a write takes longer. Nobody waits for writes, and on a busy host they come last. */
     callMs: 60_000,
     writeMs: 10 * 60_000,
     restartBaseMs: 100,
     restartMaxMs: 10_000,
-    /** Queries that read files at the same time, and those that wait. The history process has four worker threads; one is left for writing. */
+    /** Queries that read files at the same time, and those that wait. */
     queries: { atOnce: 3, waitingMax: 256 },
     /** A query that has waited for its turn for longer is refused, because its caller would give up before it ends. */
     waitMs: 10_000,

@@ -124,14 +124,34 @@ async function count(store: HistoryStore, stepMs: number | null = null): Promise
 }
 const ODD_STEP = HOUR + 1_000;
 
-test('all threads that write and read files give way to the broker', async () => {
+test('all threads that write files give way to the broker, and those that answer queries do not', async () => {
   const store = open(tempDirectory('history-priority'));
   await storePart(store, 1);
   assert.is(await count(store), ROWS);
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').trim().split(' ');
-  const child = children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('history/engine'));
-  const priorities = readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread)));
-  assert.equal([...new Set(priorities)], [constants.priority.PRIORITY_LOW]);
+  function prioritiesOf(role: string): number[] {
+    const child = children.find((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8').endsWith(`${role}\0`));
+    return [...new Set(readdirSync(`/proc/${child}/task`).map((thread) => getPriority(Number(thread))))];
+  }
+  assert.equal(prioritiesOf('writer'), [constants.priority.PRIORITY_LOW]);
+  assert.equal(prioritiesOf('reader'), [getPriority()]);
+});
+
+test('a query is answered while the process that writes gets no processor time', async () => {
+  let isStarved = false;
+  const processes: EngineProcesses = {
+    spawn(on, role) {
+      const child = engineProcesses.spawn(on, role);
+      return role === 'reader' ? child : { ...child, send: (call) => isStarved || child.send(call) };
+    },
+  };
+  const store = open(tempDirectory('history-starved'), { engine: startEngine(processes) });
+  await storePart(store, 1);
+  isStarved = true;
+  const writing = storePart(store, 2).catch(describeError);
+  assert.is(await count(store), ROWS);
+  store.stop();
+  assert.match(String(await writing), /this broker is stopping/);
 });
 
 test('calls to a stopped history fail at once', async () => {
@@ -143,7 +163,10 @@ test('calls to a stopped history fail at once', async () => {
 test('a process that is killed at any moment of writing or merging loses and doubles nothing', async () => {
   const directory = tempDirectory('history-killed');
   let child: EngineProcess | null = null;
-  const processes: EngineProcesses = { spawn: (on) => (child = engineProcesses.spawn(on)) };
+  const processes: EngineProcesses = {
+    spawn: (on, role) =>
+      role === 'reader' ? engineProcesses.spawn(on, role) : (child = engineProcesses.spawn(on, role)),
+  };
   const random = createRandom(7);
   let store = open(directory, { engine: startEngine(processes) });
   let killed = 0;

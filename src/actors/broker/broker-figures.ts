@@ -10,6 +10,7 @@ import type { Peers } from '../peers/peers.ts';
 import { isLinked } from '../peers/relay.ts';
 import type { Promql } from '../promql/promql.ts';
 import type { RaftGroups } from '../peers/raft-groups.ts';
+import type { Reader } from '../reader/reader.ts';
 import type { ShardReplicas } from '../shard/placement/shard-replicas.ts';
 import type { Ingest } from '../ingest/ingest.ts';
 import type { Pacing } from '../ingest/pacing.ts';
@@ -31,6 +32,7 @@ export interface FigurePorts {
   readonly compute: Pick<ReducePool, 'figures'>;
   readonly aggregates: Pick<Aggregates, 'shared'>;
   readonly promql: Pick<Promql, 'stepCache'>;
+  readonly reader: Pick<Reader, 'figures'>;
   readonly log: Pick<BrokerLog, 'pendingBytes'>;
   readonly raft: Pick<RaftGroups, 'groups'>;
   readonly peers: Pick<Peers, 'views' | 'dropped'>;
@@ -62,6 +64,7 @@ export function figuresOf({ ingest, shards, log, raft, peers, state, ...ports }:
     /** Aggregate queries that shared the result of an equal query (`hits`), and the others (`misses`). */
     sharedResults: ports.aggregates.shared,
     stepCache: ports.promql.stepCache.figures(),
+    read: ports.reader.figures,
     logPendingBytes: log.pendingBytes,
     groups: raft.groups.size,
     groupsLed: [...raft.groups.values()].filter(({ status }) => status.role === 'leader').length,

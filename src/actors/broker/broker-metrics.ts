@@ -15,6 +15,7 @@ import { storageMetrics } from './storage-metrics.ts';
 import type { StepCacheFigures } from '../promql/step-cache.ts';
 import { failingRules } from '../promql/rule-runs.ts';
 import type { RaftGroup, RaftStatus } from '../raft/raft-group.ts';
+import type { ReadFigures } from '../reader/reader.ts';
 
 export interface BrokerProcessFigures extends ProcessFigures {
   /** Free space for the data directory. */
@@ -80,6 +81,7 @@ export function brokerMetrics(broker: Broker, process: BrokerProcessFigures): re
       figures.refusedSamples,
     ],
     ...historyMetrics(figures.history),
+    ...readMetrics(figures.read),
     ['vedette_compute_threads', 'gauge', 'Threads that compute aggregates.', figures.compute.threads],
     [
       'vedette_compute_running',
@@ -191,6 +193,11 @@ function ruleMetrics({ alerts, recordingRules }: Broker): Metric[] {
     ],
   ];
 }
+
+const readMetrics = ({ fileSamples, memorySamples }: ReadFigures): readonly Metric[] => [
+  ['vedette_promql_file_samples_total', 'counter', 'Samples that PromQL has read from the history.', fileSamples],
+  ['vedette_promql_memory_samples_total', 'counter', 'Samples that PromQL has read from memory.', memorySamples],
+];
 
 function historyMetrics(figures: HistoryFigures): readonly Metric[] {
   const { isFailing, waitingParts, damagedFiles, acceptedFiles, copyingShards, daysUntilFull } = figures;

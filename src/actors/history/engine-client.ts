@@ -1,5 +1,7 @@
-// The history engine as a broker sees it: calls to a child process that starts when it is needed, and ends when it is idle. The statechart
-// is in machines/on-demand-process.ts.
+// The history engine as a broker sees it: calls to child processes that start when they are needed, and end when they are idle. The
+// statechart is in machines/on-demand-process.ts.
+//
+// One process writes, at the lowest priority. Another one reads, so that a query waits neither for a write nor for a busy server.
 import { unavailable } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { type OnDemandProcessEffect, onDemandProcessMachine } from '../../machines/on-demand-process.ts';
@@ -17,9 +19,14 @@ export interface EngineProcess {
   kill(): void;
 }
 
+export type EngineRole = 'writer' | 'reader';
+
 /** Starts child processes. transports/engine-processes.ts implements it. */
 export interface EngineProcesses {
-  spawn(on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void }): EngineProcess;
+  spawn(
+    on: { ready(): void; answer(answer: EngineAnswer): void; exited(reason: string): void },
+    role: EngineRole,
+  ): EngineProcess;
 }
 
 export interface EngineClientPorts {
@@ -43,9 +50,57 @@ interface PendingCall {
   readonly reject: (error: Error) => void;
 }
 
-const { idleMs, callMs, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
+const { idleMs, readerIdleMs, callMs, writeMs, restartBaseMs: baseMs, restartMaxMs: maxMs } = limits.history;
 
-export function createEngineClient({ id, processes, clock, random, inspector, warn }: EngineClientPorts): EngineClient {
+export function createEngineClient(ports: EngineClientPorts): EngineClient {
+  const [writer, reader] = [
+    createCaller(ports, 'writer'),
+    createCaller({ ...ports, id: `${ports.id}/reader` }, 'reader'),
+  ];
+  const method = <M extends keyof HistoryEngine>(caller: typeof writer, name: M): HistoryEngine[M] =>
+    // The cast is safe because the child process implements the same interface.
+    ((...args: readonly unknown[]) => caller.ask(name, args)) as HistoryEngine[M];
+  return {
+    add: method(writer, 'add'),
+    write: method(writer, 'write'),
+    forget: method(writer, 'forget'),
+    merge: method(writer, 'merge'),
+    reduce: method(reader, 'reduce'),
+    read: method(reader, 'read'),
+    samples: (query, signal) => reader.ask('samples', [query], signal) as ReturnType<HistoryEngine['samples']>,
+    series: (query, signal) => reader.ask('series', [query], signal) as ReturnType<HistoryEngine['series']>,
+    stop() {
+      writer.stop();
+      reader.stop();
+    },
+  };
+}
+
+/** Returns true if this was the answer to the last call. */
+function settle(calls: Map<number, PendingCall>, { number, result, error }: EngineAnswer): boolean {
+  const pending = calls.get(number);
+  if (pending === undefined) return false;
+  calls.delete(number);
+  pending.timeout.cancel();
+  if (error === undefined) pending.resolve(result);
+  else pending.reject(errorFromMessage(error));
+  return calls.size === 0;
+}
+
+function failAll(calls: Map<number, PendingCall>, error: Error): void {
+  for (const { timeout, reject } of calls.values()) {
+    timeout.cancel();
+    reject(error);
+  }
+  calls.clear();
+}
+
+const ENDED = {
+  writer: 'files are written when it has started again',
+  reader: 'queries lack older rows until it has started again',
+};
+
+function createCaller({ id, processes, clock, random, inspector, warn }: EngineClientPorts, role: EngineRole) {
   const calls = new Map<number, PendingCall>();
   let child: EngineProcess | null = null;
   let next = 1;
@@ -56,7 +111,7 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
   const machine = runMachine<typeof onDemandProcessMachine, OnDemandProcessEffect>(onDemandProcessMachine, {
     id,
     kind: 'process',
-    input: { idleMs },
+    input: { idleMs: role === 'reader' ? readerIdleMs : idleMs },
     clock,
     inspector,
     onEffect(effect) {
@@ -72,8 +127,8 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
           }
           return;
         case 'failCalls':
-          warn(`the history process has ended (${reason}): queries lack older rows until it has started again`);
-          return failAll(endedError());
+          warn(`the history process has ended (${reason}): ${ENDED[role]}`);
+          return failAll(calls, endedError());
         case 'scheduleRetry':
           restTimer = clock.after(backoffDelay(effect.params.failures, { baseMs, maxMs }, random), () =>
             sendEvent('retry.due'),
@@ -90,44 +145,23 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
   const endedError = () => unavailable(`the history process has ended: ${reason}`);
 
   function spawn(): void {
-    const started = processes.spawn({
-      ready: () => {
-        if (child === started) sendEvent('ready');
-      },
-      answer: (answer) => {
-        if (child === started) settle(answer);
-      },
+    const on: Parameters<EngineProcesses['spawn']>[0] = {
+      ready: () => child === started && sendEvent('ready'),
+      answer: (answer) => child === started && settle(calls, answer) && sendEvent('quiet'),
       exited: (why) => {
         if (child !== started) return;
         child = null;
         reason = why;
         sendEvent('exited');
       },
-    });
+    };
+    const started: EngineProcess = processes.spawn(on, role);
     child = started;
   }
 
   function kill(): void {
     child?.kill();
     child = null;
-  }
-
-  function settle({ number, result, error }: EngineAnswer): void {
-    const pending = calls.get(number);
-    if (pending === undefined) return;
-    calls.delete(number);
-    pending.timeout.cancel();
-    if (error === undefined) pending.resolve(result);
-    else pending.reject(errorFromMessage(error));
-    if (calls.size === 0) sendEvent('quiet');
-  }
-
-  function failAll(error: Error): void {
-    for (const { timeout, reject } of calls.values()) {
-      timeout.cancel();
-      reject(error);
-    }
-    calls.clear();
   }
 
   function ask(method: keyof HistoryEngine, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
@@ -148,26 +182,16 @@ export function createEngineClient({ id, processes, clock, random, inspector, wa
       else sendEvent('call');
     }).finally(stopListening);
   }
-  const method = <M extends keyof HistoryEngine>(name: M): HistoryEngine[M] =>
-    // The cast is safe because the child process implements the same interface.
-    ((...args: readonly unknown[]) => ask(name, args)) as HistoryEngine[M];
 
   return {
-    add: method('add'),
-    write: method('write'),
-    forget: method('forget'),
-    merge: method('merge'),
-    reduce: method('reduce'),
-    read: method('read'),
-    samples: (query, signal) => ask('samples', [query], signal) as ReturnType<HistoryEngine['samples']>,
-    series: (query, signal) => ask('series', [query], signal) as ReturnType<HistoryEngine['series']>,
+    ask,
     stop() {
       stopped = true;
       machine.stop();
       restTimer?.cancel();
       kill();
       reason = 'this broker is stopping';
-      failAll(endedError());
+      failAll(calls, endedError());
     },
   };
 }

@@ -1,4 +1,5 @@
-// Queries of a broker's history. They read the files, and the rows in the log that are not in files yet.
+// Queries of a broker's history. They read the files, and the rows that are not in files yet. Reading the log is slow, so it gives only
+// those rows that have left memory.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import type { Block } from '../../core/history/blocks.ts';
@@ -12,7 +13,7 @@ import { createQueryQueue } from '../../streams/concurrency.ts';
 import { createPace, type Pace, runPaced } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 import type { HistoryRead, HistoryReduce, HistorySamples, HistorySeries, HistoryStore } from './history-store.ts';
-import { rowsSinceStored, type Unstored } from './rows-in-memory.ts';
+import { floorOfHosts, rowsSinceStored, type Unstored } from './rows-in-memory.ts';
 import type { ShardHistory } from './shard-history.ts';
 
 export interface HistoryQueries {
@@ -26,7 +27,7 @@ export interface HistoryQueries {
   read(query: Omit<HistoryRead, 'recent'>): Promise<WindowRead>;
   /** `HistoryStore.samples` over the same sources. @throws like `read`, and the reason of `signal` once that is aborted. */
   samples(query: Omit<HistorySamples, 'recent'>, signal?: AbortSignal): Promise<FoundSamples | TooMany>;
-  /** `HistoryStore.series` over the same sources. @throws like `samples`. */
+  /** Like `samples`, for `HistoryStore.series`. It may leave out what memory has had until now, so list that first. */
   series(query: Omit<HistorySeries, 'recent'>, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
 }
 
@@ -38,6 +39,24 @@ export interface HistoryQueriesPorts {
 }
 
 const { waitMs } = limits.history;
+
+/** The selected blocks that are neither stored nor in memory, and perhaps others. */
+async function evictedRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly Block[]> {
+  const endMs = Math.min(selection.endMs, floorOfHosts(history.shard, selection.hosts));
+  return endMs < selection.startMs ? [] : history.recent({ ...selection, endMs }, pace);
+}
+
+/** The selected blocks that are not stored yet, and perhaps some that are. */
+async function unstoredRows(history: ShardHistory, selection: Unstored, pace: Pace): Promise<readonly Block[]> {
+  const floorMs = floorOfHosts(history.shard, selection.hosts);
+  const startMs = Math.max(selection.startMs, floorMs + 1, history.unstoredFromMs());
+  const newer =
+    startMs > selection.endMs
+      ? []
+      : await runPaced(rowsSinceStored(history.shard, { ...selection, startMs }, startMs - 1), pace);
+  if (newer === null) return history.recent(selection, pace);
+  return [...(await evictedRows(history, selection, pace)), ...newer];
+}
 
 export function createHistoryQueries({ store, histories, ...ports }: HistoryQueriesPorts): HistoryQueries {
   const queries = createQueryQueue(limits.history.queries);
@@ -53,10 +72,15 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
   }
 
   /** The selected blocks that are not stored yet. */
-  async function recentRows(shards: readonly ShardId[], selection: Unstored, pace: Pace): Promise<Block[]> {
+  async function recentRows(
+    shards: readonly ShardId[],
+    selection: Unstored,
+    pace: Pace,
+    read = unstoredRows,
+  ): Promise<Block[]> {
     const ofShard = async (shard: ShardId) => {
       const history = histories.get(shard);
-      if (history !== undefined) return history.recent(selection, pace);
+      if (history !== undefined) return read(history, selection, pace);
       const replica = ports.shards().get(shard);
       const storedMs = store.files(shard, 'raw').at(-1)?.toMs ?? 0;
       const rows = replica === undefined ? null : await runPaced(rowsSinceStored(replica, selection, storedMs), pace);
@@ -66,11 +90,15 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
     return (await Promise.all(shards.map(ofShard))).flat();
   }
 
-  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(query: Query, pace: Pace) {
+  async function withRecent<Query extends Omit<HistorySeries, 'recent'>>(
+    query: Query,
+    pace: Pace,
+    read?: typeof unstoredRows,
+  ) {
     const selector = await runPaced(selectSeries(query.matchers), pace);
     const hosts = new Set(query.hosts.map(({ host }) => host));
     const isWanted: Unstored['isWanted'] = (series) => selector.series(labelsOf(series));
-    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace) };
+    return { ...query, recent: await recentRows(query.shards, { ...query, hosts, isWanted }, pace, read) };
   }
 
   return {
@@ -88,6 +116,7 @@ export function createHistoryQueries({ store, histories, ...ports }: HistoryQuer
       }),
     samples: (query, signal) =>
       queueQuery(async (pace) => store.samples(await withRecent(query, pace), signal), signal),
-    series: (query, signal) => queueQuery(async (pace) => store.series(await withRecent(query, pace), signal), signal),
+    series: (query, signal) =>
+      queueQuery(async (pace) => store.series(await withRecent(query, pace, evictedRows), signal), signal),
   };
 }

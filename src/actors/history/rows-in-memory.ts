@@ -1,11 +1,14 @@
-// Reads rows and samples from memory, and returns them in the form that they have in the log.
-import type { HostRows } from '../../core/frame.ts';
-import { type Block, createBlockFilter, type SeriesTest, temporarySchema } from '../../core/history/blocks.ts';
+// Reads rows and samples from memory, and returns them in a form that they may have in the log.
+import { cached } from '../../core/cached.ts';
+import type { Schema, SeriesDefinition } from '../../core/frame.ts';
+import { type Block, type SeriesTest, temporarySchema } from '../../core/history/blocks.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
-import { matchSeries } from '../../core/names.ts';
+import { identityOf } from '../../core/prometheus/selector.ts';
 import { resolved } from '../../core/promql/matchers.ts';
+import type { Matcher } from '../../core/promql/syntax.ts';
 import type { Work } from '../../core/work.ts';
-import type { HotWindow, Shard } from '../shard/shard.ts';
+import type { TimesAndValues } from '../shard/series/series-memory.ts';
+import type { Shard } from '../shard/shard.ts';
 
 /** Selects among the samples that are not stored yet. The result may have others of the same series, too. */
 export interface Unstored {
@@ -14,54 +17,54 @@ export interface Unstored {
   readonly startMs: Millis;
   readonly endMs: Millis;
   readonly isWanted: SeriesTest;
+  /** All wanted series match these, so the index of labels can find them. */
+  readonly matchers?: readonly Matcher[];
 }
 
-/** The first rows of a host in a range, both ends included; null if there are none. */
-function rowsInWindow(
-  window: HotWindow,
-  host: HostId,
-  { startMs, endMs }: { readonly startMs: Millis; readonly endMs: Millis },
-  isWanted: ReturnType<typeof matchSeries>,
-  maxRows: number,
-): HostRows | null {
-  const { timestamps, columns } = window.read(host, startMs, endMs, isWanted, maxRows);
-  if (timestamps.length === 0) return null;
-  const values = new Float64Array(timestamps.length * columns.length);
-  columns.forEach((column, at) => values.set(column.values, at * timestamps.length));
-  const schema = temporarySchema(columns.map((column) => column.series));
-  return { host, schema, timestamps: [...timestamps], packed: new Uint8Array(values.buffer) };
+type Memory = Pick<Shard, 'window' | 'series'>;
+
+/** The time up to which samples of these hosts may have left memory. */
+export function floorOfHosts({ window, series }: Memory, hosts: ReadonlySet<HostId>): Millis {
+  let latest = Number.NEGATIVE_INFINITY;
+  for (const all of [window.hosts, series.hosts])
+    all.forEach(({ floor }, host) => {
+      if (floor !== null && floor > latest && hosts.has(host)) latest = floor;
+    });
+  return latest;
 }
 
-/**
- * The samples that may not be stored yet. After a shard has moved here, they are not in this broker's log, but they came with the snapshot.
- * Null if samples that are newer than `storedMs`, the end of the last file, have left memory.
- */
-export function* rowsSinceStored(
-  shard: Pick<Shard, 'window' | 'series'>,
-  { hosts, startMs, endMs, isWanted }: Unstored,
-  storedMs: Millis,
-): Work<readonly Block[] | null> {
+/** The selected samples in memory. Null if samples that are newer than `storedMs` have left it. */
+export function* rowsSinceStored(shard: Memory, selection: Unstored, storedMs: Millis): Work<readonly Block[] | null> {
+  const { hosts, startMs, endMs, isWanted, matchers = [] } = selection;
   const { window, series: store } = shard;
-  const select = createBlockFilter(isWanted);
   const blocks: Block[] = [];
-  // Samples that arrived late are older than `storedMs`, and may not be stored either.
-  for (const host of hosts) {
-    const rows = rowsInWindow(window, host, { startMs, endMs }, matchSeries([]), Number.MAX_SAFE_INTEGER);
-    const selected = rows && (yield* select(rows));
-    if (selected !== null) blocks.push(selected);
-    for (const series of store.hosts.get(host)?.series.values() ?? []) {
-      yield 50;
-      const { definition } = series.indexed;
-      if (!(yield* resolved(isWanted(definition)))) continue;
-      const { times, values } = store.samples(series, startMs, endMs);
-      if (times.length === 0) continue;
-      const columns = new Uint16Array(times.length);
-      const schema = temporarySchema([definition]);
-      blocks.push({ host, schema, times: times.slice(), columns, values: values.slice() });
-      yield 5 * times.length;
+  const schemas = new Map<SeriesDefinition, Schema>();
+  const add = (host: HostId, definition: SeriesDefinition, { times, values }: TimesAndValues) => {
+    if (times.length === 0) return 50;
+    const schema = cached(schemas, definition, () => temporarySchema([definition]));
+    blocks.push({ host, schema, times: times.slice(), columns: new Uint16Array(times.length), values: values.slice() });
+    return 200 + 5 * times.length;
+  };
+  const wanted = new Map<Schema, number[]>();
+  for (const host of [...window.hosts.keys()].filter((id) => hosts.has(id))) {
+    for (const schema of window.schemas(host, startMs, endMs)) {
+      if (wanted.has(schema)) continue;
+      const columns = cached(wanted, schema, () => []);
+      for (const [column, series] of schema.series.entries())
+        if (yield* resolved(isWanted(series))) columns.push(column);
+      yield 50 * schema.series.length;
     }
+    for (const rows of window.series(host, startMs, endMs, (schema) => wanted.get(schema) ?? [], identityOf))
+      yield add(host, rows.series, rows);
+  }
+  const hasStored = [...store.hosts.keys()].some((id) => hosts.has(id));
+  for (const { definition, series: all } of hasStored ? store.index.candidates(matchers) : []) {
+    yield 50 + all.length;
+    if (!(yield* resolved(isWanted(definition)))) continue;
+    for (const series of all)
+      if (hosts.has(series.host.id) && store.hosts.get(series.host.id) === series.host)
+        yield add(series.host.id, definition, store.samples(series, startMs, endMs));
   }
   // This comes last, because samples may have left memory during a pause.
-  const floorOf = (host: HostId) => Math.max(window.hosts.get(host)?.floor ?? 0, store.hosts.get(host)?.floor ?? 0);
-  return shard.series !== store || [...hosts].some((host) => floorOf(host) > storedMs) ? null : blocks;
+  return shard.series !== store || floorOfHosts(shard, hosts) > storedMs ? null : blocks;
 }

@@ -49,6 +49,8 @@ export interface ShardHistory {
   readonly waitingParts: number;
   /** The first entry with rows that are not stored yet; if there is none, the next entry to read. */
   readonly next: LogIndex;
+  /** No sample that is older than this waits to be stored. */
+  unstoredFromMs(): Millis;
   /** Reads new entries of the log. */
   follow(): void;
   /** Only an entry can end a part. If the hour of the current one is over and none has come, this makes the leader add one. */
@@ -76,6 +78,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   /** The fields of `TimedPart` for the part that has not ended yet. */
   let rowsFrom: LogIndex = 0;
   let oldestMs = Number.POSITIVE_INFINITY;
+  const oldestWaiting = () => Math.min(oldestMs, ...parts.map((part) => part.oldestMs));
   let stopped = false;
   let retry: Timer | null = null;
   let readAgain: Timer | null = null;
@@ -138,10 +141,9 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   /** Stored entries, and entries without rows, may leave the log and snapshots. */
   function release(): void {
     const [oldest] = parts;
-    const beforeMs = Math.min(oldestMs, ...parts.map((part) => part.oldestMs));
     const through = oldest === undefined && cutter.empty ? (reader?.position ?? 0) : (oldest ?? cutter).first - 1;
     if (firstLost === null && !stopped) store.progress(shard.id).settle(through);
-    shard.release(through, beforeMs);
+    shard.release(through, oldestWaiting());
   }
 
   function write(): void {
@@ -185,6 +187,10 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       if (firstLost !== null) return firstLost;
       if (parts[0] !== undefined) return parts[0].rowsFrom;
       return oldestMs === Number.POSITIVE_INFINITY ? (reader?.position ?? 0) + 1 : rowsFrom;
+    },
+    unstoredFromMs() {
+      follow();
+      return reader?.isBehind === false ? oldestWaiting() : Number.NEGATIVE_INFINITY;
     },
     follow,
     endHour() {

@@ -28,7 +28,7 @@ export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<P
 const WITHOUT_PAUSES: Pace = () => null;
 
 export function createReader({ redis = null, published = null, ...ports }: ReaderPorts): Reader {
-  const sources: Sources = { files: null, admit: () => {}, ...ports };
+  const sources: Sources = { files: null, admit: () => {}, figures: { fileSamples: 0, memorySamples: 0 }, ...ports };
   const fromCache = redis === null ? null : createCachedReductions(redis.results);
 
   async function reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
@@ -45,6 +45,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   }
 
   return {
+    figures: sources.figures,
     async rows(shard, query, pace = WITHOUT_PAUSES) {
       const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
       return onlyGroup(await readRows({ ...sources, pace }, copy, shard, query), query.group);

@@ -1,7 +1,9 @@
 // The part of a PromQL selector that the files answer.
 //
 //   start ────────── files, and the log ──────────┤ floors ── a minute or two ──┤
-//   start ── memory, with whatever it still has ────────────────────────────────────────── end
+//                                                                               ├───── memory ───── end
+//
+// The files are asked only for the hosts of which memory lacks something.
 import { cached } from '../../core/cached.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { FoundSeries } from '../../core/history/found-series.ts';
@@ -27,7 +29,7 @@ export function* selectFiles(
   { selector, startMs, endMs }: SeriesQuery,
   evictedMs: Millis,
 ): Work<Omit<HistorySeries, 'recent'>> {
-  const all = storedHosts(shards, []);
+  const all = shards.flatMap((shard) => storedHosts([shard], []).filter(({ host }) => mayLack(shard, host, startMs)));
   const matching = new Set(yield* selector.learnHosts(all.map(({ host }) => host)));
   return {
     shards: shards.map(({ id }) => id),
@@ -38,6 +40,12 @@ export function* selectFiles(
     endMs: Math.min(endMs, cutAfter(cutAfter(evictedMs)) - 1),
     seriesMax: limits.promql.seriesMax,
   };
+}
+
+/** False if memory has all samples of the host from this time on, and is not about to lose them. */
+function mayLack({ window, series }: ReadableShard, host: HostId, startMs: Millis): boolean {
+  const places = [window.hosts.get(host), series.hosts.get(host)].filter((place) => place !== undefined);
+  return places.length === 0 || places.some(({ floor }) => floor !== null && cutAfter(cutAfter(floor)) > startMs);
 }
 
 /** The times after those of the files. If there are none, the range begins after all floors. */

@@ -1,5 +1,6 @@
 // Joins the samples that a series has in several places. Of two samples with the same time, the one that was written later counts: memory
 // wins over files, and the store over rows.
+import { firstAtLeast } from '../../core/history/series-runs.ts';
 import type { Samples } from '../../core/promql/samples.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import { isMeasured, STALE } from '../../core/series/sample-record.ts';
@@ -15,8 +16,12 @@ function mergeByTime(first: TimesAndValues | null, winner: TimesAndValues | null
   if (winner === null || winner.times.length === 0) return first;
   const length = first.times.length + winner.times.length;
   const [times, values] = [new Float64Array(length), new Float64Array(length)];
-  let count = 0;
-  for (let a = 0, b = 0; a + b < length; count++) {
+  // Usually all of the first come before the others.
+  const before = firstAtLeast(first.times, winner.times[0] ?? 0);
+  times.set(first.times.subarray(0, before));
+  values.set(first.values.subarray(0, before));
+  let count = before;
+  for (let a = before, b = 0; a + b < length; count++) {
     const timeA = first.times[a] ?? Number.POSITIVE_INFINITY;
     const timeB = winner.times[b] ?? Number.POSITIVE_INFINITY;
     times[count] = Math.min(timeA, timeB);

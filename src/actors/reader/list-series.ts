@@ -3,51 +3,54 @@
 import { VedetteError } from '../../core/errors.ts';
 import type { Schema } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
-import { identityOf, labelsOf, labelTexts } from '../../core/prometheus/selector.ts';
+import { identityOf, labelsOf, labelTexts, lacksText } from '../../core/prometheus/selector.ts';
 import { instanceOf } from '../../core/prometheus/series.ts';
 import type { Labels } from '../../core/promql/samples.ts';
 import { each, mapped, SLICE, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
-import { byHostAndIdentity, type FiledByHost, leftForMemory, selectFiles } from './filed-series.ts';
-import { candidatesOf, findSelected, type FoundHost, later, missingAt, overlaps, selectHosts } from './find-series.ts';
-import { fromMemory } from './read-series.ts';
-import type { HostSeries, ReadableShard, SeriesQuery, SeriesSet } from './reader.ts';
+import { byHostAndIdentity, type FiledByHost, selectFiles } from './filed-series.ts';
+import { BATCH_SERIES, candidatesOf, findSelected, type FoundHost, later, missingAt } from './find-series.ts';
+import { overlaps, selectHosts } from './find-series.ts';
+import type { HostSeries, ReadableShard, SeriesQuery, SeriesSet, TimeRange } from './reader.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 
 interface Listed {
   /** The series in files. */
   readonly filed: FiledByHost;
   readonly missingThroughMs: Millis | null;
-  /** The part of the query that is left for memory. It may be empty. */
-  readonly rest: SeriesQuery;
 }
 
-/** @param label as in `SeriesSelection`. */
+/**
+ * Call it after memory was listed, because the history leaves out what memory has had until then.
+ * @param hosts those whose series were listed from memory. @param label as in `SeriesSelection`.
+ */
 async function listFiles(
-  sources: Sources,
+  { files: history, admit }: Sources,
   shards: readonly ReadableShard[],
-  query: SeriesQuery,
+  hosts: readonly FoundHost[],
+  query: SeriesQuery & { readonly label?: string | null },
   pace: Pace,
-  label?: string | null,
 ): Promise<Listed> {
-  const nothing: Listed = { filed: new Map(), missingThroughMs: null, rest: query };
+  const missingIn = (range: TimeRange) =>
+    hosts.reduce<Millis | null>((last, host) => later(last, missingAt(host, range)), null);
+  const nothing: Listed = { filed: new Map(), missingThroughMs: missingIn(query) };
   return filesOrMemory(
-    sources.files,
+    history,
     evictedThrough(shards, query.selector.hosts, query),
     async (files, evictedMs) => {
+      const missingInMemory = missingIn({
+        ...query,
+        startMs: evictedMs < query.endMs ? evictedMs + 1 : Number.POSITIVE_INFINITY,
+      });
       const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
       // Pages fill their menus from these lists, so a part is better than an error.
       try {
-        sources.admit(query);
-        const found = await files.series({ ...selection, label }, query.signal);
+        admit(query);
+        const found = await files.series({ ...selection, endMs: evictedMs, label: query.label }, query.signal);
         if (found.kind === 'tooMany') return nothing;
         const filed = await runPaced(byHostAndIdentity(found.series), pace);
-        return {
-          filed,
-          missingThroughMs: found.missingThroughMs,
-          rest: { ...query, ...leftForMemory(query, selection) },
-        };
+        return { filed, missingThroughMs: later(missingInMemory, found.missingThroughMs) };
       } catch (error) {
         if (error instanceof VedetteError && error.code === 'RESOURCE_EXHAUSTED') return nothing;
         throw error;
@@ -63,30 +66,43 @@ export async function listSeries(
   query: SeriesQuery,
   pace: Pace,
 ): Promise<SeriesSet<HostSeries>> {
-  const { filed, missingThroughMs, rest } = await listFiles(sources, shards, query, pace);
-  function* seriesAt({ id, shard, stored }: FoundHost): Iterable<HostSeries> {
-    const listed = new Set(filed.get(id)?.keys());
-    for (const schema of shard.window.schemas(id, rest.startMs, rest.endMs))
-      for (const column of query.selector.columnsOf(schema)) {
-        const series = schema.series[column];
-        if (series === undefined || listed.has(identityOf(series))) continue;
-        listed.add(identityOf(series));
-        yield { host: id, labels: labelsOf(series) };
+  const hosts = await runPaced(findSelected(shards, query), pace);
+  const schemas = await runPaced(
+    mapped(hosts, 100, ({ id, shard }) => shard.window.schemas(id, query.startMs, query.endMs)),
+    pace,
+  );
+  const { filed, missingThroughMs } = await listFiles(sources, shards, hosts, query, pace);
+  function* inMemory(): Iterable<HostSeries> {
+    for (const [at, { id, stored }] of hosts.entries()) {
+      const listed = new Set(filed.get(id)?.keys());
+      for (const schema of schemas[at] ?? [])
+        for (const column of query.selector.columnsOf(schema)) {
+          const series = schema.series[column];
+          if (series === undefined || listed.has(identityOf(series))) continue;
+          listed.add(identityOf(series));
+          yield { host: id, labels: labelsOf(series) };
+        }
+      for (const { indexed } of stored)
+        if (listed.size === 0 || !listed.has(identityOf(indexed.definition)))
+          yield { host: id, labels: indexed.labels };
+    }
+  }
+  function* batches(): Iterable<readonly HostSeries[]> {
+    let batch: HostSeries[] = [];
+    for (const all of [inFiles(filed), inMemory()])
+      for (const series of all) {
+        if (batch.push(series) < BATCH_SERIES) continue;
+        yield batch;
+        batch = [];
       }
-    for (const { indexed } of stored)
-      if (listed.size === 0 || !listed.has(identityOf(indexed.definition))) yield { host: id, labels: indexed.labels };
+    yield batch;
   }
-  const hosts = rest.startMs > rest.endMs ? [] : await runPaced(findSelected(shards, rest), pace);
-  const newer = fromMemory(hosts, rest, pace, seriesAt);
-  async function* batches(): AsyncIterable<readonly HostSeries[]> {
-    for (const [host, series] of filed)
-      yield await runPaced(
-        mapped(series.values(), 20, ({ definition }) => ({ host, labels: labelsOf(definition) })),
-        pace,
-      );
-    yield* newer.batches;
-  }
-  return { batches: batches(), missingThroughMs: () => newer.missingThroughMs() ?? missingThroughMs };
+  return { batches: batches(), missingThroughMs: () => missingThroughMs };
+}
+
+function* inFiles(filed: FiledByHost): Iterable<HostSeries> {
+  for (const [host, series] of filed)
+    for (const { definition } of series.values()) yield { host, labels: labelsOf(definition) };
 }
 
 /** @param name null for the names of the labels. */
@@ -97,23 +113,23 @@ export async function listLabels(
   name: string | null,
   pace: Pace,
 ): Promise<SeriesSet<string>> {
-  const { filed, rest, ...stored } = await listFiles(sources, shards, query, pace, name);
   const texts = createTexts(name);
-  let missing = stored.missingThroughMs;
-  function* collect(): Work<void> {
-    for (const [host, series] of filed) {
-      texts.add(instanceOf(host));
-      yield* each(series.values(), 30, ({ definition }) => texts.add(labelsOf(definition)));
-    }
-    for (const shard of rest.startMs > rest.endMs ? [] : shards) {
-      const hosts = yield* selectHosts(shard, rest);
-      yield* addWindowLabels(hosts, rest, texts);
-      yield* addStoreLabels(hosts, rest, texts);
-      for (const host of hosts) missing = later(missing, missingAt(host, rest));
-    }
+  const listed: FoundHost[][] = [];
+  for (const shard of shards) {
+    const hosts = await runPaced(selectHosts(shard, query), pace);
+    await runPaced(addWindowLabels(hosts, query, texts), pace);
+    await runPaced(addStoreLabels(hosts, query, texts), pace);
+    listed.push(hosts);
   }
-  await runPaced(collect(), pace);
-  return { batches: [[...texts.found]], missingThroughMs: () => missing };
+  const { filed, missingThroughMs } = await listFiles(sources, shards, listed.flat(), { ...query, label: name }, pace);
+  await runPaced(
+    each(inFiles(filed), 60, ({ host, labels }) => {
+      texts.add(instanceOf(host));
+      texts.add(labels);
+    }),
+    pace,
+  );
+  return { batches: [[...texts.found]], missingThroughMs: () => missingThroughMs };
 }
 
 type Texts = ReturnType<typeof createTexts>;
@@ -126,7 +142,7 @@ function createTexts(name: string | null) {
       for (const text of labelTexts(labels, name)) found.add(text);
     },
     /** True if `add` would change the list. */
-    lacks: (labels: Labels): boolean => labelTexts(labels, name).some((text) => !found.has(text)),
+    lacks: (labels: Labels): boolean => lacksText(found, labels, name),
   };
 }
 

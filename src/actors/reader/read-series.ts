@@ -12,7 +12,15 @@ import { type FiledSlice, readSlices } from './filed-slices.ts';
 import { BATCH_SERIES, type ColumnsOf, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
 import { missingAt, partsOf, type SeriesParts, storedSeriesOf } from './find-series.ts';
 import { promqlSamplesOf } from './join-samples.ts';
-import type { HostSamples, ReadableShard, SampleQuery, SampleSet, SeriesSet, TimeRange } from './reader.ts';
+import type {
+  HostSamples,
+  ReadableShard,
+  ReadFigures,
+  SampleQuery,
+  SampleSet,
+  SeriesSet,
+  TimeRange,
+} from './reader.ts';
 import { evictedThrough, type Files, type Sources } from './sources.ts';
 
 /** A batch also ends with this many samples, which take about 2 ms to unpack. */
@@ -21,7 +29,7 @@ const BATCH_SAMPLES = 100_000;
 const samplesIn = ({ times }: HostSamples): number => times.length;
 
 export async function readSamples(
-  { files, admit }: Sources,
+  { files, admit, figures }: Sources,
   shards: readonly ReadableShard[],
   query: SampleQuery,
   pace: Pace,
@@ -29,10 +37,10 @@ export async function readSamples(
   const evictedMs = evictedThrough(shards, query.selector.hosts, query);
   if (files !== null && evictedMs !== null) {
     admit(query);
-    return withFiles(files, evictedMs, shards, query, pace);
+    return withFiles({ files, figures }, evictedMs, shards, query, pace);
   }
   const range = withLead(query);
-  const read = (host: FoundHost) => samplesAt(host, range, query.selector.columnsOf, null);
+  const read = (host: FoundHost) => samplesAt(host, range, query.selector.columnsOf, null, figures);
   const hosts = await runPaced(findSelected(shards, query), pace);
   return { ...fromMemory(hosts, query, pace, read, samplesIn), isEstimate: () => false };
 }
@@ -40,7 +48,7 @@ export async function readSamples(
 const withLead = ({ startMs, endMs, leadMs = 0 }: SampleQuery): TimeRange => ({ startMs: startMs - leadMs, endMs });
 
 async function withFiles(
-  files: Files,
+  { files, figures }: { readonly files: Files; readonly figures: ReadFigures },
   evictedMs: Millis,
   shards: readonly ReadableShard[],
   query: SampleQuery,
@@ -71,8 +79,11 @@ async function withFiles(
     const range = { ...query, startMs: (summarizedMs ?? withLead(query).startMs - 1) + 1 };
     function read(host: FoundHost): Iterable<HostSamples> {
       const [own, columnsOf] = narrowed(host, query.selector.columnsOf, parts.get(host.id));
-      return samplesAt(own, range, columnsOf, found && { found, series: filed.get(host.id) ?? new Map() });
+      // The ends of a series that came as rows are guessed from its rows, so those are all read.
+      const needed = found?.missingThroughMs === null && !host.isWindowed ? rest : range;
+      return samplesAt(own, needed, columnsOf, found && { found, series: filed.get(host.id) ?? new Map() }, figures);
     }
+    figures.fileSamples += found?.times.length ?? 0;
     const set = fromMemory(hosts, rest, pace, read, samplesIn);
     yield* set.batches;
     missing = later(missing, later(set.missingThroughMs(), inRange(found?.missingThroughMs)));
@@ -101,7 +112,7 @@ function narrowed(host: FoundHost, columnsOf: ColumnsOf, part: SelectedHost | un
 }
 
 /** Reads host by host. Samples can leave memory during each pause, so each batch is checked for that. */
-export function fromMemory<Series>(
+function fromMemory<Series>(
   hosts: readonly FoundHost[],
   range: TimeRange,
   pace: Pace,
@@ -134,10 +145,12 @@ function* samplesAt(
   range: TimeRange,
   columnsOf: ColumnsOf,
   filed: { readonly found: FoundSamples; readonly series: Map<string, FiledSeries> } | null,
+  figures: ReadFigures,
 ): Iterable<HostSamples> {
   function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
     const { definition } = parts;
     const labels = labelsOf(definition);
+    figures.memorySamples += (parts.rows?.times.length ?? 0) + (parts.stored?.times.length ?? 0);
     if (filed === null || inFiles === undefined) {
       const { times, values, ends } = promqlSamplesOf(parts, null, false);
       return ends === undefined

@@ -81,7 +81,15 @@ export interface SampleSet extends SeriesSet<HostSamples> {
   isEstimate(): boolean;
 }
 
+/** The samples that PromQL has got since the start. */
+export interface ReadFigures {
+  /** From files, or from the log. */
+  fileSamples: number;
+  memorySamples: number;
+}
+
 export interface Reader {
+  readonly figures: Readonly<ReadFigures>;
   /** The first rows of a host in a range. @throws VedetteError RESOURCE_EXHAUSTED if too many queries wait for files. */
   rows(shard: Shard, query: RowQuery, pace?: Pace): Promise<WindowRead>;
   /** The number of groups in which the labels of the selected series fit into responses. */

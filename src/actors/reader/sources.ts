@@ -10,7 +10,7 @@ import type { ReducePool } from '../compute/reduce-pool.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
 import type { StoredHost } from '../history/history-store.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
-import type { ReadableShard, TimeRange } from './reader.ts';
+import type { ReadableShard, ReadFigures, TimeRange } from './reader.ts';
 
 export type Files = Pick<BrokerHistory, 'read' | 'reduce' | 'samples' | 'series' | 'storedThroughMs' | 'hasAll'>;
 
@@ -22,6 +22,7 @@ export interface Sources {
   readonly files: Files | null;
   /** Throws if this broker does not reduce such a range now. */
   readonly admit: (range: TimeRange) => void;
+  readonly figures: ReadFigures;
 }
 
 /** Returns the time up to which rows in the range have left memory (a host's `floor`); null if all of them are still in memory. */

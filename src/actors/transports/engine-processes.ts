@@ -1,4 +1,4 @@
-// Starts the engine: the child process that writes and reads a broker's history with DuckDB (history/engine).
+// Starts the engine: the child processes that write and read a broker's history with DuckDB (history/engine).
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs';
@@ -13,9 +13,9 @@ const program = fileURLToPath(new URL(`../history/engine/main.${isSource ? 'ts' 
 const OUTPUT_KEPT = 4_000;
 
 export const engineProcesses: EngineProcesses = {
-  spawn(on) {
+  spawn(on, role) {
     const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
-    const child = fork(program, [temporary], {
+    const child = fork(program, [temporary, role], {
       // Sends typed arrays as binary data. JSON would be much slower.
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],

@@ -2,7 +2,7 @@
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
-import { identityOf, labelsOf, labelTexts, selectSeries } from '../prometheus/selector.ts';
+import { identityOf, labelsOf, labelTexts, lacksText, selectSeries } from '../prometheus/selector.ts';
 import { instanceOf } from '../prometheus/series.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { finish } from '../work.ts';
@@ -80,8 +80,10 @@ export const tooMany = (of: TooMany['of'], count: number): TooMany => ({ kind: '
 /** The test cannot pause, so it is not for brokers. */
 export function matchDefinitions(matchers: readonly Matcher[]): (series: SeriesDefinition) => boolean {
   const selector = finish(selectSeries(matchers));
-  const known = new WeakMap<SeriesDefinition, boolean>();
-  return (series) => cached(known, series, () => finish(selector.series(labelsOf(series))));
+  const name = matchers.find(({ label, op }) => label === '__name__' && op === '=')?.value;
+  const known = new Map<SeriesDefinition, boolean>();
+  const test = (series: SeriesDefinition) => finish(selector.series(labelsOf(series)));
+  return (series) => (name === undefined || labelsOf(series)['__name__'] === name) && cached(known, series, test);
 }
 
 export function isInSlice({ from, before }: SelectedHost, series: SeriesDefinition): boolean {
@@ -105,20 +107,31 @@ export function createSeriesList({ label, seriesMax }: SeriesSelection) {
   const series: FoundSeries['series'][number][] = [];
   const byHost = new Map<HostId, Set<string>>();
   const texts = new Set<string>();
-  const seen = new Set<HostId | SeriesDefinition>();
+  const seenHosts = new Set<HostId>();
   const ofHosts = label === null || label === 'instance';
 
   function isNew(host: HostId, definition: SeriesDefinition): boolean {
     const known = label === undefined ? cached(byHost, host, () => new Set()) : texts;
     const { size } = known;
     if (label === undefined) return known.add(identityOf(definition)).size > size;
-    if (ofHosts && !seen.has(host)) for (const text of labelTexts(instanceOf(host), label)) texts.add(text);
-    if (!seen.has(definition)) for (const text of labelTexts(labelsOf(definition), label)) texts.add(text);
-    seen.add(host).add(definition);
+    if (ofHosts && !seenHosts.has(host)) for (const text of labelTexts(instanceOf(host), label)) texts.add(text);
+    for (const text of labelTexts(labelsOf(definition), label)) texts.add(text);
+    seenHosts.add(host);
     return texts.size > size;
   }
 
+  // Lists have the hosts of a definition side by side.
+  let complete: SeriesDefinition | null = null;
+
   return {
+    /** False if `add` would change nothing. It is much quicker. */
+    mayLack(host: HostId, definition: SeriesDefinition): boolean {
+      if (label === undefined || (ofHosts && !seenHosts.has(host))) return true;
+      if (definition === complete || label === 'instance') return false;
+      if (lacksText(texts, labelsOf(definition), label)) return true;
+      complete = definition;
+      return false;
+    },
     add(host: HostId, definition: SeriesDefinition): boolean {
       if (isNew(host, definition)) series.push({ host, definition });
       return series.length <= seriesMax;

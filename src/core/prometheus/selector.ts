@@ -131,6 +131,16 @@ export function labelTexts(labels: Labels, name: string | null): readonly string
   return value === undefined ? [] : [value];
 }
 
+/** True if `labelTexts` has a text that is not among these. It allocates nothing, because it is called for every definition. */
+export function lacksText(texts: ReadonlySet<string>, labels: Labels, name: string | null): boolean {
+  if (name !== null) {
+    const value = labelOf(labels, name);
+    return value !== undefined && !texts.has(value);
+  }
+  for (const own in labels) if (!texts.has(own)) return true;
+  return false;
+}
+
 const identities = new WeakMap<SeriesDefinition, string>();
 
 /** A text that is equal for the definitions of one series. Another unit or kind makes another series only if it changes the name. */

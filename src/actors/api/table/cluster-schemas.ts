@@ -140,6 +140,9 @@ const BrokerFigures = z.object({
   stepCache: z
     .object({ bytes: z.number(), hits: count, misses: count })
     .describe('The kept steps of range queries: their size, and the steps that were reused or read.'),
+  read: z
+    .object({ fileSamples: z.number(), memorySamples: z.number() })
+    .describe('The samples that PromQL has read from the history and from memory.'),
   logPendingBytes: z.number(),
   groups: count,
   groupsLed: count,

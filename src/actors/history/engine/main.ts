@@ -1,4 +1,4 @@
-// The child process of a broker's history. It ends with its parent, and may be killed at any time, because it writes only files with
+// A child process of a broker's history. It ends with its parent, and may be killed at any time, because it writes only files with
 // temporary names. The parent renames them when they are complete.
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
@@ -13,14 +13,17 @@ import { createEngine } from './engine.ts';
 
 const THREADS = '/proc/self/task';
 const COLLECT_MS = 200;
+/** A collection takes up to 50 ms with full caches, so the reader waits until there is this much to gain. */
+const READER_GROWTH_BYTES = 32 * 1024 * 1024;
 const CHECK_AGAIN_MS = 10 * 60_000;
-const [, , temporary = ''] = process.argv;
+const [, , temporary = '', role] = process.argv;
 const engine = createEngine(temporary);
 const clock = createRealClock();
 const running = new Map<number, AbortController>();
 let collection: Timer | null = null;
+let collectedBytes = 0;
 repeat(clock, CHECK_AGAIN_MS, forgetChecks);
-lowerPriority();
+if (role === 'writer') lowerPriority();
 // By default, the heap may grow to four times its live size before it is collected.
 setFlagsFromString('--heap-growing-percent=30');
 
@@ -60,7 +63,10 @@ async function answer({ number, method, args }: EngineCall): Promise<void> {
 function collectSoon(): void {
   collection ??= clock.after(COLLECT_MS, () => {
     collection = null;
+    collectedBytes = Math.min(collectedBytes, process.memoryUsage.rss());
+    if (role === 'reader' && process.memoryUsage.rss() < collectedBytes + READER_GROWTH_BYTES) return;
     globalThis.gc?.();
+    collectedBytes = process.memoryUsage.rss();
   });
 }
 

@@ -21,10 +21,12 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { OUTSIDE_STEM, stemOf } from '../../../core/prometheus/names.ts';
 import { isBoundLabel } from '../../../core/promql/bound-labels.ts';
 import type { KeptFiles, SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
-import { keptMarksIn, type VisitExtent, visitSeries } from './catalog.ts';
+import { extentAt, keptMarksIn, visitFrom, type VisitSeries, visitSeries } from './catalog.ts';
 import { checkedFiles, filesBetween } from './check-files.ts';
 import { loadTable, quoted } from './database.ts';
 import { unpackMarks } from './marks.ts';
+import { type PackedSeries, unpackSeries } from './packed-series.ts';
+import { piecesFor } from './pieces.ts';
 import { SAMPLE_COLUMNS, scanRows } from './stored-runs.ts';
 
 const ROLLUP_COLUMNS = {
@@ -46,6 +48,8 @@ export async function selectSamples(
   asked: SamplesInFiles,
   signal: AbortSignal,
 ): Promise<FoundSamples | TooMany> {
+  const kept = await fromPieces(connection, asked, signal);
+  if (kept !== null) return kept;
   const lacksRollups = asked.detail?.rollups === 'uncut' && !asked.hasAllRollups;
   const query = lacksRollups ? { ...asked, detail: { ...asked.detail, rollups: 'expired' } as const } : asked;
   const { files, startMs, endMs, detail } = query;
@@ -94,6 +98,58 @@ export async function selectSamples(
   return collector.finish();
 }
 
+/** Answers from the samples that are kept, and reads those that are not kept yet. Null if the query needs rollups, or too many samples. */
+async function fromPieces(
+  connection: DuckDBConnection,
+  query: SamplesInFiles,
+  signal: AbortSignal,
+): Promise<FoundSamples | TooMany | null> {
+  const { startMs, endMs, detail } = query;
+  const collector = new SampleCollector(query, query.samplesFromMs);
+  if (detail !== undefined && collector.rollupsBeforeMs > startMs) return null;
+  const since = new Map(query.hosts.map(({ host, sinceMs }) => [host, Math.max(startMs, sinceMs)]));
+  const paths = filesBetween(query.files.raw, startMs, endMs + 1);
+  const where = `${nameCondition(query)} and ${labelCondition(query)}`;
+  const pieces = await piecesFor(connection, { paths, where, hosts: [...since.keys()], signal });
+  if (pieces === null) return null;
+  const wanted: (readonly [CollectedSeries, PackedSeries, number])[] = [];
+  let room = 0;
+  const isSelected = selecting(query);
+  for (const piece of pieces)
+    visitFrom(piece, 0, (_, at) => {
+      if (!isSelected(piece, at)) return true;
+      const extent = extentAt(piece, at);
+      room += extent.samples;
+      wanted.push([
+        collector.expect(piece.hosts[at] as HostId, piece.definitions[at] as RunDefinition, extent),
+        piece,
+        at,
+      ]);
+      return true;
+    });
+  collector.addOthers(await marksOf(connection, paths, query, signal), selectRuns(seriesRuns(query.recent), query));
+  const refusal = collector.refusal(1);
+  if (refusal !== null) return refusal;
+  const sampled = collector.sampledMinutes();
+  const isAll = sampled === null || sampled.length <= 2;
+  const [times, values] = [new Float64Array(room), new Float64Array(room)];
+  let count = 0;
+  function take(someTimes: Float64Array, someValues: Float64Array, from: number, to: number): void {
+    for (let at = from; at < to; at++) {
+      if (!isAll && !touches(sampled, someTimes[at] ?? 0)) continue;
+      times[count] = someTimes[at] ?? 0;
+      values[count++] = someValues[at] ?? 0;
+    }
+  }
+  for (const [series, piece, at] of wanted) {
+    const first = count;
+    unpackSeries(piece, at, since.get(series.host) ?? startMs, endMs, take);
+    collector.addRows(series, times.subarray(first, count), values.subarray(first, count));
+    if (collector.isFull) break;
+  }
+  return collector.finish();
+}
+
 export async function listSeries(
   connection: DuckDBConnection,
   query: SeriesInFiles,
@@ -101,7 +157,11 @@ export async function listSeries(
 ): Promise<FoundSeries | TooMany> {
   const { files, startMs, endMs, samplesFromMs } = query;
   const list = createSeriesList(query);
-  await visitMatching(connection, query, samplesFromMs, signal, (host, { series }) => list.add(host, series));
+  const isSelected = selecting(query);
+  await visitFiles(connection, query, samplesFromMs, signal, (catalog, at) => {
+    const [host, { series }] = [catalog.hosts[at] as HostId, catalog.definitions[at] as RunDefinition];
+    return !list.mayLack(host, series) || !isSelected(catalog, at) || list.add(host, series);
+  });
   const marks = await marksOf(connection, filesBetween(files.raw, startMs, endMs + 1), query, signal);
   for (const { host, series } of [...marks, ...selectRuns(seriesRuns(query.recent), query)]) list.add(host, series);
   return list.finish();
@@ -120,9 +180,12 @@ async function findWanted(
   const shared = new Map<RunDefinition, RunDefinition>();
   const textOf = ({ series, labels }: RunDefinition) =>
     JSON.stringify([series.metric, series.unit, series.kind, labels]);
-  await visitMatching(connection, query, collector.exactFromMs, signal, (host, found, extent) => {
+  const isSelected = selecting(query);
+  await visitFiles(connection, query, collector.exactFromMs, signal, (catalog, at) => {
+    if (!isSelected(catalog, at)) return true;
+    const [host, found] = [catalog.hosts[at] as HostId, catalog.definitions[at] as RunDefinition];
     const definition = cached(shared, found, () => cached(byText, textOf(found), () => found));
-    const collected = collector.expect(host, definition, extent);
+    const collected = collector.expect(host, definition, extentAt(catalog, at));
     const own = cached(wanted, collected, () => []);
     if (!own.some(({ series }) => series === definition.series))
       own.push({ series: definition.series, labels: definition.labels, host, collected });
@@ -131,21 +194,33 @@ async function findWanted(
   return [...wanted.values()].flat();
 }
 
-/** Visits the selected series of each file. @param samplesFromMs before this time, only files of rollups may be used. */
-async function visitMatching(
+/** Returns a test for the series in the list of a file. */
+function selecting(query: Selection): VisitSeries {
+  const { startMs, endMs } = query;
+  const selected = new Map(query.hosts.map((one) => [one.host, one]));
+  const matches = matchDefinitions(query.matchers);
+  return ({ hosts, definitions, extents }, at) => {
+    const { series } = definitions[at] as RunDefinition;
+    const host = (extents[3 * at + 1] ?? 0) <= endMs && matches(series) ? selected.get(hosts[at] as HostId) : undefined;
+    return (
+      host !== undefined && (extents[3 * at + 2] ?? 0) >= Math.max(startMs, host.sinceMs) && isInSlice(host, series)
+    );
+  };
+}
+
+/** Visits the series of each file that may be selected. @param samplesFromMs before this time, only files of rollups may be used. */
+async function visitFiles(
   connection: DuckDBConnection,
   query: Selection & KeptFiles,
   samplesFromMs: Millis,
   signal: AbortSignal,
-  visit: VisitExtent,
+  visit: VisitSeries,
 ): Promise<void> {
   const { files, startMs, endMs, hasAllRollups } = query;
   const spanOf = (paths: readonly string[]) =>
     paths.map((path) => timesOf([path])).reduce((sum, [from, to]) => sum + to - from, 0);
   const needsRollups = samplesFromMs > Math.max(0, startMs);
   const usesRollups = needsRollups || (hasAllRollups && spanOf(files.minute) <= ROLLUP_GAIN * spanOf(files.raw));
-  const hosts = new Map(query.hosts.map((one) => [one.host, one]));
-  const matches = matchDefinitions(query.matchers);
   for (const level of ['minute', 'raw'] as const) {
     if (level === 'minute' ? !usesRollups : usesRollups && hasAllRollups) continue;
     const paths = await checkedFiles(
@@ -155,13 +230,7 @@ async function visitMatching(
     );
     signal.throwIfAborted();
     const where = `${nameCondition(query)} and ${labelCondition(query)}`;
-    const asked = { level, paths, where, hosts: [...hosts.keys()] };
-    await visitSeries(connection, asked, (host, definition, extent) => {
-      const selected = hosts.get(host);
-      if (selected === undefined || extent.newestMs < Math.max(startMs, selected.sinceMs) || extent.oldestMs > endMs)
-        return true;
-      return !matches(definition.series) || !isInSlice(selected, definition.series) || visit(host, definition, extent);
-    });
+    await visitSeries(connection, { level, paths, where, hosts: query.hosts.map(({ host }) => host) }, visit);
   }
   signal.throwIfAborted();
 }

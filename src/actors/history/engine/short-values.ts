@@ -32,15 +32,16 @@ export function shortened(table: keyof typeof VALUES): string {
   return `select * exclude (decimals) replace (${values}), decimals from ${table}`;
 }
 
-/** The rows of files, with the column `decimals` even if they lack it. */
-export const storedRows = (paths: readonly string[]): string =>
-  `(from ${filesOf(paths, 'union_by_name = true')} union all by name select null::utinyint as decimals where false)`;
+/** The rows of files, with the column `decimals` even if they lack it. @param more further columns, such as DuckDB's `file_index`. */
+export const storedRows = (paths: readonly string[], ...more: readonly string[]): string =>
+  `(select ${['*', ...more].join(', ')} from ${filesOf(paths, 'union_by_name = true')}
+    union all by name select null::utinyint as decimals where false)`;
 
 /** The rows of files, with the values that were measured. */
-export function exactRows(table: keyof typeof VALUES, paths: readonly string[]): string {
+export function exactRows(table: keyof typeof VALUES, paths: readonly string[], ...more: readonly string[]): string {
   const values = replaceClause(
     table,
     (column, decimals, factor) => `round(${column} * ${factor}, ${decimals}) / ${factor}`,
   );
-  return `(select * exclude (decimals) replace (${values}) from ${storedRows(paths)})`;
+  return `(select * exclude (decimals) replace (${values}) from ${storedRows(paths, ...more)})`;
 }
