@@ -155,8 +155,8 @@ export const limits = {
     samplesMax: 4_000_000,
     /** The samples that one selector reads from files, in about 12 processor seconds. Beyond this, rollups give an estimate. */
     exactSamplesMax: 30_000_000,
-    /** The lists of the series in files that the history process keeps (engine/catalog.ts). */
-    catalogBytes: 48 * MIB,
+    /** The lists of the series in files that the history process keeps (engine/catalog.ts). That is a day with 75,000 different sets of labels. */
+    catalogBytes: 120 * MIB,
     /** The samples from files that the history process keeps, packed (engine/pieces.ts). That is a day of about 15 exporters. */
     pieceBytes: 48 * MIB,
     /** A selector that has more samples in its files is read anew each time, so that it does not displace all others. */

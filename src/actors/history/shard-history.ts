@@ -8,7 +8,7 @@ import { describeError, unavailable } from '../../core/errors.ts';
 import { type Block, createBlockFilter, timesOf } from '../../core/history/blocks.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
 import { PartCutter } from '../../core/history/part-cutter.ts';
-import type { LogIndex } from '../../core/ids.ts';
+import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
 import { backoffDelay } from '../../streams/backoff.ts';

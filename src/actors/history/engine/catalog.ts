@@ -41,9 +41,9 @@ export const OWN_LIST_HOSTS_MAX = 3;
 export const SERIES_BYTES = 50;
 const DEFINITION_BYTES = 600;
 
-// A third of the limit is for the definitions, which all lists share.
-const catalogs = new Kept<Catalog>(() => limits.history.catalogBytes / 2);
-const marks = new Kept<readonly PackedMarks[]>(() => limits.history.catalogBytes / 6);
+// Two thirds of the limit are for the definitions, which all lists share.
+const catalogs = new Kept<Catalog>(() => limits.history.catalogBytes / 4);
+const marks = new Kept<readonly PackedMarks[]>(() => limits.history.catalogBytes / 12);
 let shared = { definitions: new Map<string, RunDefinition>(), hosts: new Map<string, HostId>(), bytes: 0 };
 /** The caches whose values refer to shared definitions. */
 const sharing: Kept<unknown>[] = [catalogs];
@@ -53,7 +53,7 @@ export const sharesDefinitions = (kept: Kept<unknown>): void => void sharing.pus
 /** At their limit, the definitions begin anew. Whatever refers to the old ones goes with them. */
 function account(bytes: number): void {
   shared.bytes += bytes;
-  if (shared.bytes <= limits.history.catalogBytes / 3) return;
+  if (shared.bytes <= (2 * limits.history.catalogBytes) / 3) return;
   shared = { definitions: new Map(), hosts: new Map(), bytes: 0 };
   for (const kept of sharing) kept.clear();
 }
@@ -112,7 +112,7 @@ async function list(connection: DuckDBConnection, { level, paths, where }: Catal
   const empty = (): Catalog => ({ hosts: [], definitions: [], extents: [] });
   let lists = paths.map(empty);
   let bytes = 0;
-  const isKept = () => shared === began && bytes <= limits.history.catalogBytes / 2;
+  const isKept = () => shared === began && bytes <= limits.history.catalogBytes / 4;
   for await (const rows of askInChunks(connection, sql)) {
     // The lists may be long.
     if (!isKept()) lists = paths.map(empty);

@@ -36,6 +36,8 @@ const ROLLUP_COLUMNS = {
 
 /** Files of rollups have the same series as those of samples in fewer rows, unless they cover this many times as long. */
 const ROLLUP_GAIN = 8;
+/** Samples are unpacked into buffers of this size, because a short range needs only a small part of a large file. */
+const BUFFER_SAMPLES = 16_384;
 
 /** A series whose unit or kind has changed is stored under several definitions. */
 interface Wanted extends RunDefinition {
@@ -113,13 +115,11 @@ async function fromPieces(
   const pieces = await piecesFor(connection, { paths, where, hosts: [...since.keys()], signal });
   if (pieces === null) return null;
   const wanted: (readonly [CollectedSeries, PackedSeries, number])[] = [];
-  let room = 0;
   const isSelected = selecting(query);
   for (const piece of pieces)
     visitFrom(piece, 0, (_, at) => {
       if (!isSelected(piece, at)) return true;
       const extent = extentAt(piece, at);
-      room += extent.samples;
       wanted.push([
         collector.expect(piece.hosts[at] as HostId, piece.definitions[at] as RunDefinition, extent),
         piece,
@@ -132,7 +132,7 @@ async function fromPieces(
   if (refusal !== null) return refusal;
   const sampled = collector.sampledMinutes();
   const isAll = sampled === null || sampled.length <= 2;
-  const [times, values] = [new Float64Array(room), new Float64Array(room)];
+  let [times, values] = [new Float64Array(0), new Float64Array(0)];
   let count = 0;
   function take(someTimes: Float64Array, someValues: Float64Array, from: number, to: number): void {
     for (let at = from; at < to; at++) {
@@ -142,6 +142,11 @@ async function fromPieces(
     }
   }
   for (const [series, piece, at] of wanted) {
+    const { samples } = extentAt(piece, at);
+    if (count + samples > times.length) {
+      const room = Math.max(BUFFER_SAMPLES, samples);
+      [times, values, count] = [new Float64Array(room), new Float64Array(room), 0];
+    }
     const first = count;
     unpackSeries(piece, at, since.get(series.host) ?? startMs, endMs, take);
     collector.addRows(series, times.subarray(first, count), values.subarray(first, count));
