@@ -5,7 +5,7 @@
 // src/actors/stores/source-maps.ts reads the source maps when there is a stack trace to print.
 //
 // Worker threads, the history process, benchmarks and the simulator run from dist/src.
-import { rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
@@ -50,8 +50,7 @@ const LAZY = `function lazy(space, name, define) {
   Object.defineProperty(space, name, { get, enumerable: true, configurable: true });
 }`;
 
-rmSync(dir, { recursive: true, force: true });
-await build({
+const { output } = await build({
   cwd: root,
   // Tests and benchmarks change limits before the program starts.
   input: { main: 'src/cli/main.ts', limits: 'src/core/limits.ts' },
@@ -75,3 +74,5 @@ await build({
     minify: { mangle: false, compress: { keepNames: { function: true, class: true } }, codegen: { asciiOnly: true } },
   },
 });
+const current = new Set(output.map(({ fileName }) => fileName));
+for (const name of readdirSync(dir)) if (!current.has(name)) rmSync(join(dir, name));

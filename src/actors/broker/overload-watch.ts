@@ -17,7 +17,7 @@ import { consume } from '../../streams/channel.ts';
 import type { Clock } from '../../streams/clock.ts';
 import type { LoadReport } from '../../streams/envelope.ts';
 import type { Inspector } from '../../streams/inspector.ts';
-import { repeat } from '../../streams/repeat.ts';
+import { alignedDelay, repeat } from '../../streams/repeat.ts';
 import { runMachine } from '../../streams/run-machine.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
 import type { Ingest } from '../ingest/ingest.ts';
@@ -137,7 +137,10 @@ export function createOverloadWatch(ports: OverloadWatchPorts): OverloadWatch {
       update(at);
       if (waitedMs >= recentWaitMs()) longestWait = { ms: waitedMs, endedAt: at };
       machine.send({ type: 'probed', waitedMs: countedWaitMs(waitedMs, ports.slowingForMs()), at });
-      const nextMs = waitedMs < probeAgainMs && machine.snapshot.context.debtMs === 0 ? probeEveryMs : probeAgainMs;
+      const nextMs =
+        waitedMs < probeAgainMs && machine.snapshot.context.debtMs === 0
+          ? alignedDelay(clock, probeEveryMs)
+          : probeAgainMs;
       probeDueAt = at + nextMs;
       probeTimer = clock.after(nextMs, probe);
     });

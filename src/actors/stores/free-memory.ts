@@ -14,6 +14,9 @@ interface Names {
 const V1: Names = { limit: 'memory.limit_in_bytes', usage: 'memory.usage_in_bytes', cache: 'total_inactive_file' };
 const V2: Names = { limit: 'memory.max', usage: 'memory.current', cache: 'inactive_file' };
 
+/** Without a limit, version 1 has a number near 2^63, and version 2 has `max`. */
+const NO_LIMIT = 2 ** 62;
+
 const read = (file: string): string => {
   try {
     return readFileSync(file, 'utf8');
@@ -40,7 +43,7 @@ export function createFreeMemory(root = ''): () => number {
     const host = parseMeminfo(read(`${root}/proc/meminfo`)).get('MemAvailable');
     const freeInCgroups = directories.map((directory) => {
       const limit = Number.parseInt(read(join(directory, names.limit)), 10);
-      if (Number.isNaN(limit)) return Number.POSITIVE_INFINITY;
+      if (!(limit < NO_LIMIT)) return Number.POSITIVE_INFINITY;
       const cache = parseStatValue(read(join(directory, 'memory.stat')), names.cache) || 0;
       return limit - Number.parseInt(read(join(directory, names.usage)), 10) + cache;
     });

@@ -43,7 +43,11 @@ export function createNodeServer(certificates: Certificates | null, listener: Re
   if (certificates === null) return http.createServer(options, listener).on('clientError', answerMalformed);
   // A broker asks its clients for a certificate. Clients without one can still connect, but need a token.
   const requestCert = certificates.role === 'broker';
-  const server = createTlsServer({ ...options, requestCert, rejectUnauthorized: false }, listener);
+  // Without `ca`, Node.js would load all public authorities.
+  const server = createTlsServer(
+    { ...options, ca: certificates.current.ca, requestCert, rejectUnauthorized: false },
+    listener,
+  );
   const unfollow = certificates.follow(({ ca, own }) => {
     if (own !== null) server.setSecureContext({ ca, cert: own.cert, key: own.key });
   });

@@ -1,7 +1,6 @@
 // Runs the routes of the HTTP API in this process, for commands that print their results. The data comes from the brokers over gRPC.
 import { isReply, type Route } from '../../actors/api/http-route.ts';
 import { hostRoutes } from '../../actors/queries/host-routes.ts';
-import { queryRoutes } from '../../actors/promql/query-routes.ts';
 import { createMonitorClients } from '../../actors/transports/grpc/grpc-client.ts';
 import { createBrokerPool } from '../../actors/dashboard/broker-pool.ts';
 import { assert } from '../../core/assert.ts';
@@ -47,11 +46,19 @@ export async function askCluster<T>(values: Values, use: (ask: Ask) => Promise<T
   const clock = createRealClock();
   const clients = createMonitorClients(adminCredentialsOf(values));
   const pool = createBrokerPool({ seeds, clients: clients.get, clock, random: createRandom(randomName()) });
-  const routes: readonly Route[] = [...hostRoutes(pool), ...queryRoutes(pool, clock)];
+  const ofHosts = hostRoutes(pool);
+  let ofQueries: readonly Route[] | undefined;
+  async function routeFor(key: QueryKey): Promise<Route | undefined> {
+    const matches = ({ method, path }: Route) => `${method} ${path}` === key;
+    if (ofHosts.some(matches)) return ofHosts.find(matches);
+    // Loaded on demand, because `vedette hosts` would spend a sixth of its time on loading PromQL.
+    const { queryRoutes } = await import('../../actors/promql/query-routes.ts');
+    return (ofQueries ??= queryRoutes(pool, clock)).find(matches);
+  }
   try {
     return await use(async <Key extends QueryKey>(key: Key, ...[call]: CallArguments<Key>) => {
       const { params = {}, query } = (call ?? {}) as { params?: Texts; query?: Texts };
-      const route = routes.find(({ method, path }) => `${method} ${path}` === key);
+      const route = await routeFor(key);
       assert(route !== undefined, `there is a route ${key}`);
       const answer = await route.handle({ params, query: new URLSearchParams(query), headers: {}, body: undefined });
       return (isReply(answer) ? prometheusAnswer(answer.body) : answer) as Asked<Key>;

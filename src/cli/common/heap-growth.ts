@@ -5,12 +5,14 @@
 //
 // By default, V8 lets the old generation grow to four times its live size before a full collection, and dead buffers stay as long. A fixed
 // lower factor saves memory in a large heap. But new buffers count as growth, so a small heap would then be collected several times a second
-// under load.
+// under load. So a busy process gets a minimum of room.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 
 const PERCENT_MIN = 40;
+/** An idle broker then has a full collection every few minutes. V8 allows 8 MB in any case. */
+const PERCENT_IDLE = 20;
 /** With this much room, full collections take less than a tenth of a broker's time in `bench ingest`. */
 const ROOM_MIN_BYTES = 80 * 1024 * 1024;
 /** V8's own factor. */
@@ -21,11 +23,15 @@ const BUSY_CORES = 0.1;
 const BUSY_FACTOR = 8;
 const ADJUST_EVERY_MS = 1_000;
 
-function setGrowth(isBusy: boolean): void {
+function busyPercent(): number {
   const oldSpaces = getHeapSpaceStatistics().filter(({ space_name: name }) => !name.startsWith('new_'));
   const used = oldSpaces.reduce((sum, space) => sum + space.space_used_size, 0);
-  const percent = Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
-  setFlagsFromString(`--heap-growing-percent=${percent} --semi-space-growth-factor=${isBusy ? BUSY_FACTOR : 1}`);
+  return Math.min(PERCENT_MAX, Math.max(PERCENT_MIN, Math.round((100 * ROOM_MIN_BYTES) / used)));
+}
+
+function setGrowth(isBusy: boolean): void {
+  const [percent, factor] = isBusy ? [busyPercent(), BUSY_FACTOR] : [PERCENT_IDLE, 1];
+  setFlagsFromString(`--heap-growing-percent=${percent} --semi-space-growth-factor=${factor}`);
 }
 
 function cpuMs(): number {

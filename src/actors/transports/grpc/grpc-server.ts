@@ -162,7 +162,10 @@ const http2ServersOf = (server: Server): Iterable<Http2Server> =>
 function serverCredentials(certificates: Certificates | null): ServerCredentials {
   if (certificates === null) return ServerCredentials.createInsecure();
   const { provider } = certificates;
-  return experimental.createCertificateProviderServerCredentials(provider, provider, false);
+  const credentials = experimental.createCertificateProviderServerCredentials(provider, provider, false);
+  // grpc-js creates its server before it asks the provider. Without `ca`, Node.js would then load all public authorities.
+  Object.assign(credentials._getConstructorOptions() ?? {}, { ca: certificates.current.ca });
+  return credentials;
 }
 
 /** Maps the metadata of a call to its caller. */
