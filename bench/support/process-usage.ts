@@ -48,7 +48,7 @@ export interface Footprint {
 export function footprintOf(pid: number | string | undefined): Footprint {
   const numberIn = (path: string, name: string) =>
     Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(read(path))?.[1] ?? 0);
-  const threads = readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/status`);
+  const threads = threadsOf(pid).map((thread) => `/proc/${pid}/task/${thread}/status`);
   const { seconds, endedSeconds } = statOf(`${pid}`);
   return sumOf([
     {
@@ -70,7 +70,7 @@ export const sumOf = (parts: readonly Footprint[]): Footprint => ({
 export const endedChildSeconds = (): number => statOf('self').endedSeconds;
 
 const childrenOf = (pid: string): string[] =>
-  readdirSync(`/proc/${pid}/task`).flatMap(
+  threadsOf(pid).flatMap(
     (thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [],
   );
 
@@ -84,6 +84,14 @@ function statOf(pid: string) {
   const status = read(`/proc/${pid}/status`);
   const bytesOf = (name: string) => 1024 * Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(status)?.[1] ?? 0);
   return { seconds: secondsAt(11), endedSeconds: secondsAt(13), bytes: bytesOf('VmRSS'), peakBytes: bytesOf('VmHWM') };
+}
+
+function threadsOf(pid: number | string | undefined): string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`);
+  } catch {
+    return [];
+  }
 }
 
 /** A process or thread may end at any moment. */

@@ -17,8 +17,11 @@ const PERCENT_IDLE = 20;
 const ROOM_MIN_BYTES = 80 * 1024 * 1024;
 /** V8's own factor. */
 const PERCENT_MAX = 300;
-/** An idle server takes a few percent of a core. Below this share, a large young generation saves less than 3 % of a core. */
-const BUSY_CORES = 0.1;
+/** An idle broker takes 2 to 3 % of a core, and one that gets a row a second from 1,000 hosts at least 10 %. */
+const BUSY_CORES = 0.08;
+const IDLE_CORES = 0.05;
+/** The weight of the last interval in the mean load. */
+const WEIGHT = 0.2;
 /** The young generation reaches its full size in two steps, instead of V8's five. */
 const BUSY_FACTOR = 8;
 const ADJUST_EVERY_MS = 1_000;
@@ -39,14 +42,17 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
-/** The process counts as busy from the second busy interval in a row, so that its start or a single query does not. */
+/** A process becomes busy with two busy intervals in a row, so that a single query does not count. It stays so until its mean load is low. */
 export function sizeHeapByLoad(clock: Clock): void {
-  let [before, beforeMs, busyFor] = [cpuMs(), clock.monotonic(), 0];
-  setGrowth(false);
+  let [before, beforeMs] = [cpuMs(), clock.monotonic()];
+  let [lastCores, meanCores, isBusy] = [0, 0, false];
+  setGrowth(isBusy);
   repeat(clock, ADJUST_EVERY_MS, () => {
-    const [used, atMs, wasBusy] = [cpuMs(), clock.monotonic(), busyFor > 0];
-    busyFor = used - before > BUSY_CORES * (atMs - beforeMs) ? busyFor + 1 : 0;
-    [before, beforeMs] = [used, atMs];
-    if (busyFor > 0 || wasBusy) setGrowth(busyFor > 1);
+    const [used, atMs, wasBusy] = [cpuMs(), clock.monotonic(), isBusy];
+    const cores = (used - before) / (atMs - beforeMs);
+    meanCores += WEIGHT * (cores - meanCores);
+    isBusy = Math.min(cores, lastCores) > BUSY_CORES || (wasBusy && meanCores > IDLE_CORES);
+    [before, beforeMs, lastCores] = [used, atMs, cores];
+    if (isBusy || wasBusy) setGrowth(isBusy);
   });
 }
