@@ -70,9 +70,7 @@ export const sumOf = (parts: readonly Footprint[]): Footprint => ({
 export const endedChildSeconds = (): number => statOf('self').endedSeconds;
 
 const childrenOf = (pid: string): string[] =>
-  threadsOf(pid).flatMap(
-    (thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [],
-  );
+  threadsOf(pid).flatMap((thread) => read(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? []);
 
 function statOf(pid: string) {
   const stat = read(`/proc/${pid}/stat`);
