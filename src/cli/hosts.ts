@@ -55,7 +55,8 @@ async function listHosts(values: Values): Promise<number> {
 }
 
 function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
-  const rows = hosts.map(({ hostId, state, current, lastSeen, shard, owner }) => {
+  const hasTargets = hosts.some(({ kind }) => kind === 'target');
+  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner }) => {
     const seen = `${ageText(now - lastSeen)} ago`;
     const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
     const name = instanceName(hostId);
@@ -65,6 +66,7 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
       cell(seen),
       cell(shard),
       cell(owner),
+      ...(hasTargets ? [cell(kind)] : []),
     ];
   });
   const clones = hosts
@@ -78,7 +80,7 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   );
   const note = complete ? '' : paint('yellow', `${sentence(reason)} This is the last known state.\n`);
   if (hosts.length === 0) return complete ? 'No host has reported yet.\n' : `No host is known. ${sentence(reason)}\n`;
-  return `${table(['host', 'state', 'seen', 'shard', 'owner'], rows)}${[...rejections, ...clones].join('')}${note}`;
+  return `${table(['host', 'state', 'seen', 'shard', 'owner', ...(hasTargets ? ['kind'] : [])], rows)}${[...rejections, ...clones].join('')}${note}`;
 }
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

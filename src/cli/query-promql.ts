@@ -70,8 +70,11 @@ export function printPromql(values: Values, answer: PromqlAnswer): number {
 }
 
 function promqlLines({ result, title, steps }: PromqlAnswer, width: number, paint: Paint): string[] {
-  const { data, warnings = [] } = result;
-  const notes = warnings.map((text) => paint('yellow', `Warning: ${printable(text)}`));
+  const { data, warnings = [], infos = [] } = result;
+  const notes = [
+    ...warnings.map((text) => paint('yellow', `Warning: ${printable(text)}`)),
+    ...infos.map((text) => paint('dim', printable(text))),
+  ];
   if (data.resultType !== 'vector' && data.resultType !== 'matrix') return [printable(data.result[1]), ...notes];
   const head = printable(title.replace(/\s+/g, ' '));
   if (data.result.length === 0) return [`${head}: no series`, ...notes];

@@ -1,10 +1,11 @@
 // level: full
 // A host is a machine, and a target is any other source of samples: whole brokers on virtual time.
+import { readFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
-import { collect, door, get, type Page, promql, STALE, write } from '../support/exporters.ts';
+import { collect, door, get, type Page, promql, promqlAnswer, STALE, write } from '../support/exporters.ts';
 import { listHosts, startAgent, started } from '../support/scenes.ts';
 
 const test = suite('targets');
@@ -75,6 +76,88 @@ test("metrics of a machine without a host's name are stored with a warning, and 
   );
   assert.equal(await promql(world, 'count(system_memory_utilization_ratio)'), [5]);
   assert.equal(await promql(world, 'count(system_memory_utilization_ratio{vedette_derived_from!=""})'), [2]);
+});
+
+test('target_info is made up only for a selector that names it, and only while its source reported', async () => {
+  const world = await started(4, 1, 1);
+  const now = world.clock.now();
+  for (const ago of [100, 99, 40, 39]) await write(world, 'shop-1', now - ago * MINUTE, [['queue_depth', 1]]);
+  for (const [ago, up] of [
+    [3, 1],
+    [2, 0],
+  ] as const)
+    await write(world, 'mail', now - ago * MINUTE, [['up', up]]);
+  assert.equal(await promql(world, 'absent({instance="shop-1"})'), [1]);
+  assert.equal(await promql(world, 'count({instance="shop-1"} offset 38m)'), [1]);
+  const infos = [];
+  for (const ago of [110, 98, 70, 38, 30]) infos.push((await promql(world, `target_info offset ${ago}m`)).length);
+  assert.equal(infos, [0, 1, 0, 1, 0]);
+  assert.equal(await promql(world, 'target_info offset 150s'), [1]);
+  assert.equal(await promql(world, 'target_info'), [], 'a failed scrape is no report');
+});
+
+test('a query for a plain name says which hosts it leaves out, and how to get them', async () => {
+  const world = await started(5, 1, 1);
+  await write(world, 'db', world.clock.now(), MACHINE);
+  await world.advance(5_000);
+  const infosOf = async (query: string) => (await promqlAnswer(world, query)).infos ?? [];
+  const [info = ''] = await infosOf('avg(system_memory_utilization_ratio)');
+  assert.match(info, 'leaves out the figures that are derived from the exporters of db');
+  const advised = info.replace(/.*write /, '');
+  assert.equal([await promql(world, advised), await infosOf(advised)], [[0.5], []]);
+  assert.equal(await infosOf('system_memory_utilization_ratio{instance="web"}'), []);
+});
+
+test('the built-in rules and the dashboard for Grafana work for a Collector that reports once a minute', async () => {
+  const world = await started(6, 1, 1);
+  for (let seconds = 0; seconds < 20 * 60; seconds += 60) {
+    const counters = {
+      'system.cpu.time{cpu=cpu0,state=idle}': 0.7,
+      'system.cpu.time{cpu=cpu0,state=user}': 0.3,
+      'system.network.io{device=eth0,direction=receive}': 100,
+      'system.network.io{device=eth0,direction=transmit}': 100,
+      'system.network.errors{device=eth0,direction=receive}': 5,
+      'system.disk.io{device=sda,direction=read}': 100,
+      'system.disk.io{device=sda,direction=write}': 100,
+      'system.disk.io_time{device=sda}': 0.5,
+      'system.disk.weighted_io_time{device=sda}': 20,
+    };
+    await collect(world, 'col', [
+      ...Object.entries(counters).map(([series, rate]) => [series, rate * seconds] as const),
+      ['system.cpu.load_average.1m', 1],
+      ...['used', 'free'].flatMap(
+        (state): Page => [
+          [`system.memory.usage{state=${state}}`, 100],
+          [`system.filesystem.usage{device=/dev/sda1,mountpoint=/,type=ext4,state=${state}}`, 100],
+        ],
+      ),
+    ]);
+    await world.advance(MINUTE - 5_000 * Number(seconds === 19 * 60));
+  }
+  const { alerts } = world.broker(door(world, 0)).alerts.list();
+  assert.equal(
+    alerts
+      .filter(({ state }) => state === 'firing')
+      .map(({ text }) => text.replace(/: .*/, ''))
+      .sort(),
+    ['Interface eth0 of col has receive errors', 'Requests are piling up at disk sda of col'],
+  );
+
+  const { panels } = JSON.parse(
+    readFileSync(new URL('../../docs/grafana/vedette-hosts.json', import.meta.url), 'utf8'),
+  ) as {
+    panels: { title: string; targets: { expr: string }[] }[];
+  };
+  const empty = [];
+  for (const { title, targets } of panels)
+    for (const { expr } of targets) {
+      const query = expr
+        .replaceAll('$instance', 'col')
+        .replaceAll('$__rate_interval', '20s')
+        .replaceAll('$__interval', '5s');
+      if ((await promql(world, query)).length === 0) empty.push(title);
+    }
+  assert.equal(empty, ['Containers by CPU']);
 });
 
 test.run();

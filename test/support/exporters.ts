@@ -50,8 +50,15 @@ export function collect(cluster: World, resource: string | Record<string, string
     const [name, labels] = parse(series);
     const dataPoints = [{ attributes: labels.map(attribute), timeUnixNano: cluster.clock.now() * 1e6, asDouble }];
     if (name.endsWith('.utilization')) return { name, unit: '1', gauge: { dataPoints } };
-    const unit = name.endsWith('time') ? 's' : name.includes('inodes') ? '{inodes}' : 'By';
-    return { name, unit, sum: { dataPoints, aggregationTemporality: 2, isMonotonic: /\.(io|time)$/.test(name) } };
+    if (name.includes('load_average')) return { name, unit: '{thread}', gauge: { dataPoints } };
+    const unit = name.endsWith('errors')
+      ? '{errors}'
+      : name.endsWith('time')
+        ? 's'
+        : name.includes('inodes')
+          ? '{inodes}'
+          : 'By';
+    return { name, unit, sum: { dataPoints, aggregationTemporality: 2, isMonotonic: /(io|time|errors)$/.test(name) } };
   });
   const resourceMetrics = [{ resource: { attributes: attributes.map(attribute) }, scopeMetrics: [{ metrics }] }];
   const body = opentelemetry.proto.collector.metrics.v1.ExportMetricsServiceRequest.encode({ resourceMetrics });
@@ -61,14 +68,16 @@ export function collect(cluster: World, resource: string | Record<string, string
 export const get = async <T>(cluster: World, path: string): Promise<T> =>
   (await answerOf(cluster, path, cluster.fetchJson(`http-${door(cluster, 0)}:1`, path))).body as T;
 
-export async function promql(cluster: World, query: string): Promise<number[]> {
+export async function promqlAnswer(cluster: World, query: string) {
   const path = `/prometheus/api/v1/query?query=${encodeURIComponent(query)}`;
   const body = await get<unknown>(cluster, path);
   const text =
     body instanceof Uint8Array || typeof body === 'string' ? Buffer.from(body).toString() : JSON.stringify(body);
-  const { data } = JSON.parse(text) as { data: { result: { value: [number, string] }[] } };
-  return data.result.map(({ value }) => Number(value[1]));
+  return JSON.parse(text) as { data: { result: { value: [number, string] }[] }; warnings?: string[]; infos?: string[] };
 }
+
+export const promql = async (cluster: World, query: string): Promise<number[]> =>
+  (await promqlAnswer(cluster, query)).data.result.map(({ value }) => Number(value[1]));
 
 export const firing = (cluster: World): string[] =>
   cluster

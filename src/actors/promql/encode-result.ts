@@ -14,7 +14,7 @@ import {
   timeOf,
   tooManySteps,
 } from '../../core/promql/samples.ts';
-import { warningTexts } from '../../core/promql/warnings.ts';
+import { hintTexts, warningTexts } from '../../core/promql/warnings.ts';
 import { SLICE, type Work } from '../../core/work.ts';
 import type { PromqlAnswer, PromqlRange } from './promql.ts';
 
@@ -102,6 +102,8 @@ export function* encodeResult(
   else if (isRange) yield* writeSeries([{ labels: {}, values: value.values }], true);
   else output.write(`"scalar","result":[${startMs / 1000},"${numberText(value.values[0] ?? Number.NaN)}"]`);
   output.write(omitted === 0 ? '}' : `},"omitted":${omitted}`);
+  const infos = hintTexts(found);
+  if (infos.length > 0) output.write(`,"infos":${JSON.stringify(infos)}`);
   output.write(`${warnings.length === 0 ? '' : `,"warnings":${JSON.stringify(warnings)}`}}`);
   return yield* output.bytes();
 }

@@ -1,18 +1,10 @@
-// Series that exist for every host:
-//
-//   target_info   1, with the labels of the host, as Prometheus has for OpenTelemetry's resources. Queries join it:
-//                 x * on (instance) group_left (zone) target_info. It has the current labels, even for old samples.
-//                 A host without labels has it only while no other program reports one for it.
-//   up            0 while the host is offline, and otherwise 1. Hosts without labels do not have it: their samples come from other
-//                 programs, and Prometheus sends an `up` of its own.
+// The series that are computed for hosts: `target_info` (target-info.ts), and `up`. That is 0 while the host is offline, and otherwise 1. Hosts
+// without labels do not have it: their samples come from other programs, and Prometheus sends an `up` of its own.
 //
 // A host's record says when its current state began. Earlier states follow from the times of the host's rows. Like a stored series, these
 // have no samples in the future.
 import type { HostRecord } from '../../core/frame.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
-import { limits } from '../../core/limits.ts';
-import { NO_HOST } from '../../core/own-hosts.ts';
-import { promqlLabel } from '../../core/prometheus/names.ts';
 import { type SeriesSelector, selectSeries } from '../../core/prometheus/selector.ts';
 import { type Samples, timeOf } from '../../core/promql/samples.ts';
 import { isInstant, type Selection, spanOf } from '../../core/promql/select.ts';
@@ -20,8 +12,10 @@ import { endsOf } from '../../core/promql/staleness.ts';
 import type { Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { ReadableShard, Reader, SampleSet } from '../reader/reader.ts';
+import { hasAgentLabels } from '../shard/hosts/host-kind.ts';
 import type { Results } from './read-shards.ts';
-import { rangeOf, samplesFor } from './thinning.ts';
+import { addTargetInfo } from './target-info.ts';
+import { samplesFor } from './thinning.ts';
 
 export interface HostSeriesRequest {
   readonly shards: readonly ReadableShard[];
@@ -33,14 +27,10 @@ export interface HostSeriesRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-const { staleAfterMs } = limits.shard;
 /** For functions over a range, samples are this far apart; or a multiple of it, to stay within SAMPLES_MAX. */
 const EVERY_MS = 15_000;
 const SAMPLES_MAX = 20_000;
-/** As far as PromQL looks back for a sample. */
-const INFO_WITHIN_MS = 5 * 60_000;
 const UP = { __name__: 'up' };
-const INFO = { __name__: 'target_info' };
 /** Matches a metric that every agent reports in every row. */
 const IN_EVERY_ROW = { label: '__name__', op: '=', value: 'system_uptime_seconds' } as const;
 
@@ -48,9 +38,9 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
   const { selection, selector, pace, now } = request;
   if (spanOf(selection).fromMs >= now || !(await runPaced(matchesEither(selector), pace))) return { isEstimate: false };
   const times = timesOf(selection, now);
-  const records = await runPaced(addTargetInfo(request, times, await hostsWithInfo(request), results), pace);
-  if (!(await runPaced(selector.series(UP), pace))) return { isEstimate: false };
-  const agents = records.filter(({ labels }) => Object.keys(labels).length > 0);
+  const isEstimate = await addTargetInfo(request, times, results);
+  if (!(await runPaced(selector.series(UP), pace))) return { isEstimate };
+  const agents = await runPaced(agentsOf(request), pace);
   const left = new Map(agents.map((record) => [record.host, record]));
   const changed = results.listsOnly ? [] : agents.filter(({ stateSinceMs = 0 }) => stateSinceMs > (times[0] ?? 0));
   const rows = changed.length === 0 ? null : await rowsOf(request, changed);
@@ -61,56 +51,20 @@ export async function addHostSeries(request: HostSeriesRequest, results: Results
   }
   for await (const batch of rows?.batches ?? []) for (const series of batch) await add(series.host, series.times);
   for (const host of left.keys()) await add(host, new Float64Array(0));
-  return { isEstimate: rows?.isEstimate() ?? false };
+  return { isEstimate: isEstimate || rows?.isEstimate() === true };
 }
 
 export function* matchesEither({ metric }: SeriesSelector): Work<boolean> {
   return (yield* metric('target_info')) || (yield* metric('up'));
 }
 
-/** The hosts that have a stored `target_info` at the end of the selection. */
-async function hostsWithInfo({ shards, selection, selector, reader, pace }: HostSeriesRequest): Promise<Set<HostId>> {
-  const found = new Set<HostId>();
-  if (!(await runPaced(selector.series(INFO), pace))) return found;
-  const named = { label: '__name__', op: '=', value: INFO.__name__ } as const;
-  const matchers = [named, ...selection.matchers.filter(({ label }) => label === 'instance')];
-  const { startMs, endMs } = rangeOf(selection);
-  const range = { startMs: Math.max(startMs, endMs - INFO_WITHIN_MS), endMs };
-  const listed = await reader.series(
-    shards,
-    { selector: await runPaced(selectSeries(matchers), pace), ...range },
-    pace,
-  );
-  for await (const batch of listed.batches) for (const { host } of batch) found.add(host);
-  return found;
-}
-
-/** @returns the records of all hosts that match. */
-function* addTargetInfo(
-  { shards, selector, reader }: HostSeriesRequest,
-  times: Float64Array,
-  withInfo: ReadonlySet<HostId>,
-  results: Results,
-): Work<HostRecord[]> {
+/** The records of the agents' hosts that match. */
+function* agentsOf({ shards, selector }: HostSeriesRequest): Work<HostRecord[]> {
   const records: HostRecord[] = [];
-  const mayMatch = yield* selector.metric('target_info');
-  for (const shard of shards)
-    for (const host of yield* selector.learnHosts([...shard.hosts.keys()])) {
-      const record = shard.hosts.get(host);
-      if (record === undefined || record.state === 'retired' || host === NO_HOST) continue;
-      const { labels, state, lastSeenMs } = record;
-      records.push(record);
-      if (!mayMatch || (withInfo.has(host) && Object.keys(labels).length === 0)) continue;
-      const info: Record<string, string> = { ...INFO };
-      for (const [name, value] of Object.entries(labels)) info[promqlLabel(name)] = value;
-      if (!(yield* selector.series(info))) continue;
-      const lastMs =
-        state === 'offline' || state === 'removed'
-          ? Math.max(lastSeenMs, reader.newest(shard, host) ?? 0)
-          : Number.POSITIVE_INFINITY;
-      const sampleTimes = times.filter((time) => time < lastMs + staleAfterMs);
-      const values = new Float64Array(sampleTimes.length).fill(1);
-      yield* results.add(host, info, { times: sampleTimes, values, ends: Float64Array.of(lastMs + staleAfterMs) });
+  for (const { hosts } of shards)
+    for (const host of yield* selector.learnHosts([...hosts.keys()])) {
+      const record = hosts.get(host);
+      if (record !== undefined && record.state !== 'retired' && hasAgentLabels(record)) records.push(record);
     }
   return records;
 }

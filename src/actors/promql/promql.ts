@@ -30,6 +30,7 @@ import { missingReason } from '../queries/list-hosts.ts';
 import type { ReachShard } from '../queries/reach-shard.ts';
 import type { Reader } from '../reader/reader.ts';
 import { maySelectAlerts, selectAlerts } from './alert-series.ts';
+import { derivedHint } from './derived-hint.ts';
 import { createReadShards } from './read-shards.ts';
 import { createStepCache, type StepCache, type StepCachePorts } from './step-cache.ts';
 
@@ -168,7 +169,7 @@ export function createPromql(ports: PromqlPorts): Promql {
 
   async function complete<T>(
     job: (warnings: Warning[]) => Evaluation<T>,
-    { mayReuse = false }: QueryOptions,
+    { mayReuse = false, isRule = false }: QueryOptions,
     signal: AbortSignal,
   ): Promise<T> {
     const warnings: Warning[] = [];
@@ -177,8 +178,11 @@ export function createPromql(ports: PromqlPorts): Promql {
     for (;;) {
       const next: IteratorResult<Selection, T> = await runWork(advance(evaluation, series), clock, signal);
       if (next.done === true) return next.value;
-      const found = await select({ ...next.value, mayReuse }, signal);
-      warnings.push(...found.warnings);
+      const [found, hints] = await Promise.all([
+        select({ ...next.value, mayReuse }, signal),
+        isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal)),
+      ]);
+      warnings.push(...found.warnings, ...hints);
       series = found.value;
       if (maySelectAlerts(next.value))
         series = series.concat(

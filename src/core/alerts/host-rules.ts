@@ -18,6 +18,8 @@ const INODES = { metric: 'system.filesystem.inodes.utilization', each: 'series',
 /** The window holds a sample even if an exporter is scraped once a minute. */
 const FULL = { fn: 'last', window: '2m', threshold: 0.95, recover: 0.93, for: '1m', severity: 'critical' };
 const FULL_SOON = { fn: 'max', window: '1h', ahead: '1d', threshold: 1, recover: 0.95, for: '10m' };
+/** A rate needs two samples, also of a host that reports once a minute. */
+const RATE = { each: 'series', fn: 'rate', window: '3m' };
 /** For a series that is 0 while all is well. */
 const IS_SET = { each: 'series', fn: 'last', threshold: 0, recover: 0, for: '1m' };
 
@@ -84,8 +86,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   },
   'disk-saturated': {
     metric: 'system.disk.weighted_io_time',
-    each: 'series',
-    fn: 'rate',
+    ...RATE,
     threshold: 10,
     recover: 5,
     for: '15m',
@@ -115,8 +116,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   },
   'major-faults': {
     metric: 'system.paging.faults{system.paging.fault.type=major}',
-    each: 'series',
-    fn: 'rate',
+    ...RATE,
     threshold: 500,
     recover: 250,
     for: '15m',
@@ -125,8 +125,7 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
   },
   'network-errors': {
     metric: 'system.network.errors',
-    each: 'series',
-    fn: 'rate',
+    ...RATE,
     threshold: 1,
     recover: 0.1,
     for: '15m',

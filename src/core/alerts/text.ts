@@ -12,6 +12,13 @@ import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
 
+/** The Collector has some of the agent's metrics with these labels. */
+const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
+  ['system.device', 'device'],
+  ['network.interface.name', 'device'],
+  ['network.io.direction', 'direction'],
+]);
+
 const PLACEHOLDERS = ['host', 'value', 'threshold', 'metric', 'rule', 'for', 'reason'];
 const PLACEHOLDER = /\{([^{}]*)\}/g;
 /** The placeholder for a label of the series. */
@@ -82,13 +89,14 @@ export function alertText(
       }),
     ),
   };
+  const valueOf = (label: string) => labelOf(labels, label) ?? labelOf(labels, IN_COLLECTOR.get(label) ?? label);
   // A label that the series lacks takes its separator with it.
   const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
-    labelOf(labels, label) ? whole : '',
+    valueOf(label) ? whole : '',
   );
   const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
-    return label === undefined ? (values[placeholder] ?? whole) : (labelOf(labels, label) ?? '');
+    return label === undefined ? (values[placeholder] ?? whole) : (valueOf(label) ?? '');
   });
   const named = [...template.matchAll(PLACEHOLDER)].flatMap(
     ([, placeholder = '']) => LABEL.exec(placeholder)?.[1] ?? [],

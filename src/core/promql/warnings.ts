@@ -6,8 +6,9 @@ export interface Warning {
    * - `estimate`: rollups have replaced samples that have expired or are too many.
    * - `warning`: the query probably does not do what was meant.
    * - `info`: the input was repaired.
+   * - `hint`: the result is right, but another query may be the one that was meant. The API has these in `infos`.
    */
-  readonly kind: 'missing' | 'estimate' | 'warning' | 'info';
+  readonly kind: 'missing' | 'estimate' | 'warning' | 'info' | 'hint';
   readonly message: string;
 }
 
@@ -21,8 +22,12 @@ export const estimatesIn = (warnings: readonly Warning[]): string[] => [
 /** The texts for Prometheus's HTTP API, each once. */
 export const warningTexts = (warnings: readonly Warning[]): string[] => [
   ...new Set(
-    warnings.map(({ kind, message }) =>
-      kind === 'missing' ? message : `PromQL ${kind === 'info' ? kind : 'warning'}: ${message}`,
+    warnings.flatMap(({ kind, message }) =>
+      kind === 'hint' ? [] : kind === 'missing' ? message : `PromQL ${kind === 'info' ? kind : 'warning'}: ${message}`,
     ),
   ),
+];
+
+export const hintTexts = (warnings: readonly Warning[]): string[] => [
+  ...new Set(warnings.flatMap(({ kind, message }) => (kind === 'hint' ? message : []))),
 ];

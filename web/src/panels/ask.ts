@@ -55,7 +55,7 @@ async function askOne(promql: string, { start, end, step }: Grid, largest: numbe
     unit: facts.unit((name) => units.get(name) ?? ''),
     series: seriesIn(answer),
     omitted: answer.omitted ?? 0,
-    warnings: answer.warnings ?? [],
+    warnings: [...(answer.warnings ?? []), ...(answer.infos ?? [])],
     problem: '',
   };
 }

@@ -20,7 +20,10 @@ const FRESH_ROW_MS = 15_000;
 export const isOld = (host: Pick<Host, 'state' | 'current'>): boolean => !FRESH.has(stateOf(host));
 
 /** Describes what is wrong with the host; '' if nothing is. */
-export function stateText(host: Pick<Host, 'state' | 'current' | 'lastSeen'>, newestRowMs: number): string {
+export function stateText(
+  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince'>,
+  newestRowMs: number,
+): string {
   browserNow();
   const state = stateOf(host);
   switch (state) {
@@ -31,7 +34,7 @@ export function stateText(host: Pick<Host, 'state' | 'current' | 'lastSeen'>, ne
     case 'stale':
       return newestRowMs === 0 ? 'no rows' : `no rows for ${duration(serverNow() - newestRowMs)}`;
     case 'offline':
-      return `offline ${duration(serverNow() - host.lastSeen)}`;
+      return `offline ${duration(serverNow() - (host.stateSince ?? host.lastSeen))}`;
     case 'unseen':
       return 'no heartbeat yet';
     case 'removed':

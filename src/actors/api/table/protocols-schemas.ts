@@ -17,6 +17,7 @@ const vector = z.object({
 const single = z.object({ resultType: z.enum(['scalar', 'string']), result: sample });
 
 const omitted = count.exactOptional().describe('The number of series that `largest` has left out.');
+const infos = texts.exactOptional().describe('Says which hosts the query leaves out, and how to get them.');
 
 const ranking = z.array(z.object({ name: text, value: count }));
 
@@ -48,8 +49,8 @@ const ruleGroup = z.object({
 });
 
 export const protocolSchemas = {
-  PrometheusResult: success(z.union([vector, matrix, single])).extend({ omitted }),
-  PrometheusMatrix: success(matrix).extend({ omitted }),
+  PrometheusResult: success(z.union([vector, matrix, single])).extend({ omitted, infos }),
+  PrometheusMatrix: success(matrix).extend({ omitted, infos }),
   PrometheusText: success(text),
   PrometheusNames: success(texts),
   PrometheusSeries: success(z.array(labels)),

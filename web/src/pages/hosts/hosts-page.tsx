@@ -1,11 +1,12 @@
 // The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
 import { createMemo, For, Match, Show, Switch } from 'solid-js';
 import './hosts.css';
-import { query, setQuery } from '../../frame/address.ts';
+import { link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { MOMENT_KEYS, MomentChooser, MomentNotice } from '../../parts/moment-chooser.tsx';
+import type { Host } from '../../store/host.ts';
 import { searchHosts } from '../../store/host-search.ts';
 import { moment } from '../../store/moment.ts';
 import { useTargetLabels } from '../../store/target-labels.ts';
@@ -18,6 +19,7 @@ import { HostCard } from './host-card.tsx';
 import { COLUMNS, HostTable } from './host-table.tsx';
 import { createPastFleet, LOOKBACK } from './past-fleet.tsx';
 import { CompareBar } from './selection.tsx';
+import { TargetTable } from './target-table.tsx';
 
 const VIEWS = [
   ['cards', 'Cards'],
@@ -31,13 +33,33 @@ const CARDS_MAX = 12;
 /** The default order of the table: the busiest hosts first. */
 const FIRST_SORT: SortKey = 'cpu';
 
+const kind = (): Host['kind'] => (query('kind') === 'target' ? 'target' : 'host');
+const ofKind = (all: readonly Host[], wanted: Host['kind']): Host[] => all.filter((host) => host.kind === wanted);
+
+/** Links from the hosts to the targets, and back. It keeps the search, and counts what that finds there. */
+function OtherKind(props: { all: readonly Host[]; found: readonly Host[] }) {
+  const other = () => (kind() === 'host' ? 'target' : 'host');
+  const address = () =>
+    new URLSearchParams({
+      ...(other() === 'target' && { kind: 'target' }),
+      ...(query('q') && { q: query('q') ?? '' }),
+    });
+  return (
+    <Show when={kind() === 'target' || ofKind(props.all, 'target').length > 0}>
+      <a class="other-kind" href={link(`/?${address()}`)}>
+        {count(ofKind(props.found, other()).length, other(), `${other()}s`)}
+      </a>
+    </Show>
+  );
+}
+
 function Hosts() {
   const at = createMemo(moment);
   const fleet = createMemo(() => {
     const time = at();
     return time === null ? createLiveFleet() : createPastFleet(time);
   });
-  const hosts = () => fleet().hosts();
+  const hosts = createMemo(() => ofKind(fleet().hosts(), kind()));
   const search = () => query('q') ?? '';
   // The present and the past have different states.
   const state = () => fleet().states.find((name) => name === query('state')) ?? null;
@@ -66,7 +88,7 @@ function Hosts() {
   return (
     <>
       <div class="head">
-        <h1>Hosts</h1>
+        <h1>{kind() === 'target' ? 'Targets' : 'Hosts'}</h1>
         <div class="filters">
           <For each={fleet().states.filter((name) => inState(name) > 0 || state() === name)}>
             {(name) => (
@@ -83,6 +105,7 @@ function Hosts() {
             )}
           </For>
         </div>
+        <OtherKind all={fleet().hosts()} found={searchHosts(fleet().hosts(), search(), targetLabels()?.labels).hosts} />
         <Show when={hosts().length > 0 || at() !== null}>
           <div class="controls">
             <input
@@ -96,7 +119,9 @@ function Hosts() {
             <datalist id="labels">
               <For each={commonLabels(hosts())}>{(label) => <option value={label} />}</For>
             </datalist>
-            <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
+            <Show when={kind() === 'host'}>
+              <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
+            </Show>
             <MomentChooser step={view() === 'heat' ? heatWindow().seconds / 2 : LOOKBACK} />
             <AddHostButton />
           </div>
@@ -121,6 +146,9 @@ function Hosts() {
         </Match>
         <Match when={!fleet().isLoaded() || (shown().length === 0 && targetLabels() === null)}>
           <p class="muted">Waiting for the brokers …</p>
+        </Match>
+        <Match when={kind() === 'target' && (shown().length > 0 || hosts().length === 0)}>
+          <TargetTable fleet={fleet()} targets={byName()} />
         </Match>
         <Match when={hosts().length === 0 && at() !== null}>
           <section class="card empty">

@@ -28,8 +28,8 @@ interface Past {
 
 /** The list no longer has a target that Prometheus has removed, but its samples stay. */
 const unlisted = (hostId: string): Host => ({
-  ...{ hostId, state: 'removed', stateSince: null, current: true, labels: {}, firstSeen: 0, lastSeen: 0 },
   ...{ shard: 0, owner: '', clockSkewMs: 0, rejection: '', duplicates: [], jobs: [] },
+  ...{ hostId, kind: 'host', state: 'removed', stateSince: null, current: true, labels: {}, firstSeen: 0, lastSeen: 0 },
 });
 
 async function askPast(at: number): Promise<Past> {
