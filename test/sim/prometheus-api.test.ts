@@ -231,7 +231,8 @@ test('computed series have no samples in the future', async () => {
     assert.equal((await ask('series', { 'match[]': name, start: later(600).time, end: later(900).time })).data, []);
   }
   assert.equal(await valuesOf('count(up)', later(120)), await valuesOf('count(up)'));
-  assert.equal(await valuesOf('max(count_over_time(target_info[1h]))', later(1_800)), [120]);
+  const samples = 'max(count_over_time(target_info[1h]))';
+  assert.equal(await valuesOf(samples, later(1_800)), await valuesOf(samples));
 });
 
 test('both spellings of `le` match, also in lists of labels, and the stored one is shown', async () => {

@@ -174,11 +174,11 @@ test('series that are made up follow the labels and the state of their host', as
   const cluster = await started();
   const { agent } = startAgent(cluster, 'h', 1);
   await cluster.advance(3_000);
-  assert.match((await ask(cluster, 'target_info', [10, 0])).text, '"zone":"z1"');
+  assert.match((await ask(cluster, 'target_info', [10, -1])).text, '"zone":"z1"');
   agent.stop();
   const moved = startAgent(cluster, 'h', 2, 1_000, { labels: { zone: 'z2' } });
   await cluster.advance(20_000);
-  assert.match((await ask(cluster, 'target_info', [10, 0])).text, '"zone":"z2"');
+  assert.match((await ask(cluster, 'target_info', [10, -1])).text, '"zone":"z2"');
   moved.agent.stop();
 });
 

@@ -73,7 +73,11 @@ export async function promqlAnswer(cluster: World, query: string) {
   const body = await get<unknown>(cluster, path);
   const text =
     body instanceof Uint8Array || typeof body === 'string' ? Buffer.from(body).toString() : JSON.stringify(body);
-  return JSON.parse(text) as { data: { result: { value: [number, string] }[] }; warnings?: string[]; infos?: string[] };
+  return JSON.parse(text) as {
+    data: { result: { metric: Record<string, string>; value: [number, string] }[] };
+    warnings?: string[];
+    infos?: string[];
+  };
 }
 
 export const promql = async (cluster: World, query: string): Promise<number[]> =>

@@ -24,6 +24,7 @@ interface Setting {
   readonly replicas: number;
   readonly hosts: number;
   readonly hasRedis: boolean;
+  readonly hasTargets: boolean;
 }
 
 const FOR_MS = 12_000;
@@ -118,6 +119,8 @@ function drawSteps(setting: Setting): Plain[] {
     ...changesOf(setting),
     ...some(0, 2, () => ({ fault: 'snapshot' })),
     ...some(0, 3, () => ({ fault: 'suspend', by: pick(random, ['61s', '61s', '12m', '80m', '3h']) })),
+    // A shard needs several sweeps, hours apart, until nothing is left of a target.
+    ...(setting.hasTargets ? some(5, 7, () => ({ fault: 'suspend', by: '80m' })) : []),
   ];
   return steps
     .map((step) => ({ atMs: 10 * random.integer(10, FOR_MS / 10 - 100), step }))
@@ -140,6 +143,7 @@ export function drawLife(seed: number): Life {
   const shards = pick(random, [1, 1, 2, 2, 4]);
   const hosts = random.integer(1, 2);
   const hasRedis = random.next() < 0.1;
+  const hasTargets = random.fork('targets').next() < 0.25;
   const [past, pastEvery] = pick(random, [
     ['3m', '5s'],
     ['25m', '15s'],
@@ -168,10 +172,10 @@ export function drawLife(seed: number): Life {
       metrics: random.integer(1, 2),
       past,
       'past-every': pastEvery,
-      untidy: QUIRKS.filter(() => random.next() < 0.6),
+      untidy: QUIRKS.filter((quirk) => (quirk === 'targets' ? hasTargets : random.next() < 0.6)),
     },
     for: `${FOR_MS / 1000}s`,
-    steps: drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis }),
+    steps: drawSteps({ random: random.fork('steps'), brokers, shards, replicas, hosts, hasRedis, hasTargets }),
     expect: [{ 'matches-model': true }, { 'one-leader-per-term': true }],
   };
 }

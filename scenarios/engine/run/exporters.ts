@@ -75,15 +75,25 @@ function startExporter(
   const happens = chancesOf(workload, random);
   const read = createReadings(workload, random.fork('readings'));
   const odd = happens('labels', 0.5) ? `${pick(random, ODD_INSTANCES)}${number === 0 ? '' : number}` : null;
-  const instance = number === 0 && happens('shared-host', 1) ? 'host-1' : (odd ?? `exporter-${number + 1}:9100`);
-  const names = new WeakMap<Labels, Partial<Record<Reading['name'], SeriesName>>>();
+  const firstInstance = number === 0 && happens('shared-host', 1) ? 'host-1' : (odd ?? `exporter-${number + 1}:9100`);
+  let instance = firstInstance;
+  let names = new WeakMap<Labels, Partial<Record<Reading['name'], SeriesName>>>();
   const waiting: Request[] = [];
   const held = new Set<Request>();
   let live = new Set<SeriesName>();
   let turn = number;
   let isOver = false;
 
+  /** There are few names, so some targets return. */
+  function replaceInstance(): void {
+    const others = ['a', 'b', 'c', 'd', 'e']
+      .map((letter) => `${firstInstance}-${letter}`)
+      .filter((name) => name !== instance);
+    [instance, names] = [pick(random, others), new WeakMap()];
+  }
+
   function scrape(time: Millis): SentSample[] {
+    if (happens('targets', 0.1)) replaceInstance();
     const samples = read().map(({ name, labels, value }): SentSample => {
       const series = (cached(names, labels, () => ({}))[name] ??= nameOf(instance, name, labels));
       return { series, time, value };

@@ -83,6 +83,8 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   const pendingChanges = new Map<HostId, { lastSeenMs: number; clockSkewMs: number; isForwarded: boolean }>();
   /** The time at which rows of the host were last applied. */
   const storedAt = new Map<HostId, Millis>();
+  /** Heartbeats that came before the first samples of their source. */
+  const early = new Map<HostId, HostHeartbeat>();
   const agents = createHostAgents();
   const rejections = createHostRejections();
   const targets = createTargetStates(ports);
@@ -133,6 +135,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
         checkAgents(host);
       }
       pendingChanges.clear();
+      early.clear();
       refreshLater();
     });
   }
@@ -152,7 +155,8 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     const isForwarded = isProtocolForwarder(beat);
     // Only its samples tell what a new source is.
     if (isForwarded && (record === undefined || record.kind === 'target')) {
-      if (record !== undefined) targets.beat(record);
+      if (record === undefined) early.set(host, beat);
+      else targets.beat(record);
       return [];
     }
     if (record?.kind === 'target') announce({ host, kind: 'host' });
@@ -225,6 +229,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     refresh = null;
     for (const host of charts.keys()) close(host);
     pendingChanges.clear();
+    early.clear();
     storedAt.clear();
     agents.clear();
     targets.end();
@@ -253,7 +258,10 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     },
     end,
     applied(change) {
-      if (refresh !== null) follow(change);
+      if (refresh === null) return;
+      follow(change);
+      const beat = early.get(change.host);
+      if (early.delete(change.host) && beat !== undefined) noteBeat(beat);
     },
     stored(rows) {
       if (refresh !== null) for (const { host } of rows) noteRows(host);

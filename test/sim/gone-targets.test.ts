@@ -1,0 +1,155 @@
+// level: full
+// Targets come and go for weeks. A broker forgets them, but their samples stay: whole brokers on virtual time, with a history.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { StartChange, World } from '../../scenarios/engine/world/world.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
+import { unavailable } from '../../src/core/errors.ts';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { STALE } from '../../src/core/series/sample-record.ts';
+import { get, promql, promqlAnswer, write } from '../support/exporters.ts';
+import { sampleRecord } from '../support/rows.ts';
+import { allReady, answerOf, commit, listHosts } from '../support/scenes.ts';
+
+const test = suite('targets that are gone');
+const ONE = 'broker-1' as BrokerId;
+const HOUR = 3_600_000;
+const SERIES = ['up', 'jobs_total'].map((metric) => ({
+  metric,
+  labels: { job: 'pods' },
+  unit: '',
+  kind: 'gauge' as const,
+}));
+
+async function started(change: StartChange = {}): Promise<World> {
+  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 500 });
+  world.start(ONE, change);
+  await world.until('it is ready', allReady(world));
+  await world.advance(2_000);
+  return world;
+}
+
+const shardOf = (world: World) => world.broker(ONE).shards.get(0) ?? assert.unreachable('there is no shard');
+
+/** The broker's timers fire once in each of the steps. */
+async function passHours(world: World, hours: number, steps = 6): Promise<void> {
+  for (let step = 0; step < steps; step++) {
+    world.clock.jump((hours * HOUR) / steps);
+    world.clockOf(ONE).leap((hours * HOUR) / steps);
+    await world.advance(300);
+  }
+}
+
+async function restart(world: World, change?: StartChange): Promise<void> {
+  await answerOf(world, 'the snapshot', world.broker(ONE).admin.snapshot('shard-0'));
+  world.crash(ONE);
+  world.start(ONE, change);
+  await world.until('it is ready again', allReady(world));
+  await world.advance(2_000);
+}
+
+/** Each pod reports twice, and is then removed. */
+function runPods(world: World, names: readonly string[]): Promise<void> {
+  const now = Math.floor(world.clock.now());
+  const samples = [now - 2_000, now - 1_000, now].flatMap((time) =>
+    [0, 1].map((column) => [column, time, time === now ? STALE : 1 + column] as const),
+  );
+  return commit(world, ...names.map((name) => sampleRecord(name, SERIES, samples)));
+}
+
+const deleteHost = (world: World, host: string) =>
+  answerOf(world, 'the deletion', world.fetchJson(`http-${ONE}:1`, `/api/v1/hosts/${host}`, { method: 'DELETE' }));
+
+const instancesOf = async (world: World): Promise<string[]> =>
+  (await promqlAnswer(world, 'count by (instance) (count_over_time(jobs_total[30d]))')).data.result
+    .map(({ metric }) => metric['instance'] ?? '')
+    .sort();
+
+test('after 36 days with 600 new targets each, a shard has no more in memory and in its snapshot than after two', async () => {
+  const world = await started();
+  const sizes = [];
+  for (let day = 1; day <= 36; day++) {
+    await runPods(
+      world,
+      Array.from({ length: 600 }, (_, at) => `pod-${day}-${at}`),
+    );
+    await passHours(world, 24, 8);
+    const { hosts, series } = shardOf(world);
+    sizes.push([hosts.size, series.hosts.size, world.broker(ONE).figures().series.inMemory]);
+  }
+  assert.equal(new Set(sizes.slice(1).map(String)), new Set(['0,0,0']));
+  await restart(world);
+  assert.equal([shardOf(world).hosts.size, shardOf(world).series.hosts.size], [0, 0]);
+  assert.equal(await promql(world, 'sum(count_over_time(jobs_total[37d]))'), [36 * 600 * 2]);
+});
+
+test('every kind of query finds a target that is gone, also after a restart and after its return', async () => {
+  const world = await started();
+  const beganMs = Math.floor(world.clock.now());
+  await runPods(world, ['pod-1', 'pod-2']);
+  await passHours(world, 12);
+  assert.equal([await listHosts(world, ONE), shardOf(world).series.hosts.size], [[], 0]);
+  await restart(world);
+
+  const range = `start=${beganMs - HOUR}&end=${beganMs + HOUR}`;
+  const at = (seconds: number) => `@ ${(beganMs + 1_000 * seconds) / 1_000}`;
+  assert.equal(await instancesOf(world), ['pod-1', 'pod-2']);
+  assert.equal(
+    await promql(world, `jobs_total{instance="pod-1"} ${at(-1)} * on (instance) target_info ${at(-1)}`),
+    [2],
+  );
+  assert.equal(await promql(world, `jobs_total ${at(1)}`), [], 'its stale marker has ended it');
+  const rows = await get<Json<'HostMetrics'>>(world, `/api/v1/hosts/pod-1/metrics?${range}`);
+  assert.equal([rows.timestamps?.length, rows.complete], [2, true]);
+  const sum = await get<Json<'Aggregate'>>(world, `/api/v1/aggregate?metric=jobs_total&fn=sum&${range}`);
+  assert.equal([sum.series[0]?.values, sum.complete], [[8], true]);
+
+  await runPods(world, ['pod-1']);
+  assert.equal(await promql(world, 'count_over_time(jobs_total{instance="pod-1"}[1d])'), [4]);
+  assert.is((await deleteHost(world, 'pod-2')).status, 200);
+  assert.is((await deleteHost(world, 'pod-3')).status, 404);
+  await passHours(world, 72);
+  assert.equal(await instancesOf(world), ['pod-1']);
+});
+
+test('a host that release 0.2.0 has deleted and forgotten stays deleted', async () => {
+  const world = await started({ readsFormats: FEATURES.filter((feature) => feature !== 'targets') });
+  await runPods(world, ['old', 'pod']);
+  await passHours(world, 6);
+  assert.is((await deleteHost(world, 'old')).status, 200);
+  await passHours(world, 30);
+  while (shardOf(world).hosts.has('old' as HostId)) await write(world, 'busy', world.clock.now(), [['load', 1]]);
+  assert.ok(shardOf(world).hosts.has('pod' as HostId), 'no record is dropped while the format is off');
+
+  await restart(world);
+  await passHours(world, 48, 12);
+  assert.equal(
+    [...shardOf(world).hosts.values()].map(({ host, state }) => `${host} ${state}`),
+    ['old retired'],
+  );
+  assert.equal(await instancesOf(world), ['pod']);
+});
+
+test('an answer says that it is incomplete while the files cannot name the targets that are gone', async () => {
+  let isBroken = false;
+  const world = createWorld({
+    ...{ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 500 },
+    aroundHistory: (store) => ({
+      ...store,
+      hosts: (...query) =>
+        isBroken ? Promise.reject(unavailable('the history process has ended')) : store.hosts(...query),
+    }),
+  });
+  world.start(ONE);
+  await world.until('it is ready', allReady(world));
+  await world.advance(2_000);
+  await runPods(world, ['pod']);
+  await passHours(world, 12);
+  isBroken = true;
+  assert.is((await promqlAnswer(world, 'count_over_time(jobs_total[1d])')).warnings?.length, 1);
+  assert.not.ok((await promqlAnswer(world, 'count_over_time(jobs_total[1h])')).warnings);
+});
+
+test.run();
