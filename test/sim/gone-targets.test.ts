@@ -109,7 +109,7 @@ test('every kind of query finds a target that is gone, also after a restart and 
   await runPods(world, ['pod-1']);
   assert.equal(await promql(world, 'count_over_time(jobs_total{instance="pod-1"}[1d])'), [4]);
   assert.is((await deleteHost(world, 'pod-2')).status, 200);
-  assert.is((await deleteHost(world, 'pod-3')).status, 404);
+  assert.match(JSON.stringify(await deleteHost(world, 'pod-3')), 'NOT_FOUND');
   await passHours(world, 72);
   assert.equal(await instancesOf(world), ['pod-1']);
 });

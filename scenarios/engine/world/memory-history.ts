@@ -213,6 +213,16 @@ export function createMemoryHistory(
         for (const { host, series } of [...stored, ...recent]) list.add(host, series);
         return list.finish();
       }),
+    async hosts(shards, startMs, endMs) {
+      const isInRange = ({ times }: SeriesRun) => (times[0] ?? 0) <= endMs && (times.at(-1) ?? 0) >= startMs;
+      const runsOf = (shard: ShardId) =>
+        partsOf([shard]).flatMap((part) => cached(runsOfParts, part, () => seriesRuns(blocksOf(part))));
+      const hosts = shards.map((shard) => [
+        ...new Set(runsOf(shard).flatMap((run) => (isInRange(run) ? run.host : []))),
+      ]);
+      const expiredMs = Math.max(...partsOf(shards).flatMap((part) => part.expiredMs ?? []));
+      return { hosts, missingThroughMs: expiredMs < startMs ? null : Math.min(expiredMs, endMs) };
+    },
     shards: () => [...new Set(parts.map(({ shard }) => shard))],
     drop(shard) {
       const others = parts.filter((part) => part.shard !== shard);

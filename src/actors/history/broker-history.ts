@@ -2,7 +2,7 @@
 import { describeError } from '../../core/errors.ts';
 import { type HistoryGaps, NO_GAPS, timesOfFiles } from '../../core/history/gaps.ts';
 import { HORIZON_MS } from '../../core/history/growth.ts';
-import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
+import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { DAY_MS } from '../../core/units.ts';
 import { consume } from '../../streams/channel.ts';
@@ -53,6 +53,9 @@ export interface BrokerHistory extends HistoryQueries {
   /** The time of the newest sample in the files of a shard; 0 if there are none. */
   storedThroughMs(shard: ShardId): Millis;
   readonly hasAll: HistoryStore['hasAll'];
+  readonly hosts: HistoryStore['hosts'];
+  /** All hosts in the files of a shard; null while some files are missing, or cannot be read. */
+  allHosts(shard: ShardId): Promise<readonly HostId[] | null>;
   /** True if `broker` has recently confirmed that it has the files of the shard (see ready-replicas.ts). */
   hasHistory(shard: ShardId, broker: BrokerId): boolean;
   /** Answers another broker that copies files. */
@@ -244,6 +247,8 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
     ...createHistoryQueries({ store, histories, shards: () => directory.shards, clock: ports.clock }),
     storedThroughMs: (shard) => store.files(shard, 'raw').reduce((newest, { toMs }) => Math.max(newest, toMs), 0),
     hasAll: store.hasAll,
+    hosts: (...query) => store.hosts(...query),
+    allHosts: (shard) => (histories.has(shard) ? allHostsIn(store, shard) : Promise.resolve(null)),
     hasHistory: createReadyReplicas(exchange.hasHistory, ports.clock),
     answer: exchange.answer,
     stop() {
@@ -256,6 +261,12 @@ export function createBrokerHistory({ directory, readers, store, ...ports }: Bro
       store.stop();
     },
   };
+}
+
+async function allHostsIn(store: HistoryStore, shard: ShardId): Promise<readonly HostId[] | null> {
+  const found = await store.hosts([shard], 0, Number.MAX_SAFE_INTEGER - 1).catch(() => null);
+  const markers = HISTORY_LEVELS.map((level) => store.missing(shard, level));
+  return markers.some(({ damaged, accepted }) => damaged.length > accepted.length) ? null : (found?.hosts[0] ?? null);
 }
 
 /** True if the log begins after entries whose rows may not be in the files here. */

@@ -68,6 +68,7 @@ export function createEngineClient(ports: EngineClientPorts): EngineClient {
     reduce: method(reader, 'reduce'),
     read: method(reader, 'read'),
     samples: (query, signal) => reader.ask('samples', [query], signal) as ReturnType<HistoryEngine['samples']>,
+    hosts: (groups) => reader.ask('hosts', [groups]) as ReturnType<HistoryEngine['hosts']>,
     series: (query, signal) => reader.ask('series', [query], signal) as ReturnType<HistoryEngine['series']>,
     stop() {
       writer.stop();

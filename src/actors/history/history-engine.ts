@@ -2,7 +2,7 @@
 // arguments and results are plain data. A call that finds a damaged file throws DATA_LOSS, with the path as its field.
 import type { PartialResult } from '../../core/compute/partial.ts';
 import type { FoundSamples, FoundSeries, TooMany } from '../../core/history/found-series.ts';
-import type { Millis } from '../../core/ids.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
 import type { WindowRead } from '../shard/shard.ts';
 import type { HistoryRead, HistoryReduce, HistorySamples, HistorySeries } from './history-store.ts';
 import type { PartChunk } from './part-chunks.ts';
@@ -49,6 +49,9 @@ export interface SeriesInFiles extends Omit<HistorySeries, 'shards'>, KeptFiles 
 
 export interface SamplesInFiles extends Omit<HistorySamples, 'shards'>, KeptFiles {}
 
+/** The files whose rows are looked at, and those whose NaN and stale markers are. */
+export type HostsInFiles = Readonly<Record<'rows' | 'marks', readonly string[]>>;
+
 export interface HistoryEngine {
   /** Keeps rows for `write`. @param part a name for the rows that go into one file. @param chunk counts the calls for this part, from 0. */
   add(part: string, chunk: number, rows: PartChunk): Promise<void>;
@@ -69,6 +72,7 @@ export interface HistoryEngine {
   /** @throws VedetteError INVALID_ARGUMENT if the result would be too large, or a quantile needs expired samples. */
   reduce(query: ReduceFiles): Promise<PartialResult>;
   read(query: ReadFiles): Promise<WindowRead>;
+  hosts(groups: readonly HostsInFiles[]): Promise<HostId[][]>;
   /** These two may throw any error once the signal is aborted. They leave `missingThroughMs` to the caller. */
   samples(query: SamplesInFiles, signal: AbortSignal): Promise<FoundSamples | TooMany>;
   series(query: SeriesInFiles, signal: AbortSignal): Promise<FoundSeries | TooMany>;

@@ -69,6 +69,13 @@ export interface HistorySeries extends SeriesSelection {
 
 export interface HistorySamples extends SampleSelection, Pick<HistorySeries, 'shards' | 'recent'> {}
 
+export interface FiledHosts {
+  /** For each of the shards. */
+  readonly hosts: readonly (readonly HostId[])[];
+  /** Files up to this time have expired or are damaged, so their hosts may be missing; null if none are. */
+  readonly missingThroughMs: Millis | null;
+}
+
 /** The levels of detail: all samples, and rollups of minutes. The files of a part are stored in this order. */
 export const HISTORY_LEVELS = ['raw', 'minute'] as const;
 export type HistoryLevel = (typeof HISTORY_LEVELS)[number];
@@ -132,6 +139,8 @@ export interface HistoryStore {
   series(query: HistorySeries, signal?: AbortSignal): Promise<FoundSeries | TooMany>;
   /** False if rows of the range have expired, or are in damaged files. Both ends are inclusive. */
   hasAll(shards: readonly ShardId[], startMs: Millis, endMs: Millis): boolean;
+  /** The hosts in the files that overlap with a range. @throws like `read`. */
+  hosts(shards: readonly ShardId[], startMs: Millis, endMs: Millis): Promise<FiledHosts>;
   /** Returns the shards that have files. */
   shards(): readonly ShardId[];
   /** Removes all files of a shard. */

@@ -346,6 +346,17 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     },
     series: (query, signal = new AbortController().signal) =>
       select(LEVELS, query, signal, (kept) => engine.series({ ...query, ...kept }, signal)),
+    hosts: (shardIds, startMs, endMs) =>
+      readIntactFiles(async () => {
+        const missing = LEVELS.flatMap((level) => missingThrough(level, shardIds, startMs, endMs) ?? []);
+        const groups = shardIds.map((shard) => {
+          const [raw = [], minute = []] = LEVELS.map((level) => pathsIn(level, [shard], startMs, endMs + 1));
+          const hasAllRollups = missingThrough('minute', [shard], startMs, endMs) === null;
+          return { rows: hasAllRollups ? minute : [...minute, ...raw], marks: raw };
+        });
+        const missingThroughMs = missing.length < LEVELS.length ? null : Math.min(...missing);
+        return { hosts: await engine.hosts(groups), missingThroughMs };
+      }),
     stop: () => engine.stop(),
   };
 }

@@ -4,9 +4,10 @@ import type { FoundSamples } from '../../core/history/found-series.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { BrokerHistory } from '../history/broker-history.ts';
+import { withGone } from '../reader/gone-targets.ts';
 import { storedHosts } from '../reader/sources.ts';
 import type { Gap } from '../shard/shard-reader.ts';
-import type { Shard } from '../shard/shard.ts';
+import type { ReadableShard } from '../reader/reader.ts';
 
 export interface Slice {
   /** Null if the slice could not be read. */
@@ -24,8 +25,8 @@ export interface FiledSamples {
 }
 
 export interface FiledSamplesPorts {
-  readonly history: Pick<BrokerHistory, 'samples'>;
-  readonly shard: Pick<Shard, 'id' | 'hosts'>;
+  readonly history: Pick<BrokerHistory, 'samples' | 'hosts'>;
+  readonly shard: ReadableShard;
   readonly gap: Gap;
   /** The time of the first sample to read. It is before the gap, because a sample is older than its entry. */
   readonly startMs: Millis;
@@ -44,7 +45,8 @@ export function readFiledSamples({ history, shard, gap, signal, ...ports }: File
     if (startMs > lastMs) return null;
     // A new leader may repeat samples from before the gap. They have slices of their own, so a refusal costs no others.
     const endMs = Math.min(startMs + lengthMs - 1, startMs <= gap.fromMs ? gap.fromMs : lastMs);
-    const hosts = storedHosts([shard], []);
+    const { shards } = await withGone(history, [shard], { startMs, endMs });
+    const hosts = storedHosts(shards, []);
     const isShortest = lengthMs <= sliceMinMs;
     const max = isShortest ? limits.history.samplesMax : sliceSamples;
     const query = { shards: [shard.id], hosts, matchers: [], startMs, endMs, seriesMax: max, samplesMax: max };

@@ -39,7 +39,7 @@ export interface RemoteWriterPorts {
   readonly shard: Shard;
   readonly readers: ShardReaders;
   /** Null if the broker keeps no history. */
-  readonly history: Pick<BrokerHistory, 'samples'> | null;
+  readonly history: Pick<BrokerHistory, 'samples' | 'hosts'> | null;
   readonly send: SendWriteRequest;
   /** Resolves when `savedPosition` is up to date. After a restart, that takes a moment. */
   readonly caughtUp: () => Promise<void>;
@@ -168,7 +168,7 @@ export function createRemoteWriter(ports: RemoteWriterPorts): LedShardWriter {
   }
 
   /** The reader stays before the gap until the files have been sent. */
-  function beginFiles(files: Pick<BrokerHistory, 'samples'>, gap: Gap): void {
+  function beginFiles(files: Pick<BrokerHistory, 'samples' | 'hosts'>, gap: Gap): void {
     const startMs = sent.beginFiles(gap.fromMs);
     const { signal } = stopping;
     warn(

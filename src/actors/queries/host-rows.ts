@@ -105,7 +105,7 @@ export async function readPage(
   pace: Pace,
 ): Promise<vedette.v1.IMetricsResponse> {
   const { host, metrics, maxRows, ownRows } = query;
-  if (reader.newest(shard, host) === undefined && !shard.hosts.has(host))
+  if (reader.newest(shard, host) === undefined && !shard.hosts.has(host) && !(await reader.isInFiles(shard, host)))
     throw new VedetteError('NOT_FOUND', `there is no host ${JSON.stringify(host)}`, { field: 'host_id' });
   const newest = query.range === null ? await reader.newestRow(shard, host, metrics, pace) : undefined;
   const range = query.range ?? (newest === undefined ? null : { startMs: newest, endMs: newest });

@@ -4,6 +4,7 @@ import { checkRequest, type ReduceRequest } from '../../core/compute/request.ts'
 import { unavailable } from '../../core/errors.ts';
 import type { HostId } from '../../core/ids.ts';
 import { isOwnHost, learnHosts, matchHostNames } from '../../core/own-hosts.ts';
+import { hostsOf } from '../../core/prometheus/selector.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { PublishedAggregates } from '../redis/published-aggregates.ts';
 import type { RedisReads } from '../redis/redis-reads.ts';
@@ -12,7 +13,9 @@ import { reduceMemory } from './plan.ts';
 import { listLabels, listSeries } from './list-series.ts';
 import { readRows } from './read-rows.ts';
 import { readSamples } from './read-series.ts';
-import type { ReadableShard, Reader } from './reader.ts';
+import { later } from './find-series.ts';
+import { isKnown, withGone, withMissing } from './gone-targets.ts';
+import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
@@ -31,7 +34,33 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   const sources: Sources = { files: null, admit: () => {}, figures: { fileSamples: 0, memorySamples: 0 }, ...ports };
   const fromCache = redis === null ? null : createCachedReductions(redis.results);
 
-  async function reduce(shards: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
+  /** @param names hosts that the query is limited to; empty if it is not. */
+  function withTargets<S extends ReadableShard>(shards: readonly S[], range: TimeRange, names: readonly string[]) {
+    const areKnown = names.every((name) => shards.some((shard) => isKnown(shard, name as HostId, range.startMs)));
+    return names.length > 0 && areKnown ? { shards, missingThroughMs: null } : withGone(sources.files, shards, range);
+  }
+
+  async function readSet<Set extends SeriesSet<unknown>>(
+    all: readonly ReadableShard[],
+    { selector, startMs, endMs, leadMs = 0 }: SampleQuery,
+    read: (shards: readonly ReadableShard[]) => Promise<Set>,
+  ): Promise<Set> {
+    const names = hostsOf(selector.matchers).slice(0, 1);
+    const { shards, missingThroughMs } = await withTargets(all, { startMs: startMs - leadMs, endMs }, names);
+    return withMissing(await read(shards), missingThroughMs);
+  }
+
+  async function reduce(all: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
+    const { shards, missingThroughMs } = await withTargets(all, request, request.hosts);
+    const result = await reduceKnown(shards, request, pace);
+    return { ...result, missingThroughMs: later(result.missingThroughMs, missingThroughMs) };
+  }
+
+  async function reduceKnown(
+    shards: readonly ReadableShard[],
+    request: ReduceRequest,
+    pace: Pace,
+  ): Promise<PartialResult> {
     sources.admit(request);
     // The query may have paused since it chose its shards.
     const gone = shards.find(({ isStopped }) => isStopped);
@@ -48,7 +77,9 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
     figures: sources.figures,
     async rows(shard, query, pace = WITHOUT_PAUSES) {
       const copy = query.ownRows || isOwnHost(query.host) ? null : redis;
-      return onlyGroup(await readRows({ ...sources, pace }, copy, shard, query), query.group);
+      const { shards, missingThroughMs } = await withTargets([shard], query, [query.host]);
+      const read = onlyGroup(await readRows({ ...sources, pace }, copy, shards[0] ?? shard, query), query.group);
+      return { ...read, missingThroughMs: later(read.missingThroughMs, missingThroughMs) };
     },
     groups: (shard, query, pace) => runPaced(countGroups(shard, query), pace),
     newestRow: (shard, host, metrics, pace) => runPaced(newestRowOf(shard, host, metrics), pace),
@@ -56,15 +87,22 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       const [rowMs, sampleMs = Number.NEGATIVE_INFINITY] = [window.newest(host), series.hosts.get(host)?.newest];
       return sampleMs > (rowMs ?? Number.NEGATIVE_INFINITY) ? sampleMs : rowMs;
     },
+    async isInFiles(shard, host) {
+      const { shards, missingThroughMs } = await withGone(sources.files, [shard], {
+        startMs: 0,
+        endMs: Number.MAX_SAFE_INTEGER - 1,
+      });
+      return shards[0]?.gone?.has(host) ?? missingThroughMs !== null;
+    },
     hasAll: (shards, range) =>
       sources.files?.hasAll(
         shards.map(({ id }) => id),
         range.startMs,
         range.endMs,
       ) ?? evictedThrough(shards, () => true, range) === null,
-    series: (shards, query, pace) => listSeries(sources, shards, query, pace),
-    labels: (shards, query, name, pace) => listLabels(sources, shards, query, name, pace),
-    samples: (shards, query, pace) => readSamples(sources, shards, query, pace),
+    series: (all, query, pace) => readSet(all, query, (shards) => listSeries(sources, shards, query, pace)),
+    labels: (all, query, name, pace) => readSet(all, query, (shards) => listLabels(sources, shards, query, name, pace)),
+    samples: (all, query, pace) => readSet(all, query, (shards) => readSamples(sources, shards, query, pace)),
     async reduce(shards, request, pace = WITHOUT_PAUSES) {
       checkRequest(request);
       const hosts = () =>

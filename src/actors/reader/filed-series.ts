@@ -43,7 +43,8 @@ export function* selectFiles(
 }
 
 /** False if memory has all samples of the host from this time on, and is not about to lose them. */
-function mayLack({ window, series }: ReadableShard, host: HostId, startMs: Millis): boolean {
+function mayLack({ window, series, gone }: ReadableShard, host: HostId, startMs: Millis): boolean {
+  if (gone?.has(host) === true) return true;
   const places = [window.hosts.get(host), series.hosts.get(host)].filter((place) => place !== undefined);
   return places.length === 0 || places.some(({ floor }) => floor !== null && cutAfter(cutAfter(floor)) > startMs);
 }

@@ -12,6 +12,7 @@ import type { SeriesHost, SeriesStore, StoredSeries } from '../shard/series/seri
 import type { HotWindow } from '../shard/shard.ts';
 import type { SampledSeries } from '../shard/window/read-series.ts';
 import type { ReadableShard, SeriesQuery, TimeRange } from './reader.ts';
+import { storedFloor } from './sources.ts';
 
 /** Series in one batch, which is read without a pause. With an hour of samples each, that takes about 10 ms. */
 export const BATCH_SERIES = 256;
@@ -142,7 +143,7 @@ export function missingAt({ id, shard, isWindowed, inStore }: FoundHost, range: 
   const windowed = shard.window.hosts.get(id);
   // The shard has moved to another broker.
   if (isWindowed && windowed === undefined) return range.endMs;
-  const floor = later(windowed?.floor ?? null, inStore?.floor ?? null);
+  const floor = later(windowed?.floor ?? null, inStore === undefined ? storedFloor(shard, id) : inStore.floor);
   return floor === null || floor < range.startMs ? null : Math.min(floor, range.endMs);
 }
 

@@ -11,7 +11,7 @@ import { type Pace, runPaced } from '../../streams/run-work.ts';
 import type { StoredSeries } from '../shard/series/series-store.ts';
 import { byHostAndIdentity, type FiledByHost, selectFiles } from './filed-series.ts';
 import { BATCH_SERIES, candidatesOf, findSelected, type FoundHost, later, missingAt } from './find-series.ts';
-import { overlaps, selectHosts } from './find-series.ts';
+import { foundHost, overlaps, selectHosts } from './find-series.ts';
 import type { HostSeries, ReadableShard, SeriesQuery, SeriesSet, TimeRange } from './reader.ts';
 import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 
@@ -34,7 +34,11 @@ async function listFiles(
 ): Promise<Listed> {
   const missingIn = (range: TimeRange) =>
     hosts.reduce<Millis | null>((last, host) => later(last, missingAt(host, range)), null);
-  const nothing: Listed = { filed: new Map(), missingThroughMs: missingIn(query) };
+  const gone = shards.flatMap((shard) =>
+    [...(shard.gone ?? [])].filter(query.selector.hosts).map((id) => foundHost(shard, id)),
+  );
+  const missingThroughMs = gone.reduce((last, host) => later(last, missingAt(host, query)), missingIn(query));
+  const nothing: Listed = { filed: new Map(), missingThroughMs };
   return filesOrMemory(
     history,
     evictedThrough(shards, query.selector.hosts, query),

@@ -8,7 +8,7 @@ import type { Shard, WindowColumn, WindowRead } from '../shard/shard.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard, RowQuery } from './reader.ts';
 import { onlyGroup } from './series-groups.ts';
-import { filesOrMemory, type Sources } from './sources.ts';
+import { filesOrMemory, type Sources, storedFloor } from './sources.ts';
 import { readStoredRows } from './stored-rows.ts';
 
 type PacedSources = Sources & { readonly pace: Pace };
@@ -21,7 +21,8 @@ export async function readRows(
   shard: Shard,
   query: RowQuery,
 ): Promise<WindowRead> {
-  if (redis === null) return readOwnRows(sources, shard, query);
+  if (redis === null || (shard as ReadableShard).gone?.has(query.host) === true)
+    return readOwnRows(sources, shard, query);
   if (!shard.series.hosts.has(query.host)) return readPreferringRedis(sources, redis, shard, query);
   // Samples of one time arrive in several requests, so only a read of all of them could tell whether Redis has the whole row.
   const own = await readOwnRows(sources, shard, query);
@@ -81,8 +82,8 @@ function lacksRows({ timestamps, more }: WindowRead, { window }: ReadableShard, 
   return own.timestamps.some((time) => !copied.has(time));
 }
 
-const floorOf = ({ window, series }: ReadableShard, host: HostId): Millis =>
-  later(window.hosts.get(host)?.floor ?? null, series.hosts.get(host)?.floor ?? null) ?? Number.NEGATIVE_INFINITY;
+const floorOf = (shard: ReadableShard, host: HostId): Millis =>
+  later(shard.window.hosts.get(host)?.floor ?? null, storedFloor(shard, host)) ?? Number.NEGATIVE_INFINITY;
 
 /** Reads files and memory. */
 function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuery): Promise<WindowRead> {
@@ -107,7 +108,11 @@ function readOwnRows(sources: PacedSources, shard: ReadableShard, query: RowQuer
       ]);
       return join(onlyGroup(older, query.group), newer, maxRows);
     },
-    () => inMemory(startMs),
+    async () => {
+      const read = await inMemory(startMs);
+      const goneMs = shard.series.hosts.has(host) ? null : storedFloor(shard, host);
+      return goneMs === null || goneMs < startMs ? read : { ...read, missingThroughMs: Math.min(goneMs, endMs) };
+    },
   );
 }
 

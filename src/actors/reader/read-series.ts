@@ -21,7 +21,7 @@ import type {
   SeriesSet,
   TimeRange,
 } from './reader.ts';
-import { evictedThrough, type Files, type Sources } from './sources.ts';
+import { evictedThrough, type Files, type Sources, storedHosts } from './sources.ts';
 
 /** A batch also ends with this many samples, which take about 2 ms to unpack. */
 const BATCH_SAMPLES = 100_000;
@@ -54,16 +54,21 @@ async function withFiles(
   query: SampleQuery,
   pace: Pace,
 ): Promise<SampleSet> {
+  // The record of a target may be dropped during the query.
+  const shardOf = new Map(
+    shards.flatMap((shard) => storedHosts([shard], []).map(({ host }) => [host, shard] as const)),
+  );
   const selection = await runPaced(selectFiles(shards, query, evictedMs), pace);
   const inMemory = new Map((await runPaced(findSelected(shards, query), pace)).map((host) => [host.id, host]));
-  const hostOf = (id: HostId): FoundHost[] =>
-    shards.flatMap((shard) => (shard.hosts.has(id) ? (inMemory.get(id) ?? foundHost(shard, id)) : [])).slice(0, 1);
+  const hostOf = (id: HostId, shard = shardOf.get(id)): FoundHost[] =>
+    shard === undefined ? [] : [inMemory.get(id) ?? foundHost(shard, id)];
   const detail = query.detail?.();
   const startMs = detail === undefined ? query.startMs : minuteOf(withLead(query).startMs);
   const slices = readSlices({
     ...{ files, pace, signal: query.signal },
     query: { ...selection, startMs, detail },
-    shardsOf: (hosts) => shards.filter((shard) => hosts.some(({ host }) => shard.hosts.has(host))).map(({ id }) => id),
+    shardsOf: (hosts) =>
+      shards.filter((shard) => hosts.some(({ host }) => shardOf.get(host) === shard)).map(({ id }) => id),
   });
   const inRange = (time: Millis | null = null) => (time !== null && time >= query.startMs ? time : null);
   let missing: Millis | null = null;
@@ -180,7 +185,8 @@ function* samplesAt(
 
 /** True if the sender of a series would mark its end. Files do not say whether samples came as rows, so the host and the metric decide. */
 function hasMarkers(host: FoundHost, { definition, rows }: SeriesParts): boolean {
-  if (rows !== null || host.inStore === undefined) return false;
+  if (rows !== null) return false;
+  if (host.inStore === undefined) return host.shard.gone?.has(host.id) === true && !host.isWindowed;
   const isForwarded = host.shard.hosts.get(host.id)?.isForwarded === true;
   return (
     isForwarded || !Object.hasOwn(hostMetrics, definition.metric) || storedSeriesOf(host, definition) !== undefined

@@ -19,7 +19,10 @@ import type { SeriesGroup } from '../../core/series/series-index.ts';
 import type { Pace } from '../../streams/run-work.ts';
 import type { Shard, WindowRead } from '../shard/shard.ts';
 
-export type ReadableShard = Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | 'isStopped'>;
+export interface ReadableShard extends Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | 'hasDropped' | 'isStopped'> {
+  /** Within the reader: the targets in the files of a query's range that memory may no longer know (gone-targets.ts). */
+  readonly gone?: ReadonlySet<HostId>;
+}
 
 /** Both ends are included. */
 export interface TimeRange {
@@ -98,6 +101,8 @@ export interface Reader {
   newestRow(shard: ReadableShard, host: HostId, metrics: readonly string[], pace: Pace): Promise<Millis | undefined>;
   /** The time of the host's newest row or sample. */
   newest(shard: ReadableShard, host: HostId): Millis | undefined;
+  /** True if the files have samples of a target that is gone. */
+  isInFiles(shard: ReadableShard, host: HostId): Promise<boolean>;
   /** False if samples of the range have expired, are in lost files, or have left the memory of a broker that has no files. */
   hasAll(shards: readonly ReadableShard[], range: TimeRange): boolean;
   /** The series that have samples in the range, or shortly before or after it. */

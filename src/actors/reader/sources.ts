@@ -12,7 +12,10 @@ import type { StoredHost } from '../history/history-store.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import type { ReadableShard, ReadFigures, TimeRange } from './reader.ts';
 
-export type Files = Pick<BrokerHistory, 'read' | 'reduce' | 'samples' | 'series' | 'storedThroughMs' | 'hasAll'>;
+export type Files = Pick<
+  BrokerHistory,
+  'hosts' | 'read' | 'reduce' | 'samples' | 'series' | 'storedThroughMs' | 'hasAll'
+>;
 
 export interface Sources {
   /** The memory for recent rows, which all shards share. */
@@ -38,7 +41,19 @@ export function evictedThrough(
       if (floor !== null && startMs <= floor && isWanted(host))
         evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
     });
+  for (const shard of shards)
+    for (const host of shard.gone ?? []) {
+      const floor = storedFloor(shard, host);
+      if (floor !== null && startMs <= floor && isWanted(host))
+        evicted = Math.max(evicted ?? 0, Math.min(floor, endMs));
+    }
   return evicted;
+}
+
+/** The time up to which samples of other programs for this host may have left memory; null if none have. */
+export function storedFloor({ series, gone }: ReadableShard, host: HostId): Millis | null {
+  const stored = series.hosts.get(host);
+  return stored === undefined && gone?.has(host) === true ? series.floor : (stored?.floor ?? null);
 }
 
 /** The cut is the first minute boundary after all requested rows that have left memory. */
@@ -63,19 +78,16 @@ export async function filesOrMemory<Result>(
   }
 }
 
-/** The matching hosts, without deleted ones. */
-export function storedHosts(
-  shards: readonly Pick<ReadableShard, 'hosts'>[],
-  patterns: readonly string[],
-): StoredHost[] {
+/** The matching hosts and targets, without deleted ones. */
+export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
   const isWanted = matchHostNames(patterns);
-  return shards.flatMap(({ hosts }) =>
-    [...hosts.values()]
-      .filter(({ host, state }) => state !== 'retired' && isWanted(host))
-      .map(({ host, labels, jobs, forgottenIndex, firstSeenMs }) => ({
-        host,
-        labels: labelsOfHost({ labels, jobs }),
-        sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
-      })),
-  );
+  return shards.flatMap(({ hosts, series, gone = [] }) => {
+    const found: StoredHost[] = [];
+    for (const { host, state, labels, jobs, forgottenIndex, firstSeenMs } of hosts.values())
+      if (state !== 'retired' && isWanted(host))
+        found.push({ host, labels: labelsOfHost({ labels, jobs }), sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs });
+    for (const host of new Set([...series.hosts.keys(), ...gone]))
+      if (!hosts.has(host) && isWanted(host)) found.push({ host, labels: {}, sinceMs: 0 });
+    return found;
+  });
 }

@@ -6,7 +6,7 @@
 import { type Observable, Subject } from 'rxjs';
 import { describeError, unavailable } from '../../core/errors.ts';
 import type { AppliedEntry } from '../../core/frame.ts';
-import type { BrokerId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
+import type { BrokerId, HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { notDone, type Outcome } from '../../core/outcome.ts';
 import { nextStamp } from '../../core/trusted-time.ts';
@@ -280,6 +280,27 @@ export function createShard(ports: ShardPorts): Shard {
     };
   }
 
+  /** @param isInFiles true for a target that is gone, and has only samples in files. */
+  function forget(host: HostId, done: (outcome: Outcome<unknown>) => void, isInFiles = false): void {
+    const { serving: leads, leader } = raft.status;
+    const refuse = (outcome: Outcome<unknown>) => clock.defer(() => done(outcome));
+    if (!leads) return refuse(notDone('UNAVAILABLE', `${self} does not lead shard ${id}`, leader));
+    if (!hosts.records.has(host) && !isInFiles) {
+      const filed = hosts.hasDropped ? ports.filedHosts() : Promise.resolve<HostId[]>([]);
+      return void filed.then((all) => {
+        if (all?.includes(host)) forget(host, done, true);
+        else if (all === null) done(notDone('UNAVAILABLE', `the history of shard ${id} cannot be read`));
+        else done(notDone('NOT_FOUND', `there is no host ${JSON.stringify(host)}`));
+      });
+    }
+    const state = hostStates.forget(host);
+    if (state !== 'retired') {
+      const message = `${host} is ${state}. Only offline hosts can be deleted; stop its agent first`;
+      return refuse(notDone('FAILED_PRECONDITION', message));
+    }
+    proposer.propose({ rows: [], hosts: [{ host, state, ...(ports.mayDrop() && { isKept: true }) }] }, done);
+  }
+
   return {
     id,
     raft,
@@ -288,6 +309,9 @@ export function createShard(ports: ShardPorts): Shard {
       return series;
     },
     hosts: hosts.records,
+    get hasDropped() {
+      return hosts.hasDropped;
+    },
     applied,
     get appliedIndex() {
       return appliedIndex;
@@ -336,18 +360,7 @@ export function createShard(ports: ShardPorts): Shard {
       const [host] = hosts.records.keys();
       if (serving && host !== undefined) proposer.announce({ host, isRepeated: true });
     },
-    forget(host, done) {
-      const { serving: leads, leader } = raft.status;
-      const refuse = (outcome: Outcome<unknown>) => clock.defer(() => done(outcome));
-      if (!leads) return refuse(notDone('UNAVAILABLE', `${self} does not lead shard ${id}`, leader));
-      if (!hosts.records.has(host)) return refuse(notDone('NOT_FOUND', `there is no host ${JSON.stringify(host)}`));
-      const state = hostStates.forget(host);
-      if (state !== 'retired') {
-        const message = `${host} is ${state}. Only offline hosts can be deleted; stop its agent first`;
-        return refuse(notDone('FAILED_PRECONDITION', message));
-      }
-      proposer.propose({ rows: [], hosts: [{ host, state, ...(ports.mayDrop() && { isKept: true }) }] }, done);
-    },
+    forget,
     get counters() {
       const { duplicates, conflicts, refusedSamples } = proposer;
       return { rowsApplied, samplesApplied, duplicates, conflicts, refusedSamples };

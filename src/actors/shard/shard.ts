@@ -76,6 +76,8 @@ export interface Shard {
   /** The recent samples of other programs. A snapshot that is installed replaces the store. */
   readonly series: SeriesStore;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
+  /** True once it has dropped the record of a target that is gone. The files may then have samples of targets without a record. */
+  readonly hasDropped?: boolean;
   /** Emits each entry when it is applied, except for the empty one that begins a term. */
   readonly applied: Observable<AppliedEntry>;
   /** Emits when a snapshot replaced the state. `applied` may skip the entries that it covers. */

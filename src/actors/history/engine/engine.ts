@@ -7,6 +7,7 @@ import type { HistoryEngine } from '../history-engine.ts';
 import { blocksOf, type PartChunk } from '../part-chunks.ts';
 import { checkFile } from './check-files.ts';
 import { openDatabase } from './database.ts';
+import { listHosts } from './hosts.ts';
 import { mergeFiles } from './merge.ts';
 import { readFiles } from './read.ts';
 import { reduceFiles } from './reduce.ts';
@@ -76,6 +77,7 @@ export function createEngine(temporary: string): HistoryEngine {
     },
     reduce: (query) => withReader((connection) => reduceFiles(connection, query)),
     read: (query) => withReader((connection) => readFiles(connection, query)),
+    hosts: (groups) => withReader((connection) => listHosts(connection, groups)),
     samples: (query, signal) => withReader((connection) => selectSamples(connection, query, signal), signal),
     series: (query, signal) => withReader((connection) => listSeries(connection, query, signal), signal),
   };
