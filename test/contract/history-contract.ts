@@ -531,6 +531,15 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     await matches(store, { ...query, hosts: query.hosts.slice(0, 1) }, [own]);
   });
 
+  check('it names the hosts of each shard in a range, also those that have only NaN', async ({ store }) => {
+    const of = (host: string, time: number, value: number) => sampleRecord(host, SERIES, [[0, time, value]]);
+    await store.store(0, { first: 1, last: 1 }, oneChunk([of('a', START, 1), of('nan', START, Number.NaN)]));
+    await store.store(0, { first: 2, last: 2 }, oneChunk([of('later', START + 5 * HOUR, 1)]));
+    await store.store(1, { first: 1, last: 1 }, oneChunk([of('b', START, 1)]));
+    const { hosts, missingThroughMs } = await store.hosts([0, 1, 2], START - HOUR, START + HOUR);
+    assert.equal([hosts.map((some) => some.toSorted()), missingThroughMs], [[['a', 'nan'], ['b'], []], null]);
+  });
+
   check('a query that is cancelled fails with the reason', async ({ store }) => {
     const reason = new Error('nobody waits');
     assert.is(await store.samples(selecting(), AbortSignal.abort(reason)).catch((error: unknown) => error), reason);
