@@ -120,6 +120,7 @@ const files: Files = {
   series: (query) => store.series({ ...query, recent }),
   storedThroughMs: () => STORED,
   hasAll: () => true,
+  hosts: async () => ({ hosts: [], missingThroughMs: null }),
 };
 const [whole, split] = [open(0, null), open(EVICTED, files)];
 const GO_ON: Pace = () => null;

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { StartChange, World } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
+import type { Shard } from '../../src/actors/shard/shard.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
 import { unavailable } from '../../src/core/errors.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
@@ -31,7 +32,7 @@ async function started(change: StartChange = {}): Promise<World> {
   return world;
 }
 
-const shardOf = (world: World) => world.broker(ONE).shards.get(0) ?? assert.unreachable('there is no shard');
+const shardOf = (world: World) => world.broker(ONE).shards.get(0) as Shard;
 
 /** The broker's timers fire once in each of the steps. */
 async function passHours(world: World, hours: number, steps = 6): Promise<void> {
@@ -60,7 +61,11 @@ function runPods(world: World, names: readonly string[]): Promise<void> {
 }
 
 const deleteHost = (world: World, host: string) =>
-  answerOf(world, 'the deletion', world.fetchJson(`http-${ONE}:1`, `/api/v1/hosts/${host}`, { method: 'DELETE' }));
+  answerOf(
+    world,
+    'the deletion',
+    world.fetchJson(`http-${ONE}:1`, `/api/v1/hosts/${host}`, { method: 'DELETE', body: undefined }),
+  );
 
 const instancesOf = async (world: World): Promise<string[]> =>
   (await promqlAnswer(world, 'count by (instance) (count_over_time(jobs_total[30d]))')).data.result

@@ -110,6 +110,7 @@ const FILES: Files = {
   series: (query) => history.series({ ...query, recent: recentOf(query.shards) }),
   storedThroughMs: () => 0,
   hasAll: () => true,
+  hosts: async () => ({ hosts: [], missingThroughMs: null }),
 };
 
 function open(floorMs: number | null, files: Files | null = FILES) {

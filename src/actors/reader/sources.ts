@@ -85,7 +85,11 @@ export function storedHosts(shards: readonly ReadableShard[], patterns: readonly
     const found: StoredHost[] = [];
     for (const { host, state, labels, jobs, forgottenIndex, firstSeenMs } of hosts.values())
       if (state !== 'retired' && isWanted(host))
-        found.push({ host, labels: labelsOfHost({ labels, jobs }), sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs });
+        found.push({
+          host,
+          labels: labelsOfHost({ labels, jobs }),
+          sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
+        });
     for (const host of new Set([...series.hosts.keys(), ...gone]))
       if (!hosts.has(host) && isWanted(host)) found.push({ host, labels: {}, sinceMs: 0 });
     return found;

@@ -105,7 +105,7 @@ function Hosts() {
             )}
           </For>
         </div>
-        <OtherKind all={fleet().hosts()} found={searchHosts(fleet().hosts(), search(), targetLabels()?.labels).hosts} />
+        <OtherKind all={fleet().hosts()} found={searchHosts(fleet().hosts(), search()).hosts} />
         <Show when={hosts().length > 0 || at() !== null}>
           <div class="controls">
             <input

@@ -1,7 +1,7 @@
 // The sources of samples that are no machines. They have no figures in common, so the table has only their states.
 import { For, Show } from 'solid-js';
 import { link } from '../../frame/address.ts';
-import { thousands } from '../../parts/format.ts';
+import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
 import { type Host, hostName } from '../../store/host.ts';
 import { hostPathUntilMoment } from '../../store/moment.ts';
@@ -24,7 +24,9 @@ export function TargetTable(props: { fleet: FleetView; targets: readonly Host[] 
         </tbody>
       </table>
       <Show when={props.targets.length > ROWS_MAX}>
-        <p class="muted small">{thousands(props.targets.length - ROWS_MAX)} more are left out. Search to find them.</p>
+        <p class="muted small">
+          {count(props.targets.length - ROWS_MAX, 'more target is', 'more targets are')} left out. Search to find them.
+        </p>
       </Show>
     </div>
   );
