@@ -373,6 +373,7 @@ export interface Scenario {
       | 'repeats'
       | 'corrections'
       | 'shared-host'
+      | 'targets'
     )[];
   };
   /** Alert rules by name, as in /api/v1/alerts/rules */

@@ -63,26 +63,15 @@ export async function startExporters(
   );
 }
 
-function startExporter(
-  stage: Stage,
-  number: number,
-  { workload, forMs }: Scenario,
-  model: Model | null,
-  random: Random,
-): Exporter {
-  const clock = createClockView(stage.clock);
-  const clients = stage.clientsOf({ name: `exporter-${number + 1}`, clock });
+/** Returns a function that gives the samples of the next scrape. */
+function createScrape(number: number, workload: Scenario['workload'], random: Random): (time: Millis) => SentSample[] {
   const happens = chancesOf(workload, random);
   const read = createReadings(workload, random.fork('readings'));
   const odd = happens('labels', 0.5) ? `${pick(random, ODD_INSTANCES)}${number === 0 ? '' : number}` : null;
   const firstInstance = number === 0 && happens('shared-host', 1) ? 'host-1' : (odd ?? `exporter-${number + 1}:9100`);
   let instance = firstInstance;
   let names = new WeakMap<Labels, Partial<Record<Reading['name'], SeriesName>>>();
-  const waiting: Request[] = [];
-  const held = new Set<Request>();
   let live = new Set<SeriesName>();
-  let turn = number;
-  let isOver = false;
 
   /** There are few names, so some targets return. */
   function replaceInstance(): void {
@@ -92,7 +81,7 @@ function startExporter(
     [instance, names] = [pick(random, others), new WeakMap()];
   }
 
-  function scrape(time: Millis): SentSample[] {
+  return (time) => {
     if (happens('targets', 0.1)) replaceInstance();
     const samples = read().map(({ name, labels, value }): SentSample => {
       const series = (cached(names, labels, () => ({}))[name] ??= nameOf(instance, name, labels));
@@ -103,7 +92,24 @@ function startExporter(
     // A scraper that was restarted sends no markers.
     const ended = [...before].filter((series) => !live.has(series) && happens('markers', 0.8));
     return [...samples, ...ended.map((series): SentSample => ({ series, time, value: 'stale' }))];
-  }
+  };
+}
+
+function startExporter(
+  stage: Stage,
+  number: number,
+  { workload, forMs }: Scenario,
+  model: Model | null,
+  random: Random,
+): Exporter {
+  const clock = createClockView(stage.clock);
+  const clients = stage.clientsOf({ name: `exporter-${number + 1}`, clock });
+  const happens = chancesOf(workload, random);
+  const scrape = createScrape(number, workload, random);
+  const waiting: Request[] = [];
+  const held = new Set<Request>();
+  let turn = number;
+  let isOver = false;
 
   function enqueue(request: Request): void {
     if (request.length > 0 && waiting.push(request) === 1) void sendAll();
