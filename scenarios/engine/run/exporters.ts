@@ -64,11 +64,13 @@ export async function startExporters(
 }
 
 /** Returns a function that gives the samples of the next scrape. */
-function createScrape(number: number, workload: Scenario['workload'], random: Random): (time: Millis) => SentSample[] {
+function createScrape(
+  firstInstance: string,
+  workload: Scenario['workload'],
+  random: Random,
+): (time: Millis) => SentSample[] {
   const happens = chancesOf(workload, random);
   const read = createReadings(workload, random.fork('readings'));
-  const odd = happens('labels', 0.5) ? `${pick(random, ODD_INSTANCES)}${number === 0 ? '' : number}` : null;
-  const firstInstance = number === 0 && happens('shared-host', 1) ? 'host-1' : (odd ?? `exporter-${number + 1}:9100`);
   let instance = firstInstance;
   let names = new WeakMap<Labels, Partial<Record<Reading['name'], SeriesName>>>();
   let live = new Set<SeriesName>();
@@ -105,7 +107,9 @@ function startExporter(
   const clock = createClockView(stage.clock);
   const clients = stage.clientsOf({ name: `exporter-${number + 1}`, clock });
   const happens = chancesOf(workload, random);
-  const scrape = createScrape(number, workload, random);
+  const odd = happens('labels', 0.5) ? `${pick(random, ODD_INSTANCES)}${number === 0 ? '' : number}` : null;
+  const firstInstance = number === 0 && happens('shared-host', 1) ? 'host-1' : (odd ?? `exporter-${number + 1}:9100`);
+  const scrape = createScrape(firstInstance, workload, random);
   const waiting: Request[] = [];
   const held = new Set<Request>();
   let turn = number;
@@ -152,7 +156,7 @@ function startExporter(
   );
   for (let at = 0; at < past.length; at += SCRAPES_PER_REQUEST)
     offer(past.slice(at, at + SCRAPES_PER_REQUEST).flat(), 0.25);
-  const [up, beganAt] = [nameOf(instance, 'up', {}), clock.monotonic()];
+  const [up, beganAt] = [nameOf(firstInstance, 'up', {}), clock.monotonic()];
   const isPast = (ms: Millis | null) => ms !== null && clock.monotonic() - beganAt >= ms;
   const scraping = repeat(clock, workload.everyMs, () => {
     const time = Math.floor(stage.clock.now());
