@@ -129,22 +129,18 @@ async function connected<Message>(
   };
 }
 
-wireContract<PeerMessage>(
-  'gRPC',
-  () => {
-    const peers = createGrpcPeers('b' as BrokerId);
-    const accepted = peers.accepted.pipe(map(({ wire }) => wire));
-    return connected({ peers }, accepted, createGrpcPeers('a' as BrokerId).dial);
-  },
-  {
-    message: (value) => ({
-      kind: 'rpc',
-      messages: [{ kind: 'request', id: value, request: { what: 'read' }, timeoutMs: 1_000, relay: false }],
-    }),
-    value: (message) => (message.kind === 'rpc' ? (message.messages[0]?.id ?? -1) : -1),
-    until,
-  },
-).run();
+function connectedPeers() {
+  const peers = createGrpcPeers('b' as BrokerId);
+  const accepted = peers.accepted.pipe(map(({ wire }) => wire));
+  return connected({ peers }, accepted, createGrpcPeers('a' as BrokerId).dial);
+}
+
+// Messages of this kind are never joined.
+wireContract<PeerMessage>('gRPC', connectedPeers, {
+  message: (count) => ({ kind: 'sessions', count }),
+  value: (message) => (message.kind === 'sessions' ? message.count : -1),
+  until,
+}).run();
 
 wireContract<SnapshotMessage>(
   'gRPC, snapshots',
@@ -207,6 +203,28 @@ async function withServer(act: (client: Client, begun: GrpcServer, address: stri
   client.close();
   await new Promise<void>((done) => begun.stop(done));
 }
+
+server('a broker that sends many messages in each turn of its event loop builds no backlog', async () => {
+  const { a, b, close } = await connectedPeers();
+  const ids: number[] = [];
+  b.inbox.subscribe({
+    next: (message) => message.kind === 'rpc' && ids.push(...message.messages.map(({ id }) => id)),
+    error: () => {},
+  });
+  let sent = 0;
+  for (let turn = 0; turn < 200; turn++) {
+    for (let each = 0; each < 5; each++) {
+      const request = { id: ++sent, request: { what: 'read' }, timeoutMs: 1_000, relay: false } as const;
+      a.outbox.next({ kind: 'rpc', messages: [{ kind: 'request', ...request }] });
+    }
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  const arrived = ids.length;
+  await until('all have arrived', () => ids.length === sent);
+  await close();
+  assert.ok(arrived > 0.8 * sent, `only ${arrived} of ${sent} had arrived`);
+  assert.ok(ids.every((id, at) => id === at + 1));
+});
 
 server('the health service reports whether the broker is ready', () =>
   withServer(async (client, begun) => {

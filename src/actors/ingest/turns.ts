@@ -63,7 +63,9 @@ export class Turns {
   /** Those with unacknowledged batches. */
   readonly #sending = new Set<Agent>();
   #placesMax: number = placesMin;
-  #isStrained = false;
+  /** True while turns are slow for all agents, and not only for those of one shard. */
+  #isStuck = false;
+  #quickAt: Millis = Number.NEGATIVE_INFINITY;
   #shrunkAt: Millis = Number.NEGATIVE_INFINITY;
   /** The turns that have ended since the last `adapt`. */
   #ended = { quick: 0, slow: 0 };
@@ -133,7 +135,8 @@ export class Turns {
    * @param isStrained false if no broker waits for its processor. Then disks or links are slow, and fewer places would not help.
    */
   adapt(isStrained: boolean): void {
-    this.#isStrained = isStrained;
+    if (this.#ended.quick > 0) this.#quickAt = this.#now();
+    this.#isStuck = isStrained || (this.#now() - this.#quickAt > lateMs && this.countLate() > 0);
     this.#expire();
     const { quick, slow } = this.#ended;
     this.#ended = { quick: 0, slow: 0 };
@@ -143,7 +146,7 @@ export class Turns {
         this.#placesMax *= SHRINK;
         this.#shrunkAt = this.#now();
       }
-    } else if (this.#line.size > 0 && (quick > 0 || !isStrained)) this.#placesMax *= GROW;
+    } else if (this.#line.size > 0 && (quick > 0 || this.countLate() === 0)) this.#placesMax *= GROW;
     const agents = this.#all.size;
     this.#placesMax = Math.max(placesMin, placesShareMin * agents, Math.min(this.#placesMax, agents));
     this.#serve();
@@ -233,7 +236,7 @@ export class Turns {
 
   /** The agent keeps its window, so it still sends when it has a row. */
   #expire(): void {
-    const times = this.#isStrained ? strainedTimes : 1;
+    const times = this.#isStuck ? strainedTimes : 1;
     for (const agent of this.#places) {
       const isUsed = agent.arrivals.length > 0;
       if (this.#now() - agent.turnSince < times * (isUsed ? turnMaxMs : unusedTurnMs)) continue;

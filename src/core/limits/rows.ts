@@ -177,7 +177,7 @@ export const pacing = {
   /** A turn frees its place after the first time if no batch has arrived, and else after the second. */
   unusedTurnMs: 200,
   turnMaxMs: 2_000,
-  /** Both are so many times as long while a broker waits for its processor. A new turn would then only add to the work. */
+  /** Both are so many times as long while a broker waits for its processor, or no turn is quick. A new turn would then only add to the work. */
   strainedTimes: 5,
   /** If so many Hellos and heartbeats wait, new sessions are refused with RESOURCE_EXHAUSTED. Their agents come back within this time. */
   urgentMax: 500,

@@ -13,6 +13,7 @@ import { entryBytes, type PeerMessage, rowBytes } from '../../../streams/envelop
 import type { Wire } from '../../../streams/wire.ts';
 import type { AcceptedPeer, PeerTransport } from '../../peers/peers.ts';
 import { type Credentials, noCredentials } from '../credentials.ts';
+import { addToBacklog, type Waiting } from './frame-backlog.ts';
 import { raftDefinition } from './grpc-definitions.ts';
 import { dialStream, wireOverStream } from './grpc-wire.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-codec.ts';
@@ -23,6 +24,8 @@ export type PeerServerStream = ServerDuplexStream<Frame, Frame>;
 
 const { waitingFramesMax, waitingBytesMax } = limits.peers;
 
+/** Frames that grpc-js is given at a time. Further messages wait in a backlog, where they are joined. */
+const WRITING_MAX = 3;
 const LOOKUP_AGAIN_MS = 10_000;
 
 export interface GrpcPeers extends PeerTransport {
@@ -59,10 +62,27 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
     closed: () => void,
   ): Wire<PeerMessage> {
     let peer: BrokerId | '' = '';
-    /** The bytes that grpc-js is buffering. */
+    /** The bytes in the backlog, and those that grpc-js is buffering. */
     let waitingBytes = 0;
+    let writing = 0;
+    const backlog: Waiting[] = [];
+
+    function writeNext(): void {
+      const next = writing < WRITING_MAX && stream.writable ? backlog.shift() : undefined;
+      if (next === undefined) return;
+      writing++;
+      stream.write(encodePeerMessage(next.message), () => {
+        writing--;
+        waitingBytes -= next.bytes;
+        writeNext();
+      });
+    }
+
     return wireOverStream<PeerMessage, FullFrame>(stream, {
       closed,
+      flush() {
+        for (const { message } of backlog.splice(0)) stream.write(encodePeerMessage(message));
+      },
       decode(frame) {
         const message = decodePeerMessage(frame, peer, self);
         if (message?.kind === 'hello') peer = message.broker;
@@ -71,15 +91,14 @@ export function createGrpcPeers(self: BrokerId, credentials: Credentials = noCre
       send(message) {
         const payload = payloadBytes(message);
         const isFull =
-          stream.writableLength > waitingFramesMax || (waitingBytes > 0 && waitingBytes + payload > waitingBytesMax);
+          backlog.length > waitingFramesMax || (waitingBytes > 0 && waitingBytes + payload > waitingBytesMax);
         const sent = isFull ? withoutPayload(message) : message;
         if (sent !== message) dropped++;
         if (sent === null) return;
         const bytes = sent === message ? payload : 0;
         waitingBytes += bytes;
-        stream.write(encodePeerMessage(sent), () => {
-          waitingBytes -= bytes;
-        });
+        addToBacklog(backlog, sent, bytes);
+        writeNext();
       },
     });
   }

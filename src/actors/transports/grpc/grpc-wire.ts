@@ -21,13 +21,15 @@ interface WireCodec<Message, In> {
   /** Undefined if this version does not know the kind of the message. */
   readonly decode: (frame: In) => Message | undefined;
   readonly send: (message: Message) => void;
+  /** Writes what `send` has kept back, before this side closes. */
+  readonly flush?: () => void;
   /** Called when the stream has ended, on either side. */
   readonly closed: () => void;
 }
 
 export function wireOverStream<Message, In>(
   stream: Stream<In>,
-  { decode, send, closed }: WireCodec<Message, In>,
+  { decode, send, flush, closed }: WireCodec<Message, In>,
 ): Wire<Message> {
   const inbox = new Subject<Message>();
   let canSend = true;
@@ -56,6 +58,7 @@ export function wireOverStream<Message, In>(
   );
   stream.on('close', () => setImmediate(() => end()));
   const finish = () => {
+    if (canSend) flush?.();
     canSend = false;
     stream.end();
   };
@@ -84,6 +87,8 @@ export function dialStream<Request, FullRequest extends Request, Response, FullR
     ...channelOptions,
     ...wideWindow,
     'grpc.use_local_subchannel_pool': 1,
+    // Otherwise grpc-js reports a megabyte of messages as written while they still wait.
+    'grpc.per_rpc_retry_buffer_size': 0,
   });
   return {
     stream: client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata()),
