@@ -18,7 +18,7 @@ export const hasMachineSeries = (schema: Schema): boolean =>
   cached(withMachineSeries, schema, () => schema.series.some(isOfMachine));
 
 /** With OTLP, a machine needs its `host.name`. Without one, the series may be of several machines, or of one process. */
-export function isMachine({ id, series }: SeriesHost): boolean {
+function isMachine({ id, series }: SeriesHost): boolean {
   if (id === NO_HOST || id === UNNAMED_RESOURCE) return false;
   let [isMeasured, isNamed] = [false, false];
   for (const { definition } of series.keys()) {
