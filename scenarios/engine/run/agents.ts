@@ -134,6 +134,11 @@ export function createHost(
   }
 
   function watch(queue: SampleQueue): SampleQueue {
+    // A restart may number the waiting rows anew.
+    const waiting = [...bySequence.values()];
+    acked = queue.nextSequence - waiting.length - 1;
+    bySequence.clear();
+    waiting.forEach((row, at) => bySequence.set(acked + 1 + at, row));
     return {
       append(record, count, newestMs, durable) {
         if (isOver) return;
