@@ -42,6 +42,7 @@ export default ({ production = false }) => ({
   ignoreBinaries: [
     'cc',
     'ip',
+    'taskset',
     'journalctl',
     'mkfifo',
     'nsenter',

@@ -6,7 +6,7 @@ cluster: { shards: 2 }
 workload: { hosts: 90, metrics: 1 }
 for: 105s
 steps:
-  - { at: 8s, fault: starve, target: [broker-1, broker-2, broker-3], stall: 400ms, run: 10ms, for: 20s, as: the-overload }
+  - { at: 8s, fault: starve, target: [broker-1, broker-2, broker-3], stall: 400ms, run: 10ms, for: 20s, as: overload }
   - { at: 70s, fault: load, kind: queries, rate: 1, for: 5s, as: the-calm }
   - { at: 78s, fault: crash, target: [broker-1, broker-2, broker-3], for: 10s, as: the-restart }
 expect:

@@ -95,7 +95,7 @@ export interface HostRecord {
   readonly stateSinceMs?: Millis;
   /** The log entry that deleted the host. Rows in earlier entries are not shown any more. */
   readonly forgottenIndex?: number;
-  /** True if the record of a deleted host stays for good. Otherwise it is removed after a day. */
+  /** True if the record of a deleted host stays for good, although its shard has not dropped the record of a target yet. */
   readonly isKept?: boolean;
 }
 

@@ -9,6 +9,7 @@
 // and that none is missing. `vedette bench failover` measures how long a failover takes.
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import * as assert from 'uvu/assert';
 import { suite } from 'uvu';
 import type { Browser, Page } from 'playwright-core';
@@ -19,8 +20,9 @@ import { limits } from '../../src/core/limits.ts';
 import { vedette } from '../../src/core/proto.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { launchBrowser, watchProblems } from '../support/browser.ts';
-import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { type ClusterProcess, program, startCluster } from '../support/cluster-process.ts';
 import { tempDirectory } from '../support/temp.ts';
+
 import { until } from '../support/until.ts';
 
 interface Rows {
@@ -93,13 +95,10 @@ async function hostsWhenOnline(cluster: ClusterProcess, host: string): Promise<H
   return hosts;
 }
 
-/**
- * The times of all rows that an agent has recorded, read from a copy of its queue. The copy has only the files with rows, and not the one that
- * says which are acknowledged. So acknowledged rows count, too.
- */
+/** The times of all rows that an agent has written to its queue (test/support/record-queue.cjs). */
 function recordedIn(data: string): number[] {
   const directory = tempDirectory('recorded');
-  const origin = join(data, 'agent', 'queue');
+  const origin = join(data, 'agent', 'recorded');
   for (const name of readdirSync(origin)) if (name.endsWith('.q')) cpSync(join(origin, name), join(directory, name));
   const warn = (message: string) => assert.unreachable(message);
   const ports = { disk: createNodeDisk(), directory, clock: createRealClock(), crc32c, warn, limits: limits.agent };
@@ -133,7 +132,11 @@ async function assertNoRowIsMissing(cluster: ClusterProcess, host: string): Prom
 }
 
 test.before(async (context) => {
-  context.cluster = await startCluster();
+  const recorder = fileURLToPath(new URL('../support/record-queue.cjs', import.meta.url));
+  context.cluster = await startCluster(
+    [],
+    ['env', `NODE_OPTIONS=--require ${JSON.stringify(recorder)}`, process.execPath, program],
+  );
   context.browser = await launchBrowser();
 });
 

@@ -253,7 +253,7 @@ test('the cache stays within its size, serves the queries that fit, and is empty
   const range = { start: `${ago(180) / 1000}`, end: `${NOW / 1000}`, step: '1' };
   for (let round = 0; round < 2; round++)
     for (let panel = 1; panel <= 15; panel++) await page(cluster, { ...range, query: `rate(jobs_total[${panel}m])` });
-  const [{ bytes = 0, hits = 0 } = {}] = figuresOf(cluster);
+  const { bytes, hits } = figuresOf(cluster)[0] ?? { bytes: 0, hits: 0 };
   assert.ok(bytes > 0 && bytes <= limits.stepCache.bytesMin, `${bytes} bytes`);
   assert.is(hits, 10 * 10_801);
   await cluster.advance(limits.stepCache.keptMs + limits.stepCache.protectedMs);

@@ -221,4 +221,28 @@ test("a user's rule on vedette.host.offline fires for targets, and replaces targ
   assert.equal(await news(6 * MINUTE), ['ops: silent left']);
 });
 
+test('a silence or a silenced rule for one job does not hide a dead machine', async () => {
+  const { add, news, silence, load } = await watched();
+  await load('AppDown', { rules: [{ alert: 'AppDown', expr: 'up{job="app"} == 0' }] });
+  const scraped = [add('db', { job: 'node' }, { ...MACHINE, up: 1 }), add('db', { job: 'app' })];
+  await silence({ labels: { job: 'app' } });
+  assert.equal(await news(), []);
+  for (const { page } of scraped) page['up'] = 0;
+  assert.match((await news(4 * MINUTE)).join(), /^ops: db is offline/);
+});
+
+test('a rule about offline hosts with the label `*` also watches hosts without that label', async () => {
+  const { add, news, put } = await watched();
+  await put('gone', {
+    metric: 'vedette.host.offline',
+    threshold: 0.5,
+    labels: { role: '*' },
+    message: '{host} is gone',
+  });
+  const { page } = add('shop', { job: 'app' });
+  await news();
+  page['up'] = 0;
+  assert.match((await news(2 * MINUTE)).join(), 'shop is gone');
+});
+
 test.run();

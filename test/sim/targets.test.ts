@@ -96,6 +96,15 @@ test('target_info is made up only for a selector that names it, and only while i
   assert.equal(await promql(world, 'target_info'), [], 'a failed scrape is no report');
 });
 
+test('target_info has the labels that Prometheus gives a target', async () => {
+  const world = await started(7, 1, 1);
+  for (let scrape = 0; scrape < 3; scrape++) {
+    await write(world, 'shop', world.clock.now(), [['up{role=db}', 1]]);
+    await world.advance(15_000);
+  }
+  assert.equal(await promql(world, 'target_info{role="db"}'), [1]);
+});
+
 test('a query for a plain name says which hosts it leaves out, and how to get them', async () => {
   const world = await started(5, 1, 1);
   await write(world, 'db', world.clock.now(), MACHINE);

@@ -95,7 +95,7 @@ test('when the agents of one token have all places for checks, another agent sti
   };
   for (const at of many(20)) await call(`web-${at}`);
   await call('db-1');
-  assert.match(String(await call('web-20').catch(String)), /agents have --run-checks/);
+  assert.match(await call('web-20').then(() => '', String), /agents have --run-checks/);
 });
 
 test.run();

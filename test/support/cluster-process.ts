@@ -6,7 +6,7 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
 
-const program = fileURLToPath(new URL('../../bin/vedette.mjs', import.meta.url));
+export const program = fileURLToPath(new URL('../../bin/vedette.mjs', import.meta.url));
 
 export interface ClusterProcess {
   readonly url: string;

@@ -23,10 +23,14 @@ const schema = schemaOf(
 let work = 0;
 for (const name of ['read', 'write', 'readInteger'] as const) {
   const original = Reflect.get(ColumnCursor.prototype, name) as (...all: unknown[]) => unknown;
-  Reflect.set(ColumnCursor.prototype, name, function (this: unknown, numbers: unknown, from = 0, to = 1) {
-    work += to - from;
-    return original.call(this, numbers, from, to);
-  });
+  Reflect.set(
+    ColumnCursor.prototype,
+    name,
+    function (this: unknown, numbers: unknown, from: number | undefined = 0, to: number | undefined = 1) {
+      work += to - from;
+      return original.call(this, numbers, from, to);
+    },
+  );
 }
 
 function openLeader(limit = 1e9) {

@@ -93,8 +93,10 @@ function groupsOf(jobs: readonly (readonly [string, SilentJob])[]): (readonly [s
 
 /** Returns a test for the `hosts` and `labels` of a rule. Its second argument has the labels of a series. */
 export function selectorOf(rule: Rule): (host: HostAnswer, labels?: Labels) => boolean {
-  const [isNamed, hasLabels] = [matchHosts(rule.hosts), matchLabels(rule.labels)];
-  const isAny = Object.keys(rule.labels).length === 0;
+  // In these rules, `*` also selects the hosts without the label. Stored rules depend on it.
+  const labels = Object.entries(rule.labels).filter(([, pattern]) => pattern !== '*');
+  const [isNamed, hasLabels] = [matchHosts(rule.hosts), matchLabels(Object.fromEntries(labels))];
+  const isAny = labels.length === 0;
   return (host, own = {}) => isNamed(host.hostId) && (isAny || hasLabels({ ...labelsOfHost(host), ...own }));
 }
 
@@ -173,6 +175,7 @@ export function createTargetReadings(ports: TargetReadingsPorts, list: HostList)
     const unlisted = [...alerted].filter((id) => !hosts.has(id));
     // A target also leaves the list because it has been silent for long. That is no recovery.
     const deleted = isForMachines ? new Set(list.isComplete() ? unlisted : []) : await list.deletedOf(unlisted);
+    if (!isForMachines && list.isComplete()) for (const id of unlisted) if (!deleted.has(id)) values.set(id, 1);
     const isGone = (subject: string) => {
       const host = hosts.get(subject);
       return host === undefined ? deleted.has(subject) : !isWanted(host);

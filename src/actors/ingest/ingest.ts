@@ -127,9 +127,8 @@ export function createIngest(ports: IngestPorts): Ingest {
       const session = openReportSession({
         ...ports,
         machineId: `${directory.self}/session/${++lastSessionNumber}`,
-        call,
-        context,
-        router,
+        ...{ call, context, router },
+        sessions: () => sessions.size,
         shardOf: (host) => directory.shardOf(host),
         beat: (beat) => {
           if (isProtocolForwarder(beat)) forwarders.add(session);

@@ -52,7 +52,7 @@ export interface ReportSession {
   close(error: VedetteError): void;
 }
 
-export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory'> {
+export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory' | 'sessions'> {
   /** The id of the session's statechart: BROKER/session/N. */
   readonly machineId: string;
   readonly call: ReportCall;

@@ -1,10 +1,11 @@
-// The `target_info` that vedette makes up: 1, with the labels of an agent's host, as Prometheus has for OpenTelemetry's resources. Queries
-// join it: x * on (instance) group_left (zone) target_info. It has the current labels, even for old samples. A source without labels has it
+// The `target_info` that vedette makes up: 1, with the labels of a host or a target, as Prometheus has for OpenTelemetry's resources. Queries
+// join it: x * on (instance) group_left (zone) target_info. It has the current labels, even for old samples. A source without an agent has it
 // only while no other program reports one for it.
 //
 // Invariant: a query gets it only by its name, and only for the times at which its source reported. So `absent({instance="x"})` works.
 import { cached } from '../../core/cached.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
+import { labelsOfHost, SEPARATOR } from '../../core/labels.ts';
 import { NO_HOST } from '../../core/own-hosts.ts';
 import { promqlLabel } from '../../core/prometheus/names.ts';
 import { selectSeries } from '../../core/prometheus/selector.ts';
@@ -15,6 +16,7 @@ import { limits } from '../../core/limits.ts';
 import { finish } from '../../core/work.ts';
 import { runPaced } from '../../streams/run-work.ts';
 import type { HostSamples } from '../reader/reader.ts';
+import { hasAgentLabels } from '../shard/hosts/host-kind.ts';
 import type { HostSeriesRequest } from './host-series.ts';
 import type { Results } from './read-shards.ts';
 import { rangeOf, samplesFor } from './thinning.ts';
@@ -110,9 +112,14 @@ async function infosFor(request: HostSeriesRequest): Promise<(host: HostId) => L
   return (host) =>
     cached(infos, host, () => {
       const record = shards.find(({ hosts }) => hosts.has(host))?.hosts.get(host);
-      const labels = Object.entries(record?.labels ?? {}).map(([name, value]) => [promqlLabel(name), value] as const);
-      if (record?.state === 'retired' || host === NO_HOST || (labels.length === 0 && withStored.has(host))) return null;
-      const info = { ...INFO, ...Object.fromEntries(labels) };
+      if (record?.state === 'retired' || host === NO_HOST || (!hasAgentLabels(record) && withStored.has(host)))
+        return null;
+      // A series has one value for a label, and a join must not depend on the number of jobs.
+      const labels = Object.entries(labelsOfHost(record)).filter(
+        ([name, text]) => name !== 'job' && !text.includes(SEPARATOR),
+      );
+      const all = [...labels, ...Object.entries(record?.labels ?? {})];
+      const info = { ...INFO, ...Object.fromEntries(all.map(([name, text]) => [promqlLabel(name), text])) };
       return finish(selector.series(info)) ? info : null;
     });
 }

@@ -36,11 +36,11 @@ export async function withGone<S extends ReadableShard>(
   shards: readonly S[],
   { startMs, endMs }: TimeRange,
 ): Promise<WithGone<S>> {
-  const reached = shards.filter((shard) => goneThrough(shard) >= startMs);
+  const reached = shards.filter((shard) => goneThrough(shard) >= Math.max(0, startMs));
   if (reached.length === 0) return { shards, missingThroughMs: null };
   const throughMs = Math.min(endMs, Math.max(...reached.map(goneThrough)));
   const ids = reached.map(({ id }) => id);
-  const found = await files?.hosts(ids, startMs, throughMs).catch((error: unknown) => {
+  const found = await files?.hosts(ids, Math.max(0, startMs), throughMs).catch((error: unknown) => {
     if (!(error instanceof VedetteError && error.code === 'UNAVAILABLE')) throw error;
   });
   if (found === undefined) return { shards, missingThroughMs: throughMs };

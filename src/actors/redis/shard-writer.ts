@@ -235,7 +235,9 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       next.values += record.values.length;
       next.series = Math.max(next.series, shard.series.hosts.get(record.host)?.activeSeries ?? 0);
     }
-    for (const { host } of entry.hosts) if (draftOf(host) !== null) next.values += CHANGE_VALUES;
+    for (const { host, isDropped } of entry.hosts)
+      if (draftOf(host) !== null) next.values += CHANGE_VALUES;
+      else if (isDropped === true && !shard.hosts.has(host)) hosts.delete(host);
   }
 
   function write(): void {

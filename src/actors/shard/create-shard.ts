@@ -289,8 +289,8 @@ export function createShard(ports: ShardPorts): Shard {
       const filed = hosts.hasDropped ? ports.filedHosts() : Promise.resolve<HostId[]>([]);
       return void filed.then((all) => {
         if (all?.includes(host)) forget(host, done, true);
-        else if (all === null) done(notDone('UNAVAILABLE', `the history of shard ${id} cannot be read`));
-        else done(notDone('NOT_FOUND', `there is no host ${JSON.stringify(host)}`));
+        else if (all === null) refuse(notDone('UNAVAILABLE', `the history of shard ${id} cannot be read`));
+        else refuse(notDone('NOT_FOUND', `there is no host ${JSON.stringify(host)}`));
       });
     }
     const state = hostStates.forget(host);
@@ -298,7 +298,7 @@ export function createShard(ports: ShardPorts): Shard {
       const message = `${host} is ${state}. Only offline hosts can be deleted; stop its agent first`;
       return refuse(notDone('FAILED_PRECONDITION', message));
     }
-    proposer.propose({ rows: [], hosts: [{ host, state, ...(ports.mayDrop() && { isKept: true }) }] }, done);
+    proposer.propose({ rows: [], hosts: [{ host, state }] }, done);
   }
 
   return {

@@ -60,6 +60,14 @@ const timeOf = ({ timestamps }: WaitingRow): Millis => timestamps[0] ?? 0;
 const sizeOf = (rows: readonly WaitingRow[]): number =>
   rows.reduce((sum, { packed }) => sum + packed.length + ROW_BYTES, 0);
 
+const SWEEP_MS = 10 * 60_000;
+
+/** Targets come and go, and a subscription may last for months. @returns `nowMs` */
+function forgetSilent(sent: Map<HostId, { readonly dueAt: Millis }>, nowMs: Millis): Millis {
+  for (const [host, { dueAt }] of sent) if (nowMs - dueAt >= SWEEP_MS) sent.delete(host);
+  return nowMs;
+}
+
 /** @param rateHz the maximum number of rows per second and host; 0 for no limit. */
 export function createConflation(rateHz: number): Conflation {
   const periodMs = rateHz > 0 ? 1000 / rateHz : 0;
@@ -75,6 +83,7 @@ export function createConflation(rateHz: number): Conflation {
   const lastTime = new Map<HostId, Millis>();
   let bytes = 0;
   let skipped = 0;
+  let sweptMs = 0;
 
   function putRow(row: WaitingRow, catchingUp: boolean, nowMs: Millis): void {
     const { host } = row;
@@ -164,6 +173,7 @@ export function createConflation(rateHz: number): Conflation {
       events.set(key, { event, ...place });
     },
     takeRows(nowMs, maxBytes) {
+      if (nowMs - sweptMs >= SWEEP_MS) sweptMs = forgetSilent(partialSent, nowMs);
       const taken: WaitingRow[] = [];
       let size = 0;
       let at = 0;

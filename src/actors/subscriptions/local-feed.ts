@@ -122,10 +122,11 @@ export class LocalFeed implements Feed {
 
   #eventsOf({ hosts, stampMs }: AppliedEntry): vedette.v1.IEvent[] {
     return hosts
-      .filter(({ host, state, stateKept }) => {
-        if (stateKept === true || this.#states.get(host) === state) return false;
-        this.#states.set(host, state);
-        return this.#ports.selection.wantsHost(host);
+      .filter(({ host, state, stateKept, isDropped }) => {
+        const isNews = stateKept !== true && this.#states.get(host) !== state;
+        if (isDropped === true) this.#states.delete(host);
+        else if (isNews) this.#states.set(host, state);
+        return isNews && this.#ports.selection.wantsHost(host);
       })
       .map(({ host, state }) => ({
         kind: 'host',

@@ -68,6 +68,7 @@ function createSelection(hosts: readonly string[], metrics: readonly string[], i
   function pick(entry: AppliedEntry): SelectedRows {
     const pieces: Piece[] = entry.rows.flatMap((rows) => (wantsHost(rows.host) ? (selectSeries(rows) ?? []) : []));
     for (const record of entry.samples) if (wantsHost(record.host)) pieces.push(...rowsOfRecord(record));
+    if (entry.hosts.some(({ isDropped }) => isDropped)) hostMatches.clear();
     if (pieces.length === 0) return NOTHING;
     return { pieces, bytes: pieces.reduce((sum, piece) => sum + bytesOf(piece), 0) };
   }

@@ -27,13 +27,17 @@ export const rulesOf = ({ rule, seriesLabels }: Selectable): string[] => [
   ...splitValues(seriesLabels?.[ALSO_NAMED]),
 ];
 
-/** Returns the values of a label, for each series of the alert. The labels of the alert come first, and those of its host last. */
-function valuesOf(alert: Selectable, name: string): string[] {
+/**
+ * Returns the values of a label, for each series of the alert. The labels of the alert come first, and those of its host last.
+ * @param needsEach true if each value of the host must match by itself, too.
+ */
+function valuesOf(alert: Selectable, name: string, needsEach: boolean): string[] {
   if (name === 'severity') return [alert.severity];
   const own = findLabel(alert.labels, name);
   if (own !== undefined) return [own];
   const [ofSeries, ofHost] = [findLabel(alert.seriesLabels ?? {}, name), findLabel(alert.hostLabels, name)];
   if (ofSeries !== undefined && ofSeries !== ofHost) return ofSeries.split(SEPARATOR);
+  if (ofHost !== undefined && needsEach) return ofHost.split(SEPARATOR);
   const implied = { alertname: rulesOf(alert).join(SEPARATOR), instance: instanceName(alert.host) };
   return [ofHost ?? labelOf(implied, name) ?? ''];
 }
@@ -58,5 +62,5 @@ export function selectAlerts(
   ];
   return (alert) =>
     isHost(hostOrSubject(alert)) &&
-    tests.every(({ label, test }) => valuesOf(alert, label)[series]((text) => test(text)));
+    tests.every(({ label, test }) => valuesOf(alert, label, series === 'every')[series]((text) => test(text)));
 }

@@ -1,7 +1,7 @@
 // Decides when a receiver does not get a built-in alert, because another alert tells it the same.
 //
 //   target-down   gives way to a user's rule about `up`, or about offline hosts
-//   host-offline  gives way to a user's rule about `up`, and to job-silent if the host is silent with its job
+//   host-offline  gives way to users' rules about the `up` of all its jobs, and to job-silent if the host is silent with its job
 //
 // Invariants
 //   1. An alert stands in only at the receivers to which it is routed. It does so while it is pending or silenced, too.
@@ -96,7 +96,12 @@ export function createStandIns(
     if (isDown(alert)) return same;
     // A job that failed long before says nothing about the machine.
     const isRecent = (other: AgreedAlert) => isAboutScrape(other) && other.beganMs >= alert.beganMs - 2 * machineWaitMs;
-    return [...same.filter(isRecent), ...silentJobs.filter(sharesJob)];
+    const recent = same.filter(isRecent);
+    // Nor does a rule about one of its jobs.
+    const isCovered = jobs.every((job) =>
+      recent.some((other) => jobsOf(other).length === 0 || jobsOf(other).includes(job)),
+    );
+    return [...(isCovered ? recent : []), ...silentJobs.filter(sharesJob)];
   }
 
   function isAwaiting(alert: Timed, receiver: string): boolean {

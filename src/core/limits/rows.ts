@@ -128,6 +128,9 @@ export const ingest = {
   changedBytesMax: 2 * MIB,
   /** An agent that returns waits at most this long for the broker to find its schema in the log. Then it sends the series again. */
   schemaSearchMs: 10_000,
+  /** The same at a broker with fewer sessions than `manySessions`. Their schemas together cost it less than a tenth of a second. */
+  shortSchemaSearchMs: 1_500,
+  manySessions: 30,
   /** Hosts in one heartbeat of a forwarder, which reports many hosts. Beyond this, the session ends with INVALID_ARGUMENT. */
   hostsPerHeartbeatMax: 10_000,
   /** Rows and their series in one proposal to a shard's leader. A larger batch is split. */

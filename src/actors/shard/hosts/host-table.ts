@@ -63,6 +63,7 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
       return { ...entry, rows: rows.filter(isShown), samples: samples.filter(isShown) };
     },
     drop(stampMs) {
+      if (hasDropped) return [];
       const old = [...records.values()].filter(
         ({ state, isKept, stateSinceMs = 0 }) =>
           state === 'retired' && !isKept && stateSinceMs < stampMs - limits.shard.retiredForMs,

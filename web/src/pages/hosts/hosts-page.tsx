@@ -136,7 +136,7 @@ function Hosts() {
       <Show when={shown().length > 0 && found().unmatched.length > 0}>
         <p class="muted small unmatched">No host matches {found().unmatched.join(', ')}.</p>
       </Show>
-      <CompareBar found={shown()} />
+      <CompareBar found={kind() === 'host' ? shown() : []} />
       <Switch>
         <Match when={fleet().problem() !== null}>
           <section class="card empty">

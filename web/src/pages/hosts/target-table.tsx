@@ -1,8 +1,10 @@
-// The sources of samples that are no machines. They have no figures in common, so the table has only their states.
+// The sources of samples that are no machines. They have no figures in common, so the table has only their labels and states.
 import { For, Show } from 'solid-js';
+import { labelsOfHost, splitValues } from '../../../../src/core/labels.ts';
 import { link } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
+import { alertsOf } from '../../store/alerts.ts';
 import { type Host, hostName } from '../../store/host.ts';
 import { hostPathUntilMoment } from '../../store/moment.ts';
 import type { FleetView } from './fleet-view.tsx';
@@ -10,9 +12,17 @@ import type { FleetView } from './fleet-view.tsx';
 /** Thousands of rows at once would take seconds. */
 const ROWS_MAX = 500;
 
+/** Those with alerts come first, and removed ones last. */
+const rankOf = ({ hostId, state }: Host): number =>
+  alertsOf(hostId).length > 0 ? 0 : 2 + ['online', 'removed'].indexOf(state);
+
+const labelsText = (target: Host): string =>
+  Object.entries(labelsOfHost(target))
+    .map(([name, text]) => `${name}=${splitValues(text).join(',')}`)
+    .join(' ');
+
 export function TargetTable(props: { fleet: FleetView; targets: readonly Host[] }) {
-  const isOnline = (target: Host) => Number(target.state === 'online');
-  const sorted = () => props.targets.toSorted((a, b) => isOnline(a) - isOnline(b));
+  const sorted = () => props.targets.toSorted((a, b) => rankOf(a) - rankOf(b));
   return (
     <div class="card targets">
       <table>
@@ -42,6 +52,7 @@ function Row(props: { fleet: FleetView; target: Host }) {
           {hostName(props.target.hostId)}
         </a>
       </th>
+      <td class="muted small">{labelsText(props.target)}</td>
       <td class="note">
         <Notes />
       </td>
