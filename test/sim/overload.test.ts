@@ -75,7 +75,10 @@ test('one overloaded broker of three is named, and does not hide a dead host', a
 
 test('a host that reports by remote write once a minute stays online while the broker restarts', async () => {
   const { cluster, fired, first } = await withReceiver(1);
-  const labels = Object.entries({ __name__: 'load', instance: 'web-1' }).map(([name, value]) => ({ name, value }));
+  const labels = Object.entries({ __name__: 'node_load1', instance: 'web-1' }).map(([name, value]) => ({
+    name,
+    value,
+  }));
   const timeseries = [{ labels, samples: [{ timestamp: cluster.clock.now(), value: 1 }] }];
   const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
   const sent = cluster.fetchJson(`http-${first}:1`, '/prometheus/api/v1/write', { method: 'POST', body });

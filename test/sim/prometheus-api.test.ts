@@ -232,7 +232,7 @@ test('computed series have no samples in the future', async () => {
   }
   assert.equal(await valuesOf('count(up)', later(120)), await valuesOf('count(up)'));
   const samples = 'max(count_over_time(target_info[1h]))';
-  assert.equal(await valuesOf(samples, later(1_800)), await valuesOf(samples));
+  assert.equal(await valuesOf(samples, later(1_800)), await valuesOf(samples.replace('1h', '30m')));
 });
 
 test('both spellings of `le` match, also in lists of labels, and the stored one is shown', async () => {

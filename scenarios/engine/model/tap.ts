@@ -1,6 +1,6 @@
 // Listens to the sessions of agents, and tells the model what they send and what the brokers acknowledge.
 import type { MonitorClient } from '../../../src/actors/api/monitor-client.ts';
-import { hashOf } from '../../../src/actors/shard/schemas.ts';
+import { hashOf } from '../../../src/actors/shard/schema-hash.ts';
 import { cached } from '../../../src/core/cached.ts';
 import { vedette } from '../../../src/core/proto.ts';
 import { DeltaReader } from '../../../src/core/row-deltas.ts';

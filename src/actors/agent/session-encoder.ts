@@ -13,7 +13,7 @@ import type { vedette } from '../../core/proto.ts';
 import { DeltaWriter } from '../../core/row-deltas.ts';
 import { changeBetween } from '../../core/schema-change.ts';
 import { seriesToProto, unpack } from '../../core/series-codec.ts';
-import { hashOf } from '../shard/schemas.ts';
+import { hashOf } from '../shard/schema-hash.ts';
 import type { KnownSchema } from './schema-changes.ts';
 import type { SchemaTable } from './schema-table.ts';
 

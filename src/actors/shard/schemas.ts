@@ -1,20 +1,15 @@
 // A schema is the list of series of a host's rows, identified by a hash of its content. Hosts with the same series share one schema, and
 // schemas with some equal series share their definitions.
-import { createHash } from 'node:crypto';
 import type { InternSchema } from '../../core/frame-check.ts';
 import type { Schema, SchemaChange, SeriesDefinition } from '../../core/frame.ts';
 import { limits } from '../../core/limits.ts';
 import { seriesKey } from '../../core/names.ts';
 import { sharedKey } from '../../core/series/definition-memory.ts';
 import { definitionBytes, seriesBytes } from '../../core/series-codec.ts';
+import { hashOf } from './schema-hash.ts';
 
 export function schemaOf(series: readonly SeriesDefinition[]): Schema {
   return { hash: hashOf(series), series, keys: series.map(seriesKey) };
-}
-
-export function hashOf(series: readonly SeriesDefinition[]): string {
-  const text = JSON.stringify(series.map(({ metric, labels, unit, kind }) => [metric, labels, unit, kind]));
-  return createHash('sha256').update(text).digest().toString('latin1', 0, 8);
 }
 
 /** The schemas that a broker has used recently. The least recently used one is forgotten first. */

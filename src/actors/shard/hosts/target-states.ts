@@ -3,8 +3,8 @@
 //   unseen ──heartbeat──▶ online ──every `up` is 0, or no samples for five minutes──▶ offline ──heartbeat──▶ online
 //   any ──`up` ends──▶ removed ──samples──▶ unseen
 //
-// The broker that takes current samples of a target sends its heartbeats (core/protocols/reporting-hosts.ts). Their end alone means nothing,
-// because that broker may be the one that has failed.
+// The broker that takes current samples of a target sends its heartbeats (core/protocols/reporting-hosts.ts). They end when every `up` is 0. Their
+// end alone means nothing, because that broker may be the one that has failed.
 import type { HostRecord, HostState } from '../../../core/frame.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
