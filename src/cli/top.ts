@@ -39,6 +39,11 @@ export const topCommand: Command = {
     step: stepFlag(STEP),
     fn: functionFlag,
     k: { value: 'N', default: '10', help: 'number of hosts or programs' },
+    labels: {
+      value: 'LIST',
+      variable: 'VEDETTE_TOP_LABELS',
+      help: 'only hosts or series with these labels, such as role=db,rack=r*',
+    },
     programs: { variable: 'VEDETTE_TOP_PROGRAMS', help: 'rank programs; METRIC is then cpu (the default) or memory' },
     total: { help: 'with --programs: add up each program over all hosts' },
     once: { help: 'print once and exit; the default with --until, or if the output is not a terminal' },
@@ -64,11 +69,18 @@ async function runTop(values: Values): Promise<number> {
   const step = stepOf(values, period, STEP);
   const chosen = values.optional('fn');
   const k = parseCount(values.text('k'), 'k', 1, limits.compute.topMax);
+  const labels = values.optional('labels');
+  if (hasPrograms && labels !== undefined) throw invalidArgument('labels', '--labels does not work with --programs');
   if (hasPrograms) return topPrograms(values, word, period, k);
   if (values.switch('total')) throw invalidArgument('total', '--total needs --programs');
   return askCluster(values, async (ask) => {
     let metric = word === FULLEST_DISK ? DISK_USE : word;
-    const queryOf = (fn: string) => ({ metric: rankedMetric(metric, fn), fn, ...period.range });
+    const queryOf = (fn: string) => ({
+      metric: rankedMetric(metric, fn),
+      fn,
+      ...period.range,
+      ...(labels && { labels }),
+    });
     const topBy = (fn: string) => ask('GET /api/v1/topk', { query: { ...queryOf(fn), k: String(k) } });
     const usualFunction = () => chosen ?? (metric === DISK_USE ? 'max' : 'avg');
     let answer = await topBy(usualFunction());

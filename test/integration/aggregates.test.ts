@@ -273,6 +273,7 @@ test('vedette top and vedette query show the same values, and suggest a name aft
   assert.equal([wrong.code, /1:\d+/.test(wrong.said)], [2, true], wrong.said);
   assert.match((await run('why', 'web-3', '--since', since)).said, /web-3 .*in the /);
   assert.match((await run('why', 'web-3', '--since', since, '--metric', 'cpu')).said, /no series for --metric cpu/);
+  assert.match((await run('top', 'web.load', '--labels', 'nolabel=x')).said, /nolabel/);
   assert.match((await run('why', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
 });
 

@@ -21,7 +21,7 @@ export const isOld = (host: Pick<Host, 'state' | 'current'>): boolean => !FRESH.
 
 /** Describes what is wrong with the host; '' if nothing is. */
 export function stateText(
-  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince'>,
+  host: Pick<Host, 'state' | 'current' | 'lastSeen' | 'stateSince' | 'kind'>,
   newestRowMs: number,
 ): string {
   browserNow();
@@ -36,7 +36,7 @@ export function stateText(
     case 'offline':
       return `offline ${duration(serverNow() - (host.stateSince ?? host.lastSeen))}`;
     case 'unseen':
-      return 'no heartbeat yet';
+      return host.kind === 'target' ? 'not seen alive yet' : 'no heartbeat yet';
     case 'removed':
       return 'target removed';
     case 'retired':
