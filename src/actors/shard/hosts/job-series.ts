@@ -2,6 +2,7 @@
 import { cached } from '../../../core/cached.ts';
 import { jobName, SCRAPE_ERROR } from '../../../core/host-jobs.ts';
 import type { Millis } from '../../../core/ids.ts';
+import { sourceOf } from '../../../core/host-figures/sources.ts';
 import type { Labels } from '../../../core/labels.ts';
 import { limits } from '../../../core/limits.ts';
 import { labelOf } from '../../../core/names.ts';
@@ -23,12 +24,13 @@ export const newestOf = (all: readonly StoredSeries[]): StoredSeries | undefined
 
 const nameOf = ({ indexed }: StoredSeries): string => indexed.labels['__name__'] ?? '';
 
-/** The labels that the recent series share. Those of a single metric describe that metric, and not its source. */
+/** The labels that the recent series share. Only those of a machine surely describe their source: a program may have just one queue or route today. */
 function sharedLabels(all: readonly StoredSeries[], newest: Millis): Labels {
   const [first, ...others] = all.filter((one) => one.newest >= newest - quietMs);
   if (first === undefined) return {};
   const { labels } = first.indexed;
-  let names = others.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
+  const isOfMachine = all.some((one) => sourceOf(nameOf(one)) !== null);
+  let names = isOfMachine && others.some((one) => nameOf(one) !== nameOf(first)) ? Object.keys(labels) : ['job'];
   for (const { indexed } of others)
     if (!names.every((name) => indexed.labels[name] === labels[name]))
       names = names.filter((name) => indexed.labels[name] === labels[name]);
