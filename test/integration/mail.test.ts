@@ -8,8 +8,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createSender } from '../../src/actors/alerts/sender.ts';
 import { sendMessage } from '../../src/actors/transports/notifications/send-message.ts';
-import { createSelfSigned } from '../../src/actors/transports/self-signed.ts';
-import { createAuthority, type Signed } from '../../src/actors/transports/sign-certificates.ts';
+import { createAuthority, createSelfSigned, type Signed } from '../../src/actors/transports/sign-certificates.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 import { notifiedAlert } from '../support/notified-alert.ts';
@@ -113,7 +112,7 @@ test('a recipient whom the server puts off gets the mail later, and the other do
 
 test('a server on this host may have any certificate, but with ca it must have that one', async () => {
   const authority = await createAuthority();
-  const stock = await startMailServer(new Map(), createSelfSigned(7));
+  const stock = await startMailServer(new Map(), await createSelfSigned(7));
   const known = await startMailServer(new Map(), await authority.sign('broker', ['127.0.0.1']));
   const send = ({ address }: typeof stock, ca = '') => senderTo({ url: `smtp://${address}&to=ops@example.com`, ca })();
   assert.is(await send(stock), 'sent');

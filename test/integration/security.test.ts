@@ -23,8 +23,7 @@ import { type Credentials, noCredentials } from '../../src/actors/transports/cre
 import { createAdminClient } from '../../src/actors/transports/grpc/admin-client.ts';
 import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { adminDefinition } from '../../src/actors/transports/grpc/grpc-definitions.ts';
-import { createSelfSigned } from '../../src/actors/transports/self-signed.ts';
-import { createAuthority } from '../../src/actors/transports/sign-certificates.ts';
+import { createAuthority, createSelfSigned } from '../../src/actors/transports/sign-certificates.ts';
 import { createFetchJson } from '../../src/cli/common/fetch-json.ts';
 import type { VedetteError } from '../../src/core/errors.ts';
 import { limits } from '../../src/core/limits.ts';
@@ -176,7 +175,7 @@ test('a server with the certificate of a dashboard cannot pose as a broker, and 
 test('a renewal keeps the names of the earlier certificates, and a public certificate of the dashboard', async () => {
   const renewed = join(data, 'renewed');
   await run('certs', 'init', '--dir', renewed, '--hosts', '10.0.0.1,b2.example');
-  const { certificate, key } = createSelfSigned(90);
+  const { certificate, key } = await createSelfSigned(90);
   writeFileSync(join(renewed, 'dashboard.crt'), certificate);
   writeFileSync(join(renewed, 'dashboard.key'), key);
   const said = await run('certs', 'init', '--dir', renewed, '--hosts', '10.0.0.7');

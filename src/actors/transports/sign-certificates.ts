@@ -27,19 +27,34 @@ type Keys = Awaited<ReturnType<typeof makeKeys>>;
 
 const makeKeys = () => crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 
+async function selfSigned(name: string, days: number, keys: Keys, extensions: x509.Extension[] = []) {
+  return x509.X509CertificateGenerator.createSelfSigned({
+    name,
+    keys,
+    extensions,
+    signingAlgorithm: ALGORITHM,
+    ...validityOf(days),
+  });
+}
+
+/** Creates a certificate for a server whose clients know its hash. `der` has the bytes that are hashed. */
+export async function createSelfSigned(days: number): Promise<Signed & { readonly der: Uint8Array }> {
+  const keys = await makeKeys();
+  const certificate = await selfSigned('CN=vedette', days, keys);
+  return {
+    certificate: certificate.toString('pem'),
+    key: await pemOf(keys.privateKey),
+    der: new Uint8Array(certificate.rawData),
+  };
+}
+
 export async function createAuthority(): Promise<Authority> {
   const keys = await makeKeys();
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: AUTHORITY_NAME,
-    keys,
-    signingAlgorithm: ALGORITHM,
-    ...validityOf(AUTHORITY_DAYS),
-    extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-    ],
-  });
+  const certificate = await selfSigned(AUTHORITY_NAME, AUTHORITY_DAYS, keys, [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+    await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+  ]);
   return authorityOf(certificate, keys.privateKey);
 }
 

@@ -69,7 +69,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
     }
     try {
       const quiche = loadQuiche();
-      certificate = createCertificate();
+      certificate = await createCertificate();
       return await startQuicServer({ quiche, host, port, certificate, accept });
     } catch (error) {
       const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
@@ -82,7 +82,7 @@ export function startWebTransport(options: WebTransportOptions): WebTransportSer
   async function renew(): Promise<void> {
     const server = await started;
     if (server === null) return;
-    certificate = createCertificate();
+    certificate = await createCertificate();
     server.useCertificate(certificate);
   }
 
