@@ -23,14 +23,10 @@ const schema = schemaOf(
 let work = 0;
 for (const name of ['read', 'write', 'readInteger'] as const) {
   const original = Reflect.get(ColumnCursor.prototype, name) as (...all: unknown[]) => unknown;
-  Reflect.set(
-    ColumnCursor.prototype,
-    name,
-    function (this: unknown, numbers: unknown, from: number | undefined = 0, to: number | undefined = 1) {
-      work += to - from;
-      return original.call(this, numbers, from, to);
-    },
-  );
+  Reflect.set(ColumnCursor.prototype, name, function (this: unknown, numbers: unknown, from?: number, to?: number) {
+    work += (to ?? 1) - (from ?? 0);
+    return original.call(this, numbers, from, to);
+  });
 }
 
 function openLeader(limit = 1e9) {
