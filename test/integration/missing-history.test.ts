@@ -102,6 +102,8 @@ test('everything says that the newest samples are lost, and backups fail until a
   assert.match(await rows(), '"complete":false');
   assert.match(await ask('/metrics'), 'vedette_history_complete 0');
   assert.match((await cluster('status')).output, /b1 lacks 1 history file, with rows from .* accept-loss b1/);
+  const noticed = await backup();
+  assert.equal([noticed.code, noticed.output.includes(newest)], [1, true], noticed.output);
 
   assert.match((await cluster('accept-loss', 'b1')).output, 'accepted the loss of 1 history file at b1');
   const accepted = await backup();

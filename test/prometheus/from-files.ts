@@ -1,9 +1,11 @@
 // Sends untidy samples to Prometheus and to a real broker with little memory, and compares their answers.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import SnappyJS from 'snappyjs';
 import { suite, type Test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { prometheus } from '../../src/core/proto.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
@@ -145,6 +147,14 @@ export function answersFromFiles({ hours, hosts, limits }: Comparison): Test {
   test('beyond the retention, answers are close and say that they are estimates', async () => {
     // The broker's own rows are new, and keep the files of their shard. The others expire.
     await restart('--retention', minutes(0.3));
+    // Memory may have begun with all samples of the other shards, and would answer exactly. These fill it.
+    const samples = Array.from({ length: 100_000 }, (_, at) => ({
+      timestamp: endMs - 100_000 + at,
+      value: Math.sin(at),
+    }));
+    const timeseries = [{ labels: [{ name: '__name__', value: 'filler' }], samples }];
+    const filler = SnappyJS.compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
+    await store(`${url}/api/v1/write`, filler);
     const old = instant(`avg(avg_over_time(queue_length[${long}]) < 100)`);
     await until('samples have expired', async () => (await ask(url, ...old)).warnings !== undefined);
     const estimates = [

@@ -21,6 +21,8 @@ const isBesideA = (host: string) => shardOf(host as HostId, SHARDS) === shardOf(
 const HOSTS = ['a', ...'bcdefghijklm'.split('').filter((host) => !isBesideA(host))].slice(0, 6);
 const ASKED = 'broker-1' as BrokerId;
 const work = { logReads: 0, valuesToHistory: 0 };
+/** Runs once, when the files are next read. */
+const duringRead: (() => void)[] = [];
 
 const cluster = createWorld({
   ...{ brokers: 3, shards: SHARDS, replicas: 3, seed: 1, startMs: END, history: true, heartbeatMs: 1_000 },
@@ -30,6 +32,7 @@ const cluster = createWorld({
       for (const block of query.recent) work.valuesToHistory += valueCountOf(block);
       return store.series(query, signal);
     },
+    samples: (...args) => (duringRead.pop()?.(), store.samples(...args)),
   }),
 });
 
@@ -108,6 +111,20 @@ test('aggregates, top k and the rows of a host do not read the log', async () =>
     /\[0,1,2,.*,59,60,61,.*,179\]/,
   );
   assert.equal(work.logReads, 0);
+});
+
+test('samples that leave memory while the files are read are still in the answer', async () => {
+  const [, host = ''] = HOSTS;
+  await write('late', 'a', 0, 180);
+  await write('late', host, 0, 180);
+  duringRead.push(() => {
+    for (const { series } of cluster.broker(ASKED).shards.values()) {
+      const found = series.hosts.get(host as HostId);
+      if (found !== undefined) found.floor = END - 10 * MINUTE_MS;
+    }
+  });
+  assert.match(await get(`/prometheus/api/v1/query?query=sum(sum_over_time(late[4h]))&time=${END / 1000}`), /"32220"/);
+  assert.deepEqual(duringRead, []);
 });
 
 test.run();

@@ -40,7 +40,17 @@ export type ReadShards = (
   signal?: AbortSignal,
 ) => Promise<ShardsResult>;
 
-export function createReadShards({ clock, reader }: ReadShardsPorts): ReadShards {
+export function createReadShards(ports: ReadShardsPorts): ReadShards {
+  const read = createReadOnce(ports);
+  return async (shards, selection, signal) => {
+    const found = await read(shards, selection, signal);
+    // Memory evicts a slab at a time, so samples may leave it after the files were asked for less. The files have them, too.
+    const wereEvicted = found.missingThroughMs !== null && ports.reader.hasAll(shards, rangeOf(selection));
+    return wereEvicted ? read(shards, selection, signal) : found;
+  };
+}
+
+function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {
   return async (shards, selection, signal) => {
     const pace = createPace(clock, signal);
     const selector = await runPaced(selectSeries(selection.matchers), pace);

@@ -94,7 +94,7 @@ async function warningsJson(
   const labels = isEmpty ? Object.entries(labelsFrom(listOf(query, 'labels'), 'labels')) : [];
   const warnings = [
     ...foreignLabelWarnings('labels', labels),
-    ...(await nameWarnings(pool, clock, { metrics, hosts, by: unused }, signal)),
+    ...(await nameWarnings(pool, clock, { metrics, hosts, by: [...unused, ...labels.map(([name]) => name)] }, signal)),
   ];
   return warnings.length === 0 ? {} : { warnings };
 }

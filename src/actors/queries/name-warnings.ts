@@ -25,7 +25,7 @@ export interface QueriedNames {
   readonly metrics: readonly string[];
   /** The hosts of the query. They are checked only if `metrics` or `by` is not empty. */
   readonly hosts: readonly string[];
-  /** Labels to group by that no group has. */
+  /** Labels to group or select by that no result has. */
   readonly by: readonly string[];
 }
 
