@@ -24,6 +24,15 @@ export const SCRAPE_ERROR = 'scrape_error';
 
 export const jobName = ({ labels }: Pick<HostJob, 'labels'>): string => labelOf(labels, 'job') ?? '';
 
+/** The usual external labels of Prometheus. Remote write does not say which labels are external. */
+export const SENDER_LABELS = ['prometheus', 'prometheus_replica', 'replica', '__replica__', 'cluster', 'monitor'];
+
+/** The job as one sender reports it: `node (replica=a)`. Without such labels, it is the name of the job. */
+export function sentJobName(job: Pick<HostJob, 'labels'>): string {
+  const sender = SENDER_LABELS.flatMap((name) => (job.labels[name] ? `${name}=${job.labels[name]}` : []));
+  return sender.length === 0 ? jobName(job) : `${jobName(job)} (${sender.join(', ')})`;
+}
+
 /** At least its size in a message. */
 export const jobBytes = ({ labels, error }: HostJob): number => 40 + labelBytes(labels) + 3 * error.length;
 

@@ -202,6 +202,8 @@ test('an alert is acknowledged by its id, and programs still see it as firing', 
   assert.match(output, `acknowledged by ${userInfo().username} at`);
   const { state, acknowledged } = (await listed()) ?? {};
   assert.equal([state, acknowledged?.by], ['firing', userInfo().username]);
+  const ended = await alerts('end', (await listed())?.id ?? '', '--brokers', grpc);
+  assert.match(ended.output, 'if the problem lasts, the alert begins again and is sent again');
 });
 
 test('a folder of Prometheus is applied, printed as a file that changes nothing, and pruned', async () => {

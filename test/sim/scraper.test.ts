@@ -76,7 +76,7 @@ test('a large page is stored whole, its series end with the service, and the hos
   const { alerts } = cluster.broker(present(cluster.ids[0], () => 'there is a broker')).alerts.list();
   assert.equal(
     alerts.map(({ text }) => text),
-    ['Target web-1 is down (job shop): connection refused'],
+    ['A scrape of web-1 fails (job shop): connection refused'],
   );
   agent.stop();
   await cluster.advance(30_000);

@@ -137,11 +137,11 @@ test('target-down names the job; a machine that is down sends one message', asyn
   await silence({ rules: ['host-offline'], hosts: ['quiet:80'] });
   assert.equal(await news(30_000), []);
   api.page['up'] = quiet.page['up'] = 0;
-  assert.equal(await news(), ['all: Target api:80 is down (job api)', 'ops: Target api:80 is down (job api)']);
+  assert.equal(await news(), ['all: A scrape of api:80 fails (job api)', 'ops: A scrape of api:80 fails (job api)']);
   app.page['up'] = 0;
-  assert.equal(await news(), ['all: Target nas is down (job app)']);
+  assert.equal(await news(), ['all: A scrape of nas fails (job app)']);
   app.page['up'] = 1;
-  assert.equal(await news(), ['all: over: Target nas is down (job app)']);
+  assert.equal(await news(), ['all: over: A scrape of nas fails (job app)']);
   app.page['up'] = 0;
   assert.equal(await news(EVERY_MS), []);
   node.page['up'] = 0;
@@ -151,7 +151,7 @@ test('target-down names the job; a machine that is down sends one message', asyn
 });
 
 test("a user's up == 0 is sent in place of the built-in alerts, to the receivers that get it", async () => {
-  const { add, news, load, messages } = await watched({ shop: {}, ops: {} });
+  const { add, news, load, messages, alerts } = await watched({ shop: {}, ops: {} });
   const annotations = { summary: '{{ $labels.instance }} fails', runbook_url: 'https://example.com/run' };
   const rule = { alert: 'InstanceDown', expr: 'up == 0', for: '2m', labels: { team: 'shop' }, annotations };
   await load('InstanceDown', { interval: '1m', rules: [rule] }, { to: ['shop'] });
@@ -162,17 +162,24 @@ test("a user's up == 0 is sent in place of the built-in alerts, to the receivers
   set(0);
   const sent = await news(4 * MINUTE);
   assert.equal(toShop(sent), ['shop: api:80 fails + nas fails (job=node)']);
-  assert.match(sent.join(), /ops: Target api:80 is down.*nas is offline/);
+  assert.match(sent.join(), /ops: A scrape of api:80 fails.*nas is offline/);
+  const builtIn = alerts()
+    .list()
+    .alerts.filter((alert) => alert.rule !== 'InstanceDown');
+  assert.equal(
+    builtIn.map(({ replacedBy }) => replacedBy),
+    [['InstanceDown'], ['InstanceDown']],
+  );
   const [first] = messages.find(({ to }) => to === 'shop')?.alerts ?? [];
   assert.equal([first?.labels['team'], first?.annotations['runbook_url']], ['shop', annotations.runbook_url]);
   set(1);
-  assert.not.match(toShop(await news(2 * MINUTE)).join(), /offline|Target/);
+  assert.not.match(toShop(await news(2 * MINUTE)).join(), /offline|scrape of/);
   // A failure that is shorter than the user's `for` is no news.
   set(0);
   await news(90_000);
   set(1);
   assert.equal(toShop(await news(2 * MINUTE)), []);
-  assert.not.match(JSON.stringify(messages.filter(({ to }) => to === 'shop')), /offline|Target/);
+  assert.not.match(JSON.stringify(messages.filter(({ to }) => to === 'shop')), /offline|scrape of/);
 });
 
 test('deployments, imports and removed jobs raise no alert', async () => {
@@ -191,7 +198,7 @@ test('deployments, imports and removed jobs raise no alert', async () => {
 });
 
 test('when Prometheus dies, one alert names its jobs; it outlasts a restart, and a person can end it', async () => {
-  const { add, news, targets, restart, alerts, ask } = await watched();
+  const { add, news, targets, restart, alerts, ask, messages } = await watched();
   const machines = ['n1', 'n2'].map((instance) => add(instance, { job: 'node' }, { ...MACHINE, up: 1 }));
   add('api:80', { job: 'api' });
   await news();
@@ -208,6 +215,40 @@ test('when Prometheus dies, one alert names its jobs; it outlasts a restart, and
   await ask(alerts().end(active[0]?.id ?? ''));
   assert.match((await news()).join('|'), /^ops: over: No samples arrive from the job api[^|]*$/);
   assert.equal(alerts().list().alerts, []);
+  assert.equal(
+    messages.map((message) => message.alerts[0]?.labels),
+    [{ job: 'api,node' }, { job: 'api,node' }],
+  );
+});
+
+test('when one of two senders of a job dies, one alert names it, and it hides no host of the other', async () => {
+  const { add, news, targets, messages } = await watched();
+  const machine = (instance: string, prometheus: string) =>
+    add(instance, { job: 'node', prometheus }, { ...MACHINE, up: 1 });
+  const [lost, other] = [
+    [machine('n1', 'eu'), machine('n2', 'eu'), add('api:80', { job: 'api', prometheus: 'eu' })],
+    machine('n3', 'us'),
+  ];
+  await news(2 * MINUTE);
+  for (const target of lost) targets.delete(target);
+  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the jobs api, node (prometheus=eu)']);
+  assert.equal(messages[0]?.alerts[0]?.labels, { job: 'api,node', prometheus: 'eu' });
+  other.page['up'] = 0;
+  assert.equal(await news(), ['ops: n3 is offline']);
+  for (const target of lost) targets.add(target);
+  assert.match((await news()).join('|'), /^ops: over: No samples arrive from the job[^|]*$/);
+});
+
+test('a replica of Prometheus that dies is named, but not one that returns under a new name', async () => {
+  const { add, news, targets } = await watched();
+  const scraped = (job: string, replica: string) => add(`${job}:80`, { job, replica });
+  const [dead, renamed] = [scraped('api', 'a'), scraped('shop', 'pod-1')];
+  for (const job of ['api', 'shop']) scraped(job, 'b');
+  await news(2 * MINUTE);
+  scraped('shop', 'pod-2');
+  await news(30_000);
+  for (const target of [dead, renamed]) targets.delete(target);
+  assert.equal(await news(7 * MINUTE), ['ops: No samples arrive from the job api (replica=a)']);
 });
 
 test("a user's rule on vedette.host.offline fires for targets, and replaces target-down", async () => {

@@ -40,4 +40,10 @@ test("a user's alert about an offline target ends only if the target was deleted
   assert.equal([isGone('silent'), isGone('deleted')], [false, true]);
 });
 
+test("a user's alert that waits for a long `for` goes on when its target leaves the list", async () => {
+  const rule = parseRule('gone', { metric: 'vedette.host.offline', threshold: 0.5, for: '3h' });
+  const { values } = await (await readings()).offline(rule, new Set(['silent', 'deleted']));
+  assert.equal([...values], [['silent', 1]]);
+});
+
 test.run();

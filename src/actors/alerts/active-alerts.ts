@@ -48,6 +48,7 @@ function describer(dispatch: Dispatch): (alert: AgreedAlert) => AlertJson {
           : { text: explanation.text, startMs: explanation.startMs, endMs: explanation.endMs },
       escalations: dispatch.escalationsOf(alert),
       heldBy: holding === undefined ? '' : alertId(holding),
+      replacedBy: isActive ? [...new Set(dispatch.standIns.of(alert).map((other) => other.rule))] : [],
       silencedBy: silences.flatMap(([id, silence]) => (isActive && selectionOf(silence)(alert) ? id : [])),
       why: rule?.why || (annotations['description'] ?? ''),
       ruleNow: rule === undefined ? null : ruleJson(rule),

@@ -1,6 +1,7 @@
 // `vedette alerts list`, `acknowledge` and `end`.
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
+import { JOB_SILENT_METRIC } from '../../core/alerts/built-in.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
@@ -12,9 +13,10 @@ import { print, timeText } from './output.ts';
 
 const STYLES: Readonly<Record<string, Style>> = { firing: 'red', pending: 'yellow', recovering: 'yellow' };
 
-function stateText({ state, acknowledged, heldBy }: Json<'Alert'>): string {
+function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Json<'Alert'>): string {
   if (state !== 'firing') return state;
   if (acknowledged !== null) return `firing, acknowledged by ${acknowledged.by}`;
+  if (replacedBy.length > 0) return `firing, replaced by ${replacedBy.join(', ')}`;
   return heldBy === '' ? state : 'firing, held: its host is offline';
 }
 
@@ -90,11 +92,15 @@ async function findAlerts(action: string, values: Values, words: readonly string
   return { ask, ids };
 }
 
+const INSTEAD_OF_END = 'To stop its messages, use vedette alerts acknowledge or vedette alerts silence';
+
 export async function end(values: Values, words: readonly string[]): Promise<number> {
   const { ask, ids } = await findAlerts('end', values, words);
   for (const id of ids) {
     const alert = await ask('POST /api/v1/alerts/end', { body: { id } });
     print(values.switch('json') ? jsonLine(alert) : `${printable(`ended: ${alert.text}`)}\n`);
+    if (alert.ruleNow?.metric !== JOB_SILENT_METRIC)
+      hint(`if the problem lasts, the alert begins again and is sent again. ${INSTEAD_OF_END}`);
   }
   return 0;
 }

@@ -64,15 +64,15 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     metric: MACHINE_OFFLINE_METRIC,
     threshold: 0.5,
     message: '{host} is offline',
-    why: 'Three heartbeats in a row are missing: the host, its agent or its network is down.',
+    why: 'Its agent has missed three heartbeats, or its exporters cannot be scraped or have fallen silent. The host or its network may be down.',
   },
   'target-down': {
     severity: 'critical',
     metric: TARGET_DOWN_METRIC,
     each: 'series',
     threshold: 0.5,
-    message: 'Target {host} is down{reason}',
-    why: 'Its scrape fails: the service or the network is down, or its page of metrics cannot be read.',
+    message: 'A scrape of {host} fails{reason}',
+    why: 'The service or the network is down, or its page of metrics cannot be read.',
   },
   'job-silent': {
     severity: 'critical',

@@ -42,6 +42,7 @@ export interface Due {
 }
 
 export interface Dispatch extends DispatchState, Omit<Holding, 'isEndHeld'>, Pick<StandIns, 'waitsUntil'> {
+  readonly standIns: Pick<StandIns, 'of'>;
   isSilenced(alert: Selectable): boolean;
   /** The receivers that must know of a firing alert now. */
   receiversOf(alert: Routable): string[];
@@ -120,7 +121,7 @@ export function createDispatch(state: DispatchState): Dispatch {
 
   return {
     ...state,
-    isSilenced,
+    ...{ isSilenced, standIns },
     isAboutOffline,
     offlineAlertOf,
     waitsUntil: standIns.waitsUntil,

@@ -1,9 +1,12 @@
 // An alert as a receiver is told of it. messages/ makes the messages.
+import { SENDER_LABELS } from '../host-jobs.ts';
 import type { Millis } from '../ids.ts';
+import { splitValues } from '../labels.ts';
 import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
 import { type AgreedAlert, alertId } from './alert-log.ts';
 import type { Rule } from './rule.ts';
+import { FIRST_JOBS } from './stand-ins.ts';
 import { endText } from './text.ts';
 
 type Recorded =
@@ -71,9 +74,17 @@ function withHost(text: string, host: string): string {
   return host === '' || nameAt(text, name) >= 0 ? text : `${name}: ${text}`;
 }
 
+/** Alertmanager knows an alert by its labels. So those of `job-silent` name the jobs with which it began, also when some are back. */
+function sentLabels({ labels, seriesLabels = {} }: AgreedAlert): AgreedAlert['labels'] {
+  const jobs = splitValues(seriesLabels[FIRST_JOBS]);
+  if (jobs.length === 0) return labels;
+  const sender = Object.entries(seriesLabels).filter(([name]) => SENDER_LABELS.includes(name));
+  return { ...Object.fromEntries(sender), job: jobs.join() };
+}
+
 /** @param rule undefined if it was deleted. */
 export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule | undefined): NotifiedAlert {
-  const { subject, host, severity, annotations, value, firedMs, labels, state, sinceMs } = alert;
+  const { subject, host, severity, annotations, value, firedMs, state, sinceMs } = alert;
   return {
     id: alertId(alert),
     rule: alert.rule,
@@ -84,7 +95,7 @@ export function toNotification(receiver: string, alert: AgreedAlert, rule: Rule 
     value,
     text: withHost(textFor(receiver, alert, rule), host),
     firedMs,
-    labels,
+    labels: sentLabels(alert),
     endedMs: state === 'ended' ? sinceMs : null,
     why: rule?.why ?? '',
     ...(alert.series !== undefined && { series: alert.series }),

@@ -24,6 +24,8 @@ export interface StandIns {
   isAboutScrape(alert: Pick<Alert, 'rule'>): boolean;
   /** @param isRouted tells whether the receiver gets another alert. */
   givesWay(alert: Timed, receiver: string, isRouted: (other: AgreedAlert) => boolean): boolean;
+  /** The alerts that tell the same as this one. */
+  of(alert: Timed): AgreedAlert[];
   /** The next value of `waitsUntilMs`. */
   waitsUntil(alert: Timed): Millis;
 }
@@ -43,6 +45,14 @@ export const watchesOffline = (rule: Rule | undefined): boolean =>
 
 export const jobsOf = ({ labels, seriesLabels }: Pick<Alert, 'labels' | 'seriesLabels'>): string[] =>
   splitValues(labels['job'] ?? seriesLabels?.['job']);
+
+/** In `seriesLabels`: the jobs of an alert, with their senders (host-jobs.ts). Stored data depends on this name and the next. */
+export const SENT_JOBS = '__sent_jobs__';
+/** In `seriesLabels` of `job-silent`: the jobs with which it began. */
+export const FIRST_JOBS = '__first_jobs__';
+
+export const sentJobsOf = ({ seriesLabels }: Pick<Alert, 'seriesLabels'>): string[] =>
+  splitValues(seriesLabels?.[SENT_JOBS] ?? seriesLabels?.['job']);
 
 /** A user's rule whose alert may stand in, and how long after a built-in one that may begin. */
 interface Awaited {
@@ -101,7 +111,10 @@ export function createStandIns(
     const isCovered = jobs.every((job) =>
       recent.some((other) => jobsOf(other).length === 0 || jobsOf(other).includes(job)),
     );
-    return [...(isCovered ? recent : []), ...silentJobs.filter(sharesJob)];
+    // Nor does the silence of another sender.
+    const own = [...jobs, ...sentJobsOf(alert)];
+    const silent = silentJobs.filter((other) => sentJobsOf(other).some((job) => own.includes(job)));
+    return [...(isCovered ? recent : []), ...silent];
   }
 
   function isAwaiting(alert: Timed, receiver: string): boolean {
@@ -117,6 +130,7 @@ export function createStandIns(
 
   return {
     isAboutScrape,
+    of: (alert) => (isDown(alert) || isOffline(alert) ? standInsOf(alert) : []),
     givesWay(alert, receiver, isRouted) {
       if (!isDown(alert) && !isOffline(alert)) return false;
       const { waitsUntilMs = 0 } = alert;

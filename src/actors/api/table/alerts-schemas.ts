@@ -109,6 +109,9 @@ const Alert = z.object({
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),
   heldBy: text.describe('The id of the alert about its offline host, because of which this one is not sent; or empty.'),
+  replacedBy: texts
+    .optional()
+    .describe('The rules whose alerts tell the same as this one. Their receivers do not get it. Since 0.3.0.'),
   silencedBy: texts.describe('The ids of the silences that select the alert, and are in effect.'),
   why: text,
   ruleNow: Rule.nullable().describe('The rule as it is now; null if it was deleted.'),

@@ -8,7 +8,7 @@
 //   2. A new leader gives every job the full time again.
 import { cached } from '../../../core/cached.ts';
 import type { HostRecord, SampleRecord } from '../../../core/frame.ts';
-import { type HostJob, jobBytes, jobName, sameJobs } from '../../../core/host-jobs.ts';
+import { type HostJob, jobBytes, jobName, sameJobs, sentJobName } from '../../../core/host-jobs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
 import { NO_HOST } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
@@ -56,7 +56,8 @@ interface Seen extends JobSeries {
   readonly backMs: Millis;
 }
 
-const { everyMs, recheckMs, replanMs, quietMs, silentMs, machineWaitMs, bytesMax, seriesAtOnce } = limits.jobs;
+const { everyMs, recheckMs, replanMs, quietMs, silentMs, togetherMs, machineWaitMs, bytesMax, seriesAtOnce } =
+  limits.jobs;
 const RANKS = ['reporting', 'silent', 'ended'];
 
 const keyOf = ({ labels }: Pick<HostJob, 'labels'>): string => seriesKey({ metric: '', labels });
@@ -106,6 +107,13 @@ function nextState(
   return { state: 'reporting', sinceMs: goesOn ? before.sinceMs : Math.round(Math.max(arrivedMs, newest)) };
 }
 
+/** A job that has stopped gives way to one of its name that reports. That of a silent sender stays, if the other has reported beside it. */
+function isReplaced(job: HostJob, reporting: readonly HostJob[] = []): boolean {
+  const isNoTwin = (other: HostJob) =>
+    job.state === 'ended' || other.sinceMs > job.sinceMs - togetherMs || sentJobName(other) === sentJobName(job);
+  return job.state !== 'reporting' && reporting.some(isNoTwin);
+}
+
 function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, clock: Clock): HostJob[] {
   const [now, at] = [clock.now(), clock.monotonic()];
   const before = new Map(watched.jobs.map((job) => [keyOf(job), job]));
@@ -125,14 +133,15 @@ function nextJobs(watched: Watched, all: readonly Seen[], record: HostRecord, cl
     jobs.set(key, { labels, state: next.state, sinceMs: next.sinceMs, isDown, error: isDown ? seen.error : '' });
   }
   watched.heard = heard;
-  const reporting = new Set([...jobs.values()].filter(({ state }) => state === 'reporting').map(jobName));
+  const reporting = new Map<string, HostJob[]>();
+  for (const job of jobs.values()) if (job.state === 'reporting') cached(reporting, jobName(job), () => []).push(job);
   // A host keeps its last labels when its series leave memory.
   if (jobs.size === 0)
     for (const [key, job] of before) jobs.set(key, job.state === 'reporting' ? { ...job, state: 'ended' } : job);
   const rankOf = ({ state, isDown }: HostJob) => 2 * RANKS.indexOf(state) + Number(!isDown);
   let bytes = 0;
   return [...jobs]
-    .filter(([, job]) => job.state === 'reporting' || !reporting.has(jobName(job)))
+    .filter(([, job]) => !isReplaced(job, reporting.get(jobName(job))))
     .sort(([keyA, a], [keyB, b]) => rankOf(a) - rankOf(b) || (keyA < keyB ? -1 : 1))
     .map(([, job]) => job)
     .filter((job) => (bytes += jobBytes(job)) <= bytesMax);

@@ -33,7 +33,7 @@ export function linkOf({ hostId, host, ruleNow }: Alert, range = ''): string {
 const LIST = new Intl.ListFormat('en-GB');
 
 function notificationText(alert: Alert, silencedUntil: number): string {
-  const { state, notified, refusedBy, ruleNow, heldBy, host } = alert;
+  const { state, notified, refusedBy, ruleNow, heldBy, host, replacedBy = [] } = alert;
   if (silencedUntil > 0) return `no notifications ${untilText(silencedUntil)}`;
   if (state === 'silenced') return 'see “Silences” below';
   if (state === 'pending' && heldBy === '') return `notifies after ${spanText(ruleNow?.for ?? '')}`;
@@ -41,6 +41,7 @@ function notificationText(alert: Alert, silencedUntil: number): string {
   const parts = [
     sent.length > 0 && `sent to ${LIST.format(sent)}`,
     refusedBy.length > 0 && `refused by ${LIST.format(refusedBy)}`,
+    replacedBy.length > 0 && `the receivers of ${LIST.format(replacedBy)} get that alert instead`,
     heldBy !== '' && `held back until ${hostName(host)} is online again`,
     ...alert.escalations.map(({ receiver, atMs }) => `goes to ${receiver} at ${whenText(atMs)} unless acknowledged`),
   ];

@@ -7,7 +7,7 @@ import { mainMetrics } from '../../store/metrics.ts';
 /** The values that the brokers compute themselves. Those in the first list are 1 while something is so. */
 const STATES: Readonly<Record<string, string>> = {
   'vedette.host.offline': 'a host or a target is offline',
-  'vedette.machine.offline': 'a host has missed three heartbeats',
+  'vedette.machine.offline': 'a host is offline',
   'vedette.target.down': 'a scrape fails',
   'vedette.job.silent': 'a whole job has fallen silent',
   'vedette.host.rejected': 'the brokers reject rows of a host',
