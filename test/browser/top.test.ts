@@ -87,6 +87,24 @@ test('users can find any metric by a part of its name, and the address has the q
   assert.is(await page.getByLabel('Function').inputValue(), 'rate');
 });
 
+test('labels select the hosts of a ranking, and a label in braces is explained', async ({ page, cluster }) => {
+  await openTop(page, cluster);
+  const labels = page.getByLabel('Labels');
+  await labels.fill('role=db');
+  await labels.press('Enter');
+  const areDatabases = async () => /^(db-\d+,?)+$/.test(String(await bars(page)));
+  await until('only databases are shown', areDatabases, 30_000);
+  await page.reload();
+  await until('a reload shows the same', areDatabases, 30_000);
+  await page.getByRole('button', { name: 'Programs' }).click();
+  await page.getByText(/mean use on [1-9] hosts/).waitFor();
+  await labels.fill('db');
+  await labels.press('Enter');
+  await page.getByRole('alert').filter({ hasText: 'Write name=value' }).waitFor();
+  await page.goto(`${cluster.url}/top?metric=system.memory.utilization{role=db}`);
+  await page.getByText('select system.memory.utilization with the labels role=db').waitFor();
+});
+
 test('for a misspelled metric, the nearest ones are offered', async ({ page, cluster }) => {
   await openTop(page, cluster);
   await page.keyboard.press('/');

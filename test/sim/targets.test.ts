@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { collect, door, get, type Page, promql, promqlAnswer, STALE, write } from '../support/exporters.ts';
-import { listHosts, startAgent, started } from '../support/scenes.ts';
+import { answerOf, listHosts, startAgent, started } from '../support/scenes.ts';
 
 const test = suite('targets');
 const MINUTE = 60_000;
@@ -167,6 +167,33 @@ test('the built-in rules and the dashboard for Grafana work for a Collector that
       if ((await promql(world, query)).length === 0) empty.push(title);
     }
   assert.equal(empty, ['Containers by CPU']);
+});
+
+test('a label of hosts in the braces of a metric gets a warning that says what to write', async () => {
+  const world = await started(8, 1, 1);
+  for (let scrape = 0; scrape < 3; scrape++) {
+    await write(world, 'shop', world.clock.now(), [
+      ['up{role=db}', 1],
+      ['waiting{queue=pay}', 1],
+    ]);
+    await world.advance(5_000);
+  }
+  const aboutRule = async (metric: string) =>
+    (
+      await answerOf(
+        world,
+        'the rule',
+        world.broker(door(world, 0)).alerts.putRule('a', { metric, threshold: 9 }, undefined),
+      )
+    ).warnings;
+  const problem = 'the braces of a metric see only the labels of its series, and miss hosts that have role=db';
+  assert.equal(await aboutRule('waiting{queue=pay,role=db}'), [
+    `${problem}; write "metric": "waiting{queue=pay}", "labels": {"role":"db"}`,
+  ]);
+  assert.equal([await aboutRule('waiting{queue=pay}'), await aboutRule('up{role=db}')], [[], []]);
+  const top = (query: string) => get<Json<'TopK'>>(world, `/api/v1/topk?${query}`);
+  assert.equal((await top('metric=waiting{role=db}')).warnings, [`${problem}; select waiting with the labels role=db`]);
+  assert.is((await top('metric=waiting&labels=role=db')).rows[0]?.hostId, 'shop');
 });
 
 test.run();

@@ -7,6 +7,7 @@ import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError } from '../../core/errors.ts';
 import type { SeriesDefinition } from '../../core/frame.ts';
 import type { Millis } from '../../core/ids.ts';
+import { joinLabels, labelsOfHost } from '../../core/labels.ts';
 import { NO_HOST, OWN_HOSTS, ownHostOf } from '../../core/own-hosts.ts';
 import { vedette } from '../../core/proto.ts';
 import { each } from '../../core/work.ts';
@@ -61,6 +62,7 @@ async function readNames({ pool, state, clock }: NamesPorts): Promise<KnownNames
     counters: [...counters],
     hosts: [...all.map(({ hostId }) => hostId), ...[...state.brokers.keys()].map(ownHostOf), NO_HOST, ...checks],
     labels,
+    hostLabels: { all: joinLabels(all.map(labelsOfHost)), ofAgents: joinLabels(all.map((host) => host.labels)) },
   };
 }
 

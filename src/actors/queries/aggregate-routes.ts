@@ -92,9 +92,10 @@ async function warningsJson(
 ): Promise<{ warnings?: readonly string[] }> {
   const [metrics, hosts] = isEmpty ? [listOf(query, 'metric'), listOf(query, 'hosts')] : [[], []];
   const labels = isEmpty ? Object.entries(labelsFrom(listOf(query, 'labels'), 'labels')) : [];
+  const by = [...unused, ...labels.map(([name]) => name)];
   const warnings = [
     ...foreignLabelWarnings('labels', labels),
-    ...(await nameWarnings(pool, clock, { metrics, hosts, by: [...unused, ...labels.map(([name]) => name)] }, signal)),
+    ...(await nameWarnings(pool, clock, { metrics, hosts, by, hasLabels: true }, signal)),
   ];
   return warnings.length === 0 ? {} : { warnings };
 }

@@ -6,6 +6,7 @@ import { foreignHint, foreignLabelWarnings } from '../../core/foreign-patterns.t
 import type { SeriesDefinition } from '../../core/frame.ts';
 import { DISK_USE, FULLEST_DISK } from '../../core/host-figures/fullest-disk.ts';
 import { labelsOfHost } from '../../core/labels.ts';
+import { hasName, misplacedLabels } from '../../core/misplaced-labels.ts';
 import { promqlLabel } from '../../core/prometheus/names.ts';
 import { compileGlob, matchSeries, parseSelector } from '../../core/names.ts';
 import { nearestMetric } from '../../core/nearest-metric.ts';
@@ -27,6 +28,8 @@ export interface QueriedNames {
   readonly hosts: readonly string[];
   /** Labels to group or select by that no result has. */
   readonly by: readonly string[];
+  /** True if the query can also select by the labels of hosts. */
+  readonly hasLabels?: boolean;
 }
 
 /** A series is known if it was reported in the last ten minutes. */
@@ -49,7 +52,8 @@ export async function nameWarnings(
   const { metrics, hosts, by } = names;
   if (metrics.length + by.length === 0) return [];
   try {
-    const knownHosts = hosts.length + by.length === 0 ? [] : (await createFetchHosts(pool)(['*', ...hosts])).hosts;
+    const needsHosts = hosts.length + by.length > 0 || metrics.some((selector) => selector.includes('{'));
+    const knownHosts = !needsHosts ? [] : (await createFetchHosts(pool)(['*', ...hosts])).hosts;
     const ids = knownHosts.flatMap(({ hostId }) => namesOfHost(hostId));
     const unknown = hosts.filter(
       (host) => (!isPattern(host) || foreignHint(host) !== '') && !ids.some(compileGlob(host)),
@@ -69,9 +73,10 @@ export async function nameWarnings(
       .filter((name) => by.length === 0 && series.has(name));
     const known =
       wanted.length === 0 ? series : new Map([...series, ...(await recent(wanted.join(), 'series')).series]);
-    const labels = [...knownHosts.flatMap((host) => Object.keys(labelsOfHost(host))), ...labelNames];
+    const ofHosts = new Set(knownHosts.flatMap((host) => Object.keys(labelsOfHost(host))));
+    const labels = [...ofHosts, ...labelNames];
     return [
-      ...selectors.flatMap((selector) => metricWarning(selector, known, hosts)),
+      ...selectors.flatMap((selector) => metricWarning(selector, known, hosts, names.hasLabels ? ofHosts : [])),
       ...by
         .slice(0, WARNINGS_MAX)
         .filter((label) => !labels.map(promqlLabel).includes(promqlLabel(label)))
@@ -153,6 +158,7 @@ function metricWarning(
   selector: string,
   series: ReadonlyMap<string, readonly SeriesDefinition[]>,
   hosts: readonly string[],
+  ofHosts: Iterable<string>,
 ): string[] {
   const [name = '', braces = ''] = selector.split('{');
   if (isPattern(name)) return [];
@@ -170,6 +176,8 @@ function metricWarning(
   const labels = same.flatMap((entry) => Object.keys(entry.labels));
   const selectorLabels = [...braces.matchAll(/(?:^|,)\s*([^=,]+?)\s*=/g)].map(([, label = '']) => label);
   const unknown = selectorLabels.filter((label) => !labels.includes(label));
+  const misplaced = misplacedLabels(selector, (label) => unknown.includes(label) && hasName(ofHosts, label));
+  if (misplaced !== null) return [`${misplaced.problem}; select ${misplaced.metric} with the labels ${misplaced.text}`];
   if (labels.length === 0) return [`${name} has no labels`];
   if (unknown.length > 0)
     return unknown.map((label) => `${name} has no label ${JSON.stringify(label)}; it has ${listed(labels)}`);

@@ -3,6 +3,8 @@ import { parseFunction } from '../compute/functions.ts';
 import { foreignHint, foreignLabelHint, foreignLabelWarnings } from '../foreign-patterns.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import { hostMetrics } from '../host-metrics.ts';
+import { findLabel, type Labels, matchValues } from '../labels.ts';
+import { misplacedLabels } from '../misplaced-labels.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
 import { nearestMetric } from '../nearest-metric.ts';
 import { matchHosts, namesOfHost } from '../own-hosts.ts';
@@ -57,6 +59,8 @@ export interface KnownNames {
   readonly hosts?: readonly string[];
   /** The values of each label; undefined if they are not known. */
   readonly labels?: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The labels of all hosts and targets together, and those that agents were given. */
+  readonly hostLabels?: { readonly all: Labels; readonly ofAgents: Labels };
 }
 
 /** @param known null if nothing is known. */
@@ -77,7 +81,22 @@ export function ruleWarnings(rule: Rule, known: KnownNames | null): string[] {
   if (known === null) return warnings;
   if (!isGlob(name) && !known.metrics.includes(name))
     warnings.push(missing('no host reports the metric', name, known.metrics));
-  return [...warnings, ...selectionWarnings(rule, known)];
+  return [...warnings, ...selectionWarnings(rule, known), ...bracesWarnings(rule, known)];
+}
+
+/** Prometheus puts the labels of a target on all its series, but an agent puts its own on none. */
+function bracesWarnings({ metric }: Rule, { series = [], hostLabels }: KnownNames): string[] {
+  if (hostLabels === undefined) return [];
+  const { name } = parseSelector(metric);
+  const isNamed = matchNames([name]);
+  const ofSeries = series.flatMap((one) => (isNamed(one.metric) ? Object.keys(one.labels) : []));
+  const misplaced = misplacedLabels(metric, (label, pattern) => {
+    const has = (labels: Labels) => pattern !== '' && matchValues(pattern)(findLabel(labels, label));
+    return ofSeries.includes(label) ? has(hostLabels.ofAgents) : has(hostLabels.all);
+  });
+  if (misplaced === null) return [];
+  const fields = `"metric": ${JSON.stringify(misplaced.metric)}, "labels": ${JSON.stringify(misplaced.labels)}`;
+  return [`${misplaced.problem}; write ${fields}`];
 }
 
 /** Warns about fields that a PromQL rule ignores: its query selects and combines the series itself. */

@@ -2,18 +2,20 @@
 import { type Accessor, createEffect, createMemo, createSignal, on, onCleanup } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import type { SparkData } from '../../charts/sparkline.tsx';
-import { request } from '../../parts/api.ts';
+import { type Json, request } from '../../parts/api.ts';
 import { createHostRows, type HostRows } from '../../store/host-rows.ts';
 import { aggregatedAs, type Metric, metricPoints, rowSelectors } from '../../store/metrics.ts';
 import { rangeUntil, stepSince, usePastAnswer } from '../../store/moment.ts';
 import { withValues } from '../../store/points.ts';
 import { subscribe, type TopResult } from '../../stream/connection.ts';
 import { nextPlaces } from './places.ts';
+import { type Labels, labelsParameter } from './top-labels.tsx';
 
 /** The terms of a top k query. */
 export interface Terms {
   readonly metric: Metric;
   readonly fn: string;
+  readonly labels: Labels;
   /** Seconds. */
   readonly window: number;
   readonly k: number;
@@ -50,22 +52,24 @@ export function createTop(terms: Accessor<Terms>): Top {
 
 const SPARK_STEP = 5;
 
+export async function askTop(asked: Terms): Promise<Answer & Pick<Json<'TopK'>, 'warnings'>> {
+  const { metric, fn, labels, window, k, order, at } = asked;
+  const query = { metric: aggregatedAs(metric), fn, k: `${k}`, order, other: 'true' } as const;
+  const range = at === null ? { start: `-${window}s` } : rangeUntil(at, window);
+  const found = await request('GET /api/v1/topk', { query: { ...query, ...labelsParameter(labels), ...range } });
+  const places = found.rows.flatMap(({ hostId, other }) => (other ? [] : hostId));
+  return { ...found, atMs: (at ?? 0) * 1000, terms: asked, places };
+}
+
 function createPastTop(terms: Accessor<Terms>): Top {
-  async function askTop(asked: Terms): Promise<Answer> {
-    const { metric, fn, window, k, order, at } = asked;
-    const query = { metric: aggregatedAs(metric), fn, k: `${k}`, order, other: 'true' } as const;
-    const found = await request('GET /api/v1/topk', { query: { ...query, ...rangeUntil(at ?? 0, window) } });
-    const places = found.rows.flatMap(({ hostId, other }) => (other ? [] : hostId));
-    return { ...found, atMs: (at ?? 0) * 1000, terms: asked, places };
-  }
   const { answer, problem } = usePastAnswer(() => askTop(terms()));
   const lines = usePastAnswer(() => {
     const found = answer();
     if (found === null || found.places.length === 0) return null;
-    const { metric, fn } = found.terms;
+    const { metric, fn, labels } = found.terms;
     const end = found.atMs / 1000;
     const query = {
-      ...{ metric: aggregatedAs(metric), hosts: found.places.join(), by: 'host' },
+      ...{ metric: aggregatedAs(metric), hosts: found.places.join(), by: 'host', ...labelsParameter(labels) },
       fn: fn === 'rate' || fn === 'increase' ? 'rate' : metric.fn,
       step: `${stepSince(end - SPARK_SECONDS, SPARK_STEP)}s`,
     };
@@ -83,8 +87,8 @@ function createLiveTop(terms: Accessor<Terms>): Top {
   const [problem, setProblem] = createSignal<string | null>(null);
   createEffect(() => {
     const requested = terms();
-    const { metric, fn, window, k, order } = requested;
-    const query = { metric: aggregatedAs(metric), fn, k, order, windowMs: window * 1000, other: true };
+    const { metric, fn, labels, window, k, order } = requested;
+    const query = { metric: aggregatedAs(metric), fn, labels, k, order, windowMs: window * 1000, other: true };
     const everyMs = refreshMs(window);
     setProblem(null);
     const unsubscribe = subscribe(

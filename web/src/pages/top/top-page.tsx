@@ -7,6 +7,7 @@ import { link, query, setQuery } from '../../frame/address.ts';
 import { useKeys } from '../../frame/keyboard.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
 import { metricLines } from '../../panels/fleet-queries.ts';
+import { labelsText } from '../../parts/form-dialog.tsx';
 import { count, timeOfDay } from '../../parts/format.ts';
 import { isPromql, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { MOMENT_KEYS, MomentChooser } from '../../parts/moment-chooser.tsx';
@@ -14,7 +15,7 @@ import { browserNow } from '../../parts/now.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { isClusterUnavailable } from '../../store/cluster.ts';
 import { metricOf, metricScale } from '../../store/metrics.ts';
-import { moment } from '../../store/moment.ts';
+import { moment, usePastAnswer } from '../../store/moment.ts';
 import { useSeries } from '../../store/series-names.ts';
 import { serverNow } from '../../stream/connection.ts';
 import type { Page } from '../page.ts';
@@ -22,7 +23,8 @@ import { hostName } from '../../store/host.ts';
 import { chosenCount, chosenWindow, CountChooser, ranksPrograms, SubjectChooser } from './top-controls.tsx';
 import { PastNotice, rankedHostPath, rankedTime, WindowChooser, WINDOWS } from './top-controls.tsx';
 import { TopPrograms } from './top-programs.tsx';
-import { createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
+import { chosenLabels, LabelChooser, LabelNotice } from './top-labels.tsx';
+import { askTop, createTop, refreshMs, SPARK_SECONDS, type Terms } from './top-data.ts';
 
 const FUNCTIONS = [
   ['avg', 'Mean'],
@@ -44,6 +46,29 @@ const ORDERS = [
 const OLD_MS = 6_000;
 const GLIDE = { duration: 550, easing: 'cubic-bezier(.3,.8,.3,1)' };
 
+function NoHosts(props: { terms: Terms; onChoose: () => void }) {
+  const terms = createMemo(() => props.terms);
+  // Live results have no warnings.
+  const { answer } = usePastAnswer(() => (isPromql(terms().metric.id) ? null : askTop(terms())));
+  const labels = () => labelsText(terms().labels);
+  return (
+    <section class="card empty">
+      <h2>
+        No host {labels() && `with ${labels()} `}reports {terms().metric.label}
+      </h2>
+      <For each={answer()?.warnings}>{(warning) => <p>Note: {warning}</p>}</For>
+      <p class="muted">
+        None did in {terms().at === null ? 'the last' : 'those'}{' '}
+        {WINDOWS.find(([seconds]) => seconds === terms().window)?.[1]}. The page <a href={link('/')}>Hosts</a> lists all
+        hosts, and shows how to add one.
+      </p>
+      <button type="button" onClick={() => props.onChoose()}>
+        Choose another metric
+      </button>
+    </section>
+  );
+}
+
 function Top() {
   let list!: HTMLOListElement;
   const [isChoosing, setChoosing] = createSignal(false);
@@ -56,6 +81,7 @@ function Top() {
     return {
       metric: metric(),
       fn: query('fn') ?? usual,
+      labels: chosenLabels(),
       window: chosenWindow(),
       k: chosenCount(),
       order: query('order') === 'asc' ? 'asc' : 'desc',
@@ -138,6 +164,7 @@ function Top() {
               )}
             </For>
           </select>
+          <LabelChooser />
           <WindowChooser />
           <Segmented
             label="Order"
@@ -150,6 +177,7 @@ function Top() {
         </div>
       </div>
       <PastNotice />
+      <LabelNotice />
       <Show when={isPromql(metric().id)}>
         <p class="notice" role="status">
           Top takes the name of a metric, but this looks like PromQL.{' '}
@@ -177,19 +205,7 @@ function Top() {
         when={places().length > 0}
         fallback={
           <Show when={answer()} fallback={problem() === null && <p class="muted">Waiting for the brokers …</p>}>
-            {(result) => (
-              <section class="card empty">
-                <h2>No host reports {result().terms.metric.label}</h2>
-                <p class="muted">
-                  None did in {result().terms.at === null ? 'the last' : 'those'}{' '}
-                  {WINDOWS.find(([seconds]) => seconds === result().terms.window)?.[1]}. The page{' '}
-                  <a href={link('/')}>Hosts</a> lists all hosts, and shows how to add one.
-                </p>
-                <button type="button" onClick={() => setChoosing(true)}>
-                  Choose another metric
-                </button>
-              </section>
-            )}
+            {(result) => <NoHosts terms={result().terms} onChoose={() => setChoosing(true)} />}
           </Show>
         }
       >

@@ -21,12 +21,22 @@ import {
   WindowChooser,
 } from './top-controls.tsx';
 import { refreshMs } from './top-data.ts';
+import { chosenLabels, LabelChooser, LabelNotice, labelsParameter } from './top-labels.tsx';
 
 const GROUPINGS = [
   ['false', 'On each host'],
   ['true', 'Total'],
 ] as const;
 const REFRESH_MIN_MS = 3_000;
+
+const NoPrograms = () => (
+  <section class="card empty">
+    <h2>No host {query('labels') && 'with these labels '}has reported programs in this time</h2>
+    <p class="muted">
+      Agents report them, unless they run with <code>--programs off</code>.
+    </p>
+  </section>
+);
 
 export function TopPrograms() {
   const by = createMemo((): Resource => (query('programs') === 'memory' ? 'memory' : 'cpu'));
@@ -40,7 +50,7 @@ export function TopPrograms() {
   createEffect(() => {
     const at = until();
     const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
-    const asked = { by: by(), total: total(), ...range, k: String(k()) };
+    const asked = { by: by(), total: total(), ...range, k: String(k()), ...labelsParameter(chosenLabels()) };
     const pauseMs = Math.max(REFRESH_MIN_MS, refreshMs(window()));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOutdated = false;
@@ -94,12 +104,14 @@ export function TopPrograms() {
             chosen={total()}
             onChoose={(chosen) => setQuery({ total: chosen === 'true' ? chosen : null })}
           />
+          <LabelChooser />
           <WindowChooser />
           <CountChooser label="Programs" />
           <MomentChooser step={window()} />
         </div>
       </div>
       <PastNotice />
+      <LabelNotice />
       <Show when={notice()}>
         <p class="notice" role="status">
           {notice()}
@@ -109,12 +121,7 @@ export function TopPrograms() {
         <p class="muted">Waiting for the brokers …</p>
       </Show>
       <Show when={answer()?.programs.length === 0}>
-        <section class="card empty">
-          <h2>No host has reported programs in this time</h2>
-          <p class="muted">
-            Agents report them, unless they run with <code>--programs off</code>.
-          </p>
-        </section>
+        <NoPrograms />
       </Show>
       <Show when={programs().length > 0}>
         <section class="card race of-programs">
