@@ -24,7 +24,7 @@ export const queryCommand: Command = {
     'A single argument that is not the name of a host is a PromQL query. It is evaluated now or at --until; with --since or --step, over a range.',
     '',
     '  vedette query web-1 system.cpu.utilization --until -10m',
-    "  vedette query 'topk(3, system_cpu_utilization_ratio)'",
+    `  vedette query 'topk(3, system_cpu_utilization_ratio{vedette_derived_from=~".*", state=""})'`,
     "  vedette query 'rate(system_network_host_io_bytes_total[1m])' --since 1h",
   ].join('\n'),
   flags: {

@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
 import { crc32c } from '../../src/actors/stores/native-functions.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -152,6 +153,54 @@ test('a backup names the directory that is wrong', async () => {
     assert.is(code, 2, output);
     assert.match(output, message);
   }
+});
+
+test('a target that is gone can be queried after a restore', async () => {
+  const port = (await freePortBase(2)) + 1;
+  const json = async <T>(path: string) => (await (await ask(port + 1, path)).json()) as T;
+  const options = process.env['NODE_OPTIONS'] ?? '';
+  process.env['NODE_OPTIONS'] = `${options} --require ./test/support/leaping-clock.cjs`;
+  const before = startVedette('broker', ...flagsOf('b3', port), '--peers', `b3=127.0.0.1:${port}`, '--shards', '1');
+  process.env['NODE_OPTIONS'] = options;
+  await until('the broker is ready', () => before.output().includes('ready'), 60_000);
+  const gauge = { dataPoints: [{ timeUnixNano: `${Date.now() - 86_400_000}000000`, asDouble: 7 }] };
+  const attributes = Object.entries({
+    'service.name': 'shop',
+    'service.instance.id': 'pod-1',
+    'service.version': 'v2',
+  }).map(([key, stringValue]) => ({ key, value: { stringValue } }));
+  const resourceMetrics = [{ resource: { attributes }, scopeMetrics: [{ metrics: [{ name: 'waiting', gauge }] }] }];
+  assert.is((await ask(port + 1, '/otlp/v1/metrics', 'POST', { resourceMetrics })).status, 200);
+  const listed = async () => (await json<Json<'HostList'>>('/api/v1/hosts')).hosts.length;
+  assert.is(await listed(), 1);
+  let leaps = 0;
+  await until(
+    'the target is gone, and the clock is nearly right',
+    async () => {
+      // A leap would make a call to the history process time out.
+      const { machines } = await json<Json<'MachineList'>>('/api/v1/machines?kind=process');
+      if (machines.some(({ state }) => state === 'starting' || state === 'working')) return false;
+      if (leaps >= 24 && (await listed()) === 0) return true;
+      leaps += Number(before.child.kill('SIGUSR2'));
+      return false;
+    },
+    90_000,
+  );
+  const saved = await run('backup', at('saved-b3'), '--data', at('b3'));
+  assert.is(saved.code, 0, saved.output);
+  before.child.kill('SIGKILL');
+  await before.closed;
+
+  const restored = ['--data', at('restored-b3')];
+  assert.is((await run('restore', at('saved-b3'), ...restored)).code, 0);
+  const after = startVedette('broker', ...flagsOf('b3', port), ...restored);
+  await until('the restored broker is ready', () => after.output().includes('ready'), 60_000);
+  assert.is(await listed(), 0);
+  const { rows, complete } = await json<Json<'TopK'>>(
+    '/api/v1/topk?metric=waiting&start=-2d&labels=service.version=v2',
+  );
+  assert.equal([rows.map(({ hostId, value }) => `${hostId} ${value}`), complete], [['pod-1 7'], true]);
+  after.child.kill('SIGKILL');
 });
 
 test.run();

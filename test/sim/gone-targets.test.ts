@@ -3,14 +3,16 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
-import type { StartChange, World } from '../../scenarios/engine/world/world.ts';
+import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import { FEATURES } from '../../src/core/control/features.ts';
 import { unavailable } from '../../src/core/errors.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { get, promql, promqlAnswer, write } from '../support/exporters.ts';
+import { watchKey } from '../support/kept-keys.ts';
 import { sampleRecord } from '../support/rows.ts';
 import { allReady, answerOf, commit, listHosts } from '../support/scenes.ts';
 
@@ -24,8 +26,16 @@ const SERIES = ['up', 'jobs_total'].map((metric) => ({
   kind: 'gauge' as const,
 }));
 
-async function started(change: StartChange = {}): Promise<World> {
-  const world = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, history: true, heartbeatMs: 500 });
+async function started(change: StartChange = {}, options: Partial<WorldOptions> = {}): Promise<World> {
+  const world = createWorld({
+    brokers: 1,
+    shards: 1,
+    replicas: 1,
+    seed: 1,
+    history: true,
+    heartbeatMs: 500,
+    ...options,
+  });
   world.start(ONE, change);
   await world.until('it is ready', allReady(world));
   await world.advance(2_000);
@@ -155,6 +165,59 @@ test('an answer says that it is incomplete while the files cannot name the targe
   isBroken = true;
   assert.is((await promqlAnswer(world, 'count_over_time(jobs_total[1d])')).warnings?.length, 1);
   assert.not.ok((await promqlAnswer(world, 'count_over_time(jobs_total[1h])')).warnings);
+});
+
+test('an aggregate knows the labels that a target which is gone had from up and target_info', async () => {
+  const world = await started();
+  const beganMs = Math.floor(world.clock.now());
+  const described = { 'pod-1': 'up{role=db}', 'pod-2': 'target_info{role=web}', 'pod-3': 'up' };
+  for (const [pod, series] of Object.entries(described))
+    await write(world, pod, beganMs, [
+      [series, 1],
+      ['waiting', Number(pod.at(-1))],
+    ]);
+  await passHours(world, 12, 8);
+  assert.equal(await listHosts(world, ONE), []);
+  const query = `metric=waiting&start=${beganMs - HOUR}&end=${beganMs + HOUR}`;
+  async function check(): Promise<void> {
+    const { series, complete } = await get<Json<'Aggregate'>>(world, `/api/v1/aggregate?${query}&by=role`);
+    assert.equal(
+      [series.map(({ group, values }) => `${group['role']} ${values}`).sort(), complete],
+      [[' 3', 'db 1', 'web 2'], true],
+    );
+    const { rows } = await get<Json<'TopK'>>(world, `/api/v1/topk?${query}&labels=role=db&hosts=pod-*`);
+    assert.equal(
+      rows.map(({ hostId }) => hostId),
+      ['pod-1'],
+    );
+  }
+  await check();
+  // Without a snapshot, the log brings the series back into memory, but not the records.
+  world.crash(ONE);
+  world.start(ONE);
+  await world.until('it is ready again', allReady(world));
+  await world.advance(2_000);
+  await check();
+});
+
+test('nothing keeps a target that is gone: no subscription, no writer of Redis, and no slab of samples', async () => {
+  const world = await started({}, { redis: true });
+  const keptBy = watchKey('pod-1');
+  const request = { delivery: vedette.v1.Delivery.LATEST, maxRateHz: 1, events: true };
+  const subscription = world
+    .client(world.addresses[0] ?? '')
+    .subscribe(request)
+    .inbox.subscribe();
+  await world.advance(1_000);
+  await runPods(world, ['pod-1']);
+  await world.advance(3_000);
+  for (const file of ['conflation', 'local-feed', 'selection', 'shard-writer'])
+    assert.match((await keptBy()).join(), `/${file}.ts`);
+  await passHours(world, 12, 8);
+  await runPods(world, ['pod-2']);
+  await world.advance(3_000);
+  assert.not.ok(subscription.closed);
+  assert.equal(await keptBy(), []);
 });
 
 test.run();

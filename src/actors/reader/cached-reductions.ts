@@ -9,6 +9,7 @@ import { merge } from 'rxjs';
 import { cached } from '../../core/cached.ts';
 import { CELL } from '../../core/compute/cells.ts';
 import { decodePart, encodePart } from '../../core/compute/codec.ts';
+import { usesLabels } from '../../core/compute/groups.ts';
 import type { PartialResult } from '../../core/compute/partial.ts';
 import { type ReduceRequest, stepsOf } from '../../core/compute/request.ts';
 import { crc32c } from '../../core/crc32c.ts';
@@ -48,7 +49,6 @@ interface Added {
 }
 
 const { resultsMax, resultBytesMax, bytesMax } = limits.redis.cache;
-const NOT_LABELS: readonly string[] = ['host', 'metric', 'series'];
 
 export function createCachedReductions(redis: RedisReads['results']): CachedReductions {
   /** In the order of their last use. */
@@ -143,9 +143,6 @@ export function createCachedReductions(redis: RedisReads['results']): CachedRedu
     }
   };
 }
-
-const usesLabels = ({ by, labels }: ReduceRequest): boolean =>
-  Object.keys(labels).length > 0 || by.some((name) => !NOT_LABELS.includes(name));
 
 const hasRowsOf = ({ request: { startMs, endMs }, hasHost }: Watched, rows: readonly Added[]): boolean =>
   rows.some(({ host, timestamps }) => hasHost(host) && timestamps.some((time) => time >= startMs && time <= endMs));

@@ -14,6 +14,7 @@ import { listLabels, listSeries } from './list-series.ts';
 import { readRows } from './read-rows.ts';
 import { readSamples } from './read-series.ts';
 import { later } from './find-series.ts';
+import { withGoneLabels } from './gone-labels.ts';
 import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
@@ -51,7 +52,8 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
   }
 
   async function reduce(all: readonly ReadableShard[], request: ReduceRequest, pace: Pace): Promise<PartialResult> {
-    const { shards, missingThroughMs } = await withTargets(all, request, request.hosts);
+    const found = await withTargets(all, request, request.hosts);
+    const { shards, missingThroughMs } = await withGoneLabels(sources, found, request, pace);
     const result = await reduceKnown(shards, request, pace);
     return { ...result, missingThroughMs: later(result.missingThroughMs, missingThroughMs) };
   }

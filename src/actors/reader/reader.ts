@@ -22,6 +22,8 @@ import type { Shard, WindowRead } from '../shard/shard.ts';
 export interface ReadableShard extends Pick<Shard, 'id' | 'window' | 'series' | 'hosts' | 'hasDropped' | 'isStopped'> {
   /** Within the reader: the targets in the files of a query's range that memory may no longer know (gone-targets.ts). */
   readonly gone?: ReadonlySet<HostId>;
+  /** Their labels, if the query needs them (gone-labels.ts). */
+  readonly goneLabels?: ReadonlyMap<HostId, Labels>;
 }
 
 /** Both ends are included. */

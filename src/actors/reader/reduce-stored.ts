@@ -77,7 +77,11 @@ export function* reduceStored(hosts: readonly FoundHost[], asked: ReduceRequest)
   }
 
   for (const host of hosts) {
-    const ofHost = hostKey(by, host.id, labelsOfHost(host.shard.hosts.get(host.id)));
+    const ofHost = hostKey(
+      by,
+      host.id,
+      host.shard.goneLabels?.get(host.id) ?? labelsOfHost(host.shard.hosts.get(host.id)),
+    );
     const own = (groupsByHost[hostGroups.numberOf(ofHost)] ??= new Map());
     for (const parts of partsOf(host, request, columnsOf)) {
       const { definition } = parts;

@@ -81,7 +81,7 @@ export async function filesOrMemory<Result>(
 /** The matching hosts and targets, without deleted ones. */
 export function storedHosts(shards: readonly ReadableShard[], patterns: readonly string[]): StoredHost[] {
   const isWanted = matchHostNames(patterns);
-  return shards.flatMap(({ hosts, series, gone = [] }) => {
+  return shards.flatMap(({ hosts, series, gone = [], goneLabels }) => {
     const found: StoredHost[] = [];
     for (const { host, state, labels, jobs, forgottenIndex, firstSeenMs } of hosts.values())
       if (state !== 'retired' && isWanted(host))
@@ -91,7 +91,7 @@ export function storedHosts(shards: readonly ReadableShard[], patterns: readonly
           sinceMs: forgottenIndex === undefined ? 0 : firstSeenMs,
         });
     for (const host of new Set([...series.hosts.keys(), ...gone]))
-      if (!hosts.has(host) && isWanted(host)) found.push({ host, labels: {}, sinceMs: 0 });
+      if (!hosts.has(host) && isWanted(host)) found.push({ host, labels: goneLabels?.get(host) ?? {}, sinceMs: 0 });
     return found;
   });
 }

@@ -132,7 +132,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
     waitingSince ??= clock.now();
   }
 
-  /** Asks the store up to which entry each host is written, and continues from there. */
+  /** Asks the store up to which entry each host is written, and continues from there. Hosts that are gone are forgotten here. */
   function locate(): void {
     gathered = null;
     const hostIds = [...new Set([...shard.hosts.keys(), ...hosts.keys()])].filter(isRecent);
@@ -235,9 +235,7 @@ export function createShardWriter(ports: ShardWriterPorts): ShardWriter {
       next.values += record.values.length;
       next.series = Math.max(next.series, shard.series.hosts.get(record.host)?.activeSeries ?? 0);
     }
-    for (const { host, isDropped } of entry.hosts)
-      if (draftOf(host) !== null) next.values += CHANGE_VALUES;
-      else if (isDropped === true && !shard.hosts.has(host)) hosts.delete(host);
+    for (const { host } of entry.hosts) if (draftOf(host) !== null) next.values += CHANGE_VALUES;
   }
 
   function write(): void {

@@ -22,6 +22,11 @@ export class Groups {
   }
 }
 
+const NOT_LABELS: readonly string[] = ['host', 'metric', 'series'];
+
+export const usesLabels = ({ by, labels }: ReduceRequest): boolean =>
+  Object.keys(labels).length > 0 || by.some((name) => !NOT_LABELS.includes(name));
+
 export const hostKey = (by: readonly string[], host: string, labels: Readonly<Record<string, string>> = {}): Key =>
   by.map((name) =>
     name === 'host' ? host : ['metric', 'series'].includes(name) ? undefined : findLabel(labels, name),

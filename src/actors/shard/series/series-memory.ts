@@ -171,6 +171,13 @@ export class SeriesMemory {
     chain.late = null;
   }
 
+  /** For hosts whose series were all dropped. A slab may stay for weeks, and would keep them. The oldest slabs go if no other host is in them. */
+  dropHosts(hosts: ReadonlySet<HasFloor>): void {
+    for (const { floors } of this.#slabs)
+      for (const host of hosts.size < floors.size ? hosts : floors.keys()) if (hosts.has(host)) floors.delete(host);
+    for (; this.#slabs.length > 1 && this.#slabs[0]?.floors.size === 0; this.#first += SLAB_BYTES) this.#slabs.shift();
+  }
+
   /** Makes the newest sample up to `latestMs` count as the newest one. Later samples stay. */
   forgetAfter(chain: SampleChain, latestMs: Millis): void {
     chain.newest = this.read(chain, Number.NEGATIVE_INFINITY, latestMs).times.at(-1) ?? Number.NEGATIVE_INFINITY;

@@ -212,11 +212,14 @@ export class SeriesStore {
 
   /** Forgets the hosts that have left memory, and have no record any more. */
   dropHosts(hasRecord: (id: HostId) => boolean, inFilesBeforeMs: Millis): void {
+    const dropped = new Set<SeriesHost>();
     for (const host of this.#hosts.values()) {
       if (!host.hasLeft(inFilesBeforeMs) || hasRecord(host.id)) continue;
       if (host.floor !== null) raiseFloor(this, host.floor);
       this.#hosts.delete(host.id);
+      dropped.add(host);
     }
+    if (dropped.size > 0) this.#memory.dropHosts(dropped);
   }
 
   /** Keeps samples that a wrong clock has put far ahead of `latestMs` from counting as the newest ones, or hiding all others once evicted. */
