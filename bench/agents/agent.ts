@@ -1,12 +1,11 @@
-// The product's own agent, with its statechart, batcher and gRPC client. Only its samples are synthetic, and its queue is in memory.
+// The product's own agent, with its statechart and batcher. Its samples are synthetic, its queue is in memory, and its gRPC client is light.
+import type { SecureContext } from 'node:tls';
 import { tap } from 'rxjs';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { createAgent } from '../../src/actors/agent/agent.ts';
 import type { ReporterPorts } from '../../src/actors/agent/broker-link.ts';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
 import type { QueuedRecord, SampleQueue } from '../../src/actors/stores/queue.ts';
-import type { Credentials } from '../../src/actors/transports/credentials.ts';
-import { agentChannelOptions, createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
 import { programVersion } from '../../src/cli/common/process.ts';
 import type { AgentId, Millis } from '../../src/core/ids.ts';
 import type { vedette } from '../../src/core/proto.ts';
@@ -14,19 +13,19 @@ import type { Clock } from '../../src/streams/clock.ts';
 import { createInspector } from '../../src/streams/inspector.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import type { BenchHost } from './hosts.ts';
+import { createLightClients } from './light-client.ts';
 import { INTERVAL_MS, type Tally } from './target.ts';
 
 export interface AgentAccess {
   readonly brokers: readonly string[];
-  readonly credentials: Credentials;
+  readonly trust: SecureContext;
+  readonly token: string;
   readonly warn: (message: string) => void;
 }
 
 export function startAgent(host: BenchHost, clock: Clock, tally: Tally, access: AgentAccess): { stop(): void } {
   const { brokers, warn } = access;
-  // grpc-js would compare each new connection with those of all other agents.
-  const settings = { ...agentChannelOptions, 'grpc.use_local_subchannel_pool': 1 };
-  const clients = createMonitorClients(access.credentials, settings);
+  const clients = createLightClients(access.trust, access.token);
   const agent = createAgent({
     agentId: `agent-of-${host.id}` as AgentId,
     hostId: host.id,

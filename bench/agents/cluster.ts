@@ -1,8 +1,8 @@
 // The brokers of `bench agents`: with TLS, tokens, and the defaults that users get.
 import { appendFileSync, readFileSync } from 'node:fs';
+import { createSecureContext } from 'node:tls';
 import { openEndMark } from '../../src/actors/stores/log/end-mark.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
-import { openCertificates } from '../../src/actors/transports/certificates.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { sleep, start, stop } from '../support/children.ts';
 import { now } from '../support/figures.ts';
@@ -73,9 +73,8 @@ export async function startCluster(directory: string, tls: Tls, count: number, s
   }
 
   const warn = (message: string) => appendFileSync(`${directory}/agents.log`, `${message}\n`);
-  const certificates = openCertificates({ directory: tls.directory, role: null, say: warn, warn });
-  const credentials = { token: await whenReady(), certificates };
-  const access = { brokers: brokers.map(({ address }) => address), credentials, warn };
+  const trust = createSecureContext({ ca: readFileSync(`${tls.directory}/ca.crt`) });
+  const access = { brokers: brokers.map(({ address }) => address), trust, token: await whenReady(), warn };
   const metrics = () => Promise.all(brokers.map(({ http }) => tls.ask(http, '/metrics')));
   const disk = createNodeDisk();
   await whenBalanced(metrics);
