@@ -157,8 +157,12 @@ export const limits = {
     exactSamplesMax: 30_000_000,
     /** The lists of the series in files that the history process keeps (engine/catalog.ts). That is a day with 75,000 different sets of labels. */
     catalogBytes: 120 * MIB,
+    /** The names and values of labels in files that the history process keeps (engine/label-texts.ts). That is a day of about 150 exporters. */
+    labelBytes: 32 * MIB,
     /** The samples from files that the history process keeps, packed (engine/pieces.ts). That is a day of about 15 exporters. */
     pieceBytes: 48 * MIB,
+    /** The definitions from such samples that the broker keeps (history/packed-samples.ts). That is about 7,000. */
+    answeredBytes: 8 * MIB,
     /** A selector that has more samples in its files is read anew each time, so that it does not displace all others. */
     pieceSamplesMax: 8_000_000,
     /** The rows that one statement reads for that. */

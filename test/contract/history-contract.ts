@@ -512,14 +512,11 @@ export function historyContract(name: string, open: () => Promise<HistoryUnderTe
     }
   });
 
-  check('a list of label values needs only one series for each value', async ({ store }) => {
+  check('a list of label values counts each value once, however many series have it', async ({ store }) => {
     const records = HOSTS.flatMap((host) => ['x', 'y'].map((job) => recordOf(host, series('up', { job }), [0, 1])));
     await store.store(0, { first: 1, last: 1 }, oneChunk(records));
     const found = await store.series({ ...selecting({ seriesMax: 2 }), label: 'job' });
-    assert.equal(found.kind === 'found' && found.series.map(({ definition }) => definition.labels['job']).sort(), [
-      'x',
-      'y',
-    ]);
+    assert.equal(found.kind === 'found' && found.texts?.toSorted(), ['x', 'y']);
   });
 
   check("the series of other hosts do not count toward the size of a host's result", async ({ store }) => {

@@ -9,10 +9,13 @@ import type { HistorySamples, HistoryStore } from '../../src/actors/history/hist
 import { createParquetStore } from '../../src/actors/history/parquet-store.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
+import type { FoundSamples } from '../../src/core/history/found-series.ts';
+import { PackedReader } from '../../src/core/history/packed-samples.ts';
 import type { HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { overlaid } from '../../src/core/series/sorted-samples.ts';
 import { HOUR_MS } from '../../src/core/units.ts';
-import { hostRows } from '../support/rows.ts';
+import { hostRows, sampleRecord } from '../support/rows.ts';
 import { tempDirectory } from '../support/temp.ts';
 
 const test = suite('kept samples');
@@ -139,6 +142,79 @@ test('answers are the same if the samples are too many to keep', async () => {
   Object.assign(limits.history, LIMITS, { pieceSamplesMax: 2_000 });
   await readsFor(store, 2, HOSTS, hour(0), hour(0.5));
   for (let round = 0; round < 2; round++) assert.ok((await readsFor(store, 2, HOSTS, hour(0.5), hour(1.5))) > 0);
+});
+
+test('kept samples stay packed, unless their files overlap in time or they take too much room', async () => {
+  const { store } = await open(2);
+  const [m0] = METRICS;
+  assert.ok(m0 !== undefined);
+  const late = [[sampleRecord('b', [m0], [[0, hour(0.5) + 1, 7]]), sampleRecord('c', [m0], [[0, hour(1), 8]])]];
+  await store.store(0, { first: 3, last: 3 }, async () => late.shift() ?? null);
+  const query = { ...queryFor(0, HOSTS, hour(0.3) + 1, hour(1.7), hour(0.4)), mayPack: true };
+  const [flat, found] = [await store.samples({ ...query, mayPack: false }), await store.samples(query)];
+  assert.ok(flat.kind === 'found' && found.kind === 'found' && found.packed !== undefined);
+  const flatOf = ({ series, ends, times, values }: FoundSamples, host: string) => {
+    const at = series.findIndex((one) => one.host === host);
+    const own = (all: Float64Array) => all.slice(ends[at - 1] ?? 0, ends[at] ?? 0);
+    return { times: own(times), values: own(values) };
+  };
+  assert.deepEqual(flatOf(found, 'b'), flatOf(flat, 'b'));
+  const packed = new PackedReader(found.packed);
+  const series = [...packed.series()];
+  assert.deepEqual(series.map(({ host }) => host).sort(), ['a', 'c', 'd']);
+  for (const [at, { host, definition }] of series.entries()) {
+    assert.deepEqual(definition, m0);
+    assert.deepEqual(overlaid(packed.read(at), flatOf(found, host)), flatOf(flat, host));
+  }
+  const inOrder = { ...query, hosts: query.hosts.filter(({ host }) => host !== 'b'), samplesMax: 2 * ROWS };
+  assert.equal((await store.samples(inOrder)).kind, 'found');
+  const thirds = queryFor(1, HOSTS, hour(0), hour(2));
+  assert.equal((await store.samples({ ...thirds, mayPack: true, samplesMax: 2 * ROWS })).kind, 'tooMany');
+});
+
+/** Each hour, hosts a and b have a pod for ten minutes, and b has one more that gives only NaN. */
+async function openPods() {
+  const { store } = await open(0);
+  const pod = (host: string, name: string, fromMs: number, value: number) =>
+    sampleRecord(
+      host,
+      [{ metric: `${name[0]}_up`, labels: { [`${host}_pod`]: name }, unit: '', kind: 'gauge' }],
+      [0, 10].map((minutes) => [0, fromMs + minutes * 60_000, value]),
+    );
+  for (const at of [0, 1]) {
+    const rows = [[pod('a', `x${at}`, hour(at), 1), pod('b', `y${at}`, hour(at + 0.5), 1)]];
+    rows.push([pod('b', `z${at}`, hour(at + 0.75), Number.NaN)]);
+    await store.store(0, { first: at + 1, last: at + 1 }, async () => rows.shift() ?? null);
+  }
+  return async (label: string | null, from: number, to: number, query: Partial<HistorySamples> = {}) => {
+    const matchers = label === null ? [] : [{ label, op: '!=', value: '' } as const];
+    const found = await store.series({ ...queryFor(0, HOSTS, hour(from), hour(to)), matchers, label, ...query });
+    return found.kind === 'found' ? found.texts?.toSorted().join(' ') : found.kind;
+  };
+}
+
+async function checkLists(list: Awaited<ReturnType<typeof openPods>>): Promise<void> {
+  assert.equal(await list('__name__', 0, 2), 'x_up y_up z_up');
+  assert.equal(await list('instance', 0.2, 0.9), 'b');
+  assert.equal(await list('instance', 0.2, 0.4), '');
+  assert.equal(await list('b_pod', 0.7, 1.6), 'y1 z0');
+  assert.equal(await list(null, 0, 0.3), '__name__ a_pod instance');
+  assert.equal(await list('b_pod', 0, 2, { hosts: [{ host: 'b' as HostId, sinceMs: hour(1) }] }), 'y1 z1');
+  assert.equal(await list('b_pod', 0, 2, { seriesMax: 3 }), 'tooMany');
+}
+
+test('one read of the files gives the names and the values of all labels, for any range', async () => {
+  const list = await openPods();
+  assert.equal(await list('a_pod', 0, 2), 'x0 x1');
+  reads = 0;
+  await checkLists(list);
+  assert.equal(reads, 0);
+  assert.equal(await list('b_pod', 0, 2, { matchers: [{ label: '__name__', op: '=~', value: '[xz].*' }] }), 'z0 z1');
+});
+
+test('lists of labels are the same if they are too long to keep', async () => {
+  Object.assign(limits.history, { labelBytes: 100 });
+  await checkLists(await openPods());
 });
 
 test.run();

@@ -44,7 +44,7 @@ export function createPartialAggregates(grouping: Grouping, steps: number): Part
       const ofHost = cached(byHost, hostKey, () => new Map());
       const key = cached(seriesKeys, labels, keyOf);
       const { accumulator, counts } = cached(ofHost, key, () => addGroup({ ...labels, ...instanceOf(host) }));
-      for (let step = 0; step < steps; step++) {
+      for (let step = has.indexOf(1), last = has.lastIndexOf(1); step <= last; step++) {
         if (has[step] !== 1) continue;
         counts[step] = (counts[step] ?? 0) + 1;
         accumulator?.add(step, values[step] ?? 0);

@@ -9,7 +9,7 @@ import { instanceOf } from '../../core/prometheus/series.ts';
 import type { FoundSeries } from '../../core/promql/codec.ts';
 import type { SelectedSeries } from '../../core/promql/evaluate.ts';
 import type { Labels, Samples } from '../../core/promql/samples.ts';
-import { isInstant, type Selection, windowsFit } from '../../core/promql/select.ts';
+import { isInstant, noValues, type Selected, type Selection, windowsFit } from '../../core/promql/select.ts';
 import { endsFollowFromWindows, endsOf } from '../../core/promql/staleness.ts';
 import type { Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -107,6 +107,8 @@ function createResults(
   const groups = grouping === undefined ? null : createPartialAggregates(grouping, steps.count);
   const { startMs } = rangeOf(selection);
   let [series, values] = [0, 0];
+  /** A group copies the values of a series, so all series are computed in the same arrays. */
+  let scratch: Selected | undefined;
   const cost = { ...NO_COST };
   let mayKeep = selection.mayReuse === true;
   const { seriesMax, samplesMax, valuesMax } = limits.promql;
@@ -132,7 +134,11 @@ function createResults(
         const withEnds =
           isInstant(fn) && all.ends === undefined ? { ...all, ends: endsOf(all.times, lastRowTime(host)) } : all;
         if (withEnds !== all) mayKeep &&= endsFollowFromWindows(all.times, selection, GUESS_LEAD_MS);
-        const selected = yield* selectSummarized(withEnds, selection);
+        const selected = yield* selectSummarized(
+          withEnds,
+          selection,
+          groups === null ? undefined : (scratch ??= noValues(steps)),
+        );
         if (selected === null) return;
         if (groups === null) found.push({ labels: own(), values: selected.values, has: selected.has });
         if (groups === null || groups.add(host, labels, selected)) {

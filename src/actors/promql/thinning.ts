@@ -7,7 +7,7 @@ import { type Detail, minutesAt, shareOf } from '../../core/history/detail.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type Samples, timeOf } from '../../core/promql/samples.ts';
-import { isInstant, type Selected, type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
+import { isInstant, noValues, type Selected, type Selection, selectSteps, spanOf } from '../../core/promql/select.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import type { SampleQuery, SummarizedSamples, TimeRange } from '../reader/reader.ts';
@@ -63,11 +63,17 @@ export function samplesFor(selection: Selection, guessesEnds = isInstant(selecti
 
 function detailOf(selection: Selection, leadMs: Millis): Detail {
   const { fn, rangeMs, steps, atMs } = selection;
-  const ends = Float64Array.from({ length: atMs === null ? steps.count : 1 }, (_, step) => endOf(selection, step));
-  const edges = (lengthMs: Millis) => ends.map((end) => Math.floor(end - lengthMs));
+  const count = atMs === null ? steps.count : 1;
+  /** The starts of windows of these lengths, at all steps. */
+  function edges(...lengths: readonly Millis[]): Float64Array {
+    const all = new Float64Array(lengths.length * count);
+    for (let at = 0; at < all.length; at++)
+      all[at] = Math.floor(endOf(selection, at % count) - (lengths[Math.floor(at / count)] ?? 0));
+    return lengths.length > 1 ? all.sort() : all;
+  }
   const keep = Object.hasOwn(SUMMARIES, fn) ? SUMMARIES[fn] : undefined;
   const lengths = keep !== undefined ? [0, rangeMs, roughRangeOf(selection)] : isInstant(fn) ? [0] : [];
-  const cuts = Float64Array.from([...new Set(lengths)].flatMap((lengthMs) => [...edges(lengthMs)])).sort();
+  const cuts = edges(...new Set(lengths));
   const needed = minutesAt(edges(rangeMs + leadMs), rangeMs + leadMs + 1);
   const { startMs, endMs } = rangeOf(selection);
   const isLong = endMs - startMs >= limits.history.minutesFromMs;
@@ -82,11 +88,16 @@ function detailOf(selection: Selection, leadMs: Millis): Detail {
   };
 }
 
-/** Like `selectSteps`, for samples that may be summaries. */
-export function* selectSummarized(samples: SummarizedSamples, selection: Selection): Work<Selected | null> {
+/** Like `selectSteps`, for samples that may be summaries. It need not use `into`. */
+export function* selectSummarized(
+  samples: SummarizedSamples,
+  selection: Selection,
+  into?: Selected,
+): Work<Selected | null> {
   const { estimatedThroughMs = Number.NEGATIVE_INFINITY } = samples;
   const { fn, rangeMs, steps } = selection;
   const isRough = (step: number) => endOf(selection, step) - rangeMs < estimatedThroughMs;
+  if (!isRough(0) && samples.counts === undefined) return yield* selectSteps(samples, selection, [], into);
   if (!isRough(0)) return yield* selectCounted(samples, selection);
   const roughRangeMs = roughRangeOf(selection);
   const even = UNWEIGHTED.test(fn) ? thinned(samples, intervalOf(selection)) : samples;
@@ -94,7 +105,7 @@ export function* selectSummarized(samples: SummarizedSamples, selection: Selecti
   if (TOTALS.has(fn)) rough?.values.set(rough.values.map((value) => (value * rangeMs) / roughRangeMs));
   if (isRough(steps.count - 1) || (even === samples && roughRangeMs === rangeMs)) return rough;
   const exact = yield* selectCounted(samples, selection);
-  const { values, has } = exact ?? { values: new Float64Array(steps.count), has: new Uint8Array(steps.count) };
+  const { values, has } = exact ?? noValues(steps);
   for (let step = 0; isRough(step); step++)
     [values[step], has[step]] = [rough?.values[step] ?? 0, rough?.has[step] ?? 0];
   return has.includes(1) ? { values, has } : null;

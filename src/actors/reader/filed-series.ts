@@ -17,8 +17,9 @@ import { cutAfter, storedHosts } from './sources.ts';
 
 export interface FiledSeries {
   readonly definition: SeriesDefinition;
-  /** Its position in the answer of the files. */
+  /** Its positions in the answer of the files: among the flat series, and among the packed ones. One of them may be -1. */
   readonly at: number;
+  readonly packedAt: number;
 }
 
 /** For each host, its series by identity. */
@@ -55,10 +56,18 @@ export const leftForMemory = ({ endMs }: TimeRange, filed: TimeRange): TimeRange
   endMs,
 });
 
-export function* byHostAndIdentity(series: FoundSeries['series']): Work<FiledByHost> {
+export function* byHostAndIdentity(
+  series: FoundSeries['series'],
+  packed: Iterable<FoundSeries['series'][number]> = [],
+): Work<FiledByHost> {
   const found = new Map<HostId, Map<string, FiledSeries>>();
   yield* each(series.entries(), 200, ([at, { host, definition }]) =>
-    cached(found, host, () => new Map()).set(identityOf(definition), { definition, at }),
+    cached(found, host, () => new Map()).set(identityOf(definition), { definition, at, packedAt: -1 }),
   );
+  let packedAt = 0;
+  yield* each(packed, 200, ({ host, definition }) => {
+    const [own, identity] = [cached(found, host, () => new Map()), identityOf(definition)];
+    own.set(identity, { definition, at: own.get(identity)?.at ?? -1, packedAt: packedAt++ });
+  });
   return found;
 }

@@ -11,7 +11,7 @@ const NONE = new Float64Array(0);
 const NO_SAMPLES: TimesAndValues = { times: NONE, values: NONE };
 
 /** Returns one of its arguments if the other has no samples. */
-function mergeByTime(first: TimesAndValues | null, winner: TimesAndValues | null): TimesAndValues {
+export function mergeByTime(first: TimesAndValues | null, winner: TimesAndValues | null): TimesAndValues {
   if (first === null || first.times.length === 0) return winner ?? NO_SAMPLES;
   if (winner === null || winner.times.length === 0) return first;
   const length = first.times.length + winner.times.length;
@@ -46,6 +46,7 @@ export const measuredOf = ({ rows, stored }: SeriesParts): TimesAndValues =>
 
 /**
  * The samples for PromQL, with the times of stale markers as ends. A series without markers gets no ends: the caller guesses them.
+ * @param filed like `stored`, it is not part of the result.
  * @param isMarked true if the filed samples came from a sender that marks ends, even if they have no marker.
  */
 export function promqlSamplesOf(
@@ -56,11 +57,12 @@ export function promqlSamplesOf(
   if (stored === null && filed === null) return rows ?? NO_SAMPLES;
   const all = mergeByTime(mergeByTime(filed, rows), stored);
   const storedFromMs = stored?.times[0] ?? Number.POSITIVE_INFINITY;
+  const owned = (some: TimesAndValues) =>
+    some === stored || some === filed ? { times: some.times.slice(), values: some.values.slice() } : some;
   const hasMarkers = all.values.includes(STALE);
-  if (!hasMarkers && !isMarked && storedFromMs === Number.POSITIVE_INFINITY) return all === stored ? NO_SAMPLES : all;
+  if (!hasMarkers && !isMarked && storedFromMs === Number.POSITIVE_INFINITY) return owned(all);
   const markers = hasMarkers ? all.times.filter((_, at) => all.values[at] === STALE) : NONE;
-  const kept = hasMarkers ? filtered(all, (value) => value !== STALE) : all;
-  const { times, values } = kept === stored ? { times: kept.times.slice(), values: kept.values.slice() } : kept;
+  const { times, values } = owned(hasMarkers ? filtered(all, (value) => value !== STALE) : all);
   if (rows === null) return { times, values, ends: markers };
   const guessed = endsOf(mergeByTime(filed, rows).times, storedFromMs).filter((end) => end < storedFromMs);
   return { times, values, ends: Float64Array.from([...guessed, ...markers]).sort() };

@@ -18,6 +18,8 @@ import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
 interface Listed {
   /** The series in files. */
   readonly filed: FiledByHost;
+  /** The names or values of labels in files, if the query has a `label`. */
+  readonly texts: readonly string[];
   readonly missingThroughMs: Millis | null;
 }
 
@@ -38,7 +40,7 @@ async function listFiles(
     [...(shard.gone ?? [])].filter(query.selector.hosts).map((id) => foundHost(shard, id)),
   );
   const missingThroughMs = gone.reduce((last, host) => later(last, missingAt(host, query)), missingIn(query));
-  const nothing: Listed = { filed: new Map(), missingThroughMs };
+  const nothing: Listed = { filed: new Map(), texts: [], missingThroughMs };
   return filesOrMemory(
     history,
     evictedThrough(shards, query.selector.hosts, query),
@@ -54,7 +56,7 @@ async function listFiles(
         const found = await files.series({ ...selection, endMs: evictedMs, label: query.label }, query.signal);
         if (found.kind === 'tooMany') return nothing;
         const filed = await runPaced(byHostAndIdentity(found.series), pace);
-        return { filed, missingThroughMs: later(missingInMemory, found.missingThroughMs) };
+        return { filed, texts: found.texts ?? [], missingThroughMs: later(missingInMemory, found.missingThroughMs) };
       } catch (error) {
         if (error instanceof VedetteError && error.code === 'RESOURCE_EXHAUSTED') return nothing;
         throw error;
@@ -125,15 +127,12 @@ export async function listLabels(
     await runPaced(addStoreLabels(hosts, query, texts), pace);
     listed.push(hosts);
   }
-  const { filed, missingThroughMs } = await listFiles(sources, shards, listed.flat(), { ...query, label: name }, pace);
+  const filed = await listFiles(sources, shards, listed.flat(), { ...query, label: name }, pace);
   await runPaced(
-    each(inFiles(filed), 60, ({ host, labels }) => {
-      texts.add(instanceOf(host));
-      texts.add(labels);
-    }),
+    each(filed.texts, 10, (text) => texts.found.add(text)),
     pace,
   );
-  return { batches: [[...texts.found]], missingThroughMs: () => missingThroughMs };
+  return { batches: [[...texts.found]], missingThroughMs: () => filed.missingThroughMs };
 }
 
 type Texts = ReturnType<typeof createTexts>;

@@ -3,15 +3,17 @@ import type { SeriesDefinition } from '../../core/frame.ts';
 import { countsAt } from '../../core/history/collect-samples.ts';
 import { minuteOf } from '../../core/history/detail.ts';
 import { type FoundSamples, isInSlice, type SelectedHost } from '../../core/history/found-series.ts';
+import { PackedReader } from '../../core/history/packed-samples.ts';
 import { hostMetrics } from '../../core/host-metrics.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { identityOf, labelsOf } from '../../core/prometheus/selector.ts';
+import type { TimesAndValues } from '../../core/series/sorted-samples.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import { byHostAndIdentity, type FiledSeries, leftForMemory, selectFiles } from './filed-series.ts';
 import { type FiledSlice, readSlices } from './filed-slices.ts';
 import { BATCH_SERIES, type ColumnsOf, findSelected, type FoundHost, foundHost, later } from './find-series.ts';
 import { missingAt, partsOf, type SeriesParts, storedSeriesOf } from './find-series.ts';
-import { promqlSamplesOf } from './join-samples.ts';
+import { mergeByTime, promqlSamplesOf } from './join-samples.ts';
 import type {
   HostSamples,
   ReadableShard,
@@ -66,7 +68,7 @@ async function withFiles(
   const startMs = detail === undefined ? query.startMs : minuteOf(withLead(query).startMs);
   const slices = readSlices({
     ...{ files, pace, signal: query.signal },
-    query: { ...selection, startMs, detail },
+    query: { ...selection, startMs, detail, mayPack: true },
     shardsOf: (hosts) =>
       shards.filter((shard) => hosts.some(({ host }) => shardOf.get(host) === shard)).map(({ id }) => id),
   });
@@ -76,7 +78,8 @@ async function withFiles(
 
   async function* join(hosts: readonly FoundHost[], slice: FiledSlice | null): AsyncIterable<readonly HostSamples[]> {
     const found = slice?.found ?? null;
-    const filed = await runPaced(byHostAndIdentity(found?.series ?? []), pace);
+    const packed = found?.packed === undefined ? null : new PackedReader(found.packed);
+    const filed = await runPaced(byHostAndIdentity(found?.series ?? [], packed?.series()), pace);
     const parts = new Map(slice?.hosts.map((part) => [part.host, part]));
     const rest = found === null ? query : leftForMemory(query, selection);
     // Summaries stand for all samples of their time, so memory must not add any to them.
@@ -86,9 +89,14 @@ async function withFiles(
       const [own, columnsOf] = narrowed(host, query.selector.columnsOf, parts.get(host.id));
       // The ends of a series that came as rows are guessed from its rows, so those are all read.
       const needed = found?.missingThroughMs === null && !host.isWindowed ? rest : range;
-      return samplesAt(own, needed, columnsOf, found && { found, series: filed.get(host.id) ?? new Map() }, figures);
+      return samplesAt(
+        own,
+        needed,
+        columnsOf,
+        found && { found, packed, series: filed.get(host.id) ?? new Map() },
+        figures,
+      );
     }
-    figures.fileSamples += found?.times.length ?? 0;
     const set = fromMemory(hosts, rest, pace, read, samplesIn);
     yield* set.batches;
     missing = later(missing, later(set.missingThroughMs(), inRange(found?.missingThroughMs)));
@@ -144,12 +152,26 @@ function fromMemory<Series>(
   return { batches: batches(), missingThroughMs: () => missing };
 }
 
-/** @param filed the answer of the files, and the host's series in it. Those that memory has, too, are removed from them. */
+/** The answer of the files, and a host's series in it. */
+interface FiledAtHost {
+  readonly found: FoundSamples;
+  readonly packed: PackedReader | null;
+  readonly series: Map<string, FiledSeries>;
+}
+
+/** The arrays are valid only until the next call. */
+function samplesInFiles({ found, packed }: FiledAtHost, { at, packedAt }: FiledSeries): TimesAndValues {
+  const own = (all: Float64Array) => all.subarray(found.ends[at - 1] ?? 0, found.ends[at]);
+  const flat = at < 0 ? null : { times: own(found.times), values: own(found.values) };
+  return mergeByTime(packedAt < 0 ? null : (packed?.read(packedAt) ?? null), flat);
+}
+
+/** @param filed the series that memory has, too, are removed from it. */
 function* samplesAt(
   host: FoundHost,
   range: TimeRange,
   columnsOf: ColumnsOf,
-  filed: { readonly found: FoundSamples; readonly series: Map<string, FiledSeries> } | null,
+  filed: FiledAtHost | null,
   figures: ReadFigures,
 ): Iterable<HostSamples> {
   function joined(parts: SeriesParts, inFiles: FiledSeries | undefined): HostSamples {
@@ -162,11 +184,12 @@ function* samplesAt(
         ? { host: host.id, definition, labels, times, values }
         : { host: host.id, definition, labels, times, values, ends };
     }
-    const { found } = filed;
-    const own = (all: Float64Array) => all.subarray(found.ends[inFiles.at - 1] ?? 0, found.ends[inFiles.at]);
-    const older = { times: own(found.times), values: own(found.values) };
+    const { ends, counts: all } = filed.found;
+    const older = samplesInFiles(filed, inFiles);
+    figures.fileSamples += older.times.length;
     const samples = promqlSamplesOf(parts, older, hasMarkers(host, parts));
-    const counts = found.counts && countsAt(samples.times, older.times, own(found.counts));
+    const counts =
+      all && countsAt(samples.times, older.times, all.subarray(ends[inFiles.at - 1] ?? 0, ends[inFiles.at]));
     return { host: host.id, definition, labels, ...samples, ...(counts === null ? {} : { counts }) };
   }
   const estimatedThroughMs = filed?.found.estimatedThroughMs ?? null;

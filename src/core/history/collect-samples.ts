@@ -129,8 +129,8 @@ export class SampleCollector {
    * Returns `TooMany` if the expected samples exceed a limit.
    * @param scannedShare the share of the files that have a minute whose samples are needed.
    */
-  refusal(scannedShare: number): TooMany | null {
-    const { seriesMax, samplesMax, workMax = Number.POSITIVE_INFINITY } = this.#query;
+  refusal(scannedShare: number, samplesMax = this.#query.samplesMax): TooMany | null {
+    const { seriesMax, workMax = Number.POSITIVE_INFINITY } = this.#query;
     if (this.#all.length > seriesMax) return tooMany('series', this.#all.length);
     const work = this.#stored * (this.#shares.sampled + (1 - this.#shares.sampled) * SKIP_COST * scannedShare);
     if (work > workMax) return tooMany('work', Math.ceil(work));

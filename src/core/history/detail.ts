@@ -29,12 +29,12 @@ export interface Detail {
 export const minuteOf = (time: Millis): Millis => Math.floor(time / MINUTE_MS) * MINUTE_MS;
 
 /** The minutes that touch the ranges. @param starts ascending. @param lengthMs the time from a start to the end of its range. */
-export function minutesAt(starts: Iterable<Millis>, lengthMs: Millis = 0): Minutes {
+export function minutesAt(starts: ArrayLike<Millis>, lengthMs: Millis = 0): Minutes {
   const bounds: Millis[] = [];
-  for (const start of starts) {
-    const [from, before] = [minuteOf(start), minuteOf(start + lengthMs) + MINUTE_MS];
-    if (from <= (bounds.at(-1) ?? Number.NEGATIVE_INFINITY)) bounds[bounds.length - 1] = before;
-    else bounds.push(from, before);
+  for (let at = 0, before = Number.NEGATIVE_INFINITY; at < starts.length; at++) {
+    const start = starts[at] ?? 0;
+    if (bounds.length === 0 || minuteOf(start) > before) bounds.push(minuteOf(start), 0);
+    bounds[bounds.length - 1] = before = minuteOf(start + lengthMs) + MINUTE_MS;
   }
   return Float64Array.from(bounds);
 }

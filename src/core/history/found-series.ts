@@ -2,11 +2,12 @@
 import { cached } from '../cached.ts';
 import type { SeriesDefinition } from '../frame.ts';
 import type { HostId, Millis } from '../ids.ts';
-import { identityOf, labelsOf, labelTexts, lacksText, selectSeries } from '../prometheus/selector.ts';
+import { identityOf, labelsOf, labelTexts, selectSeries } from '../prometheus/selector.ts';
 import { instanceOf } from '../prometheus/series.ts';
 import type { Matcher } from '../promql/syntax.ts';
 import { finish } from '../work.ts';
 import type { Detail } from './detail.ts';
+import type { PackedSamples } from './packed-samples.ts';
 import { clipRun, type SeriesRun } from './series-runs.ts';
 
 export interface SelectedHost {
@@ -30,7 +31,7 @@ export interface Selection {
 }
 
 export interface SeriesSelection extends Selection {
-  /** If set, a series may be left out unless it adds a value of this label to the others, or for null the name of a label. */
+  /** If set, the answer has no series, but `texts`: their values of this label, or for null the names of their labels. */
   readonly label?: string | null | undefined;
 }
 
@@ -41,12 +42,16 @@ export interface SampleSelection extends Selection {
   readonly detail?: Detail | undefined;
   /** The query is refused if it would take longer than reading this many samples, even in slices. Estimates do not count. */
   readonly workMax?: number;
+  /** True if the answer may have `packed`. Those samples count toward `samplesMax` by the room that they take. */
+  readonly mayPack?: boolean;
 }
 
 export interface FoundSeries {
   readonly kind: 'found';
   /** In no order. A host has each `identityOf` once. */
   readonly series: readonly { readonly host: HostId; readonly definition: SeriesDefinition }[];
+  /** See `SeriesSelection.label`. */
+  readonly texts?: readonly string[];
   /** Samples up to this time may be missing, because their files have expired or are damaged. Null if none are. */
   readonly missingThroughMs: Millis | null;
 }
@@ -63,6 +68,8 @@ export interface FoundSamples extends FoundSeries {
   readonly counts: Float64Array | null;
   /** The values up to this time are estimates from rollups. Null if none are. */
   readonly estimatedThroughMs: Millis | null;
+  /** Further series and samples. If a series has a time in both, the flat arrays win. The answer then has no `counts`. */
+  readonly packed?: PackedSamples;
 }
 
 export interface TooMany {
@@ -102,41 +109,26 @@ export function selectRuns(runs: readonly SeriesRun[], { hosts, matchers, startM
   });
 }
 
-/** Collects the answer to a query for series. `add` may get a series several times, and returns false once there are too many. */
+/** Collects the answer to a query for series. Both `add` functions may get the same several times, and return false once there are too many. */
 export function createSeriesList({ label, seriesMax }: SeriesSelection) {
   const series: FoundSeries['series'][number][] = [];
   const byHost = new Map<HostId, Set<string>>();
   const texts = new Set<string>();
-  const seenHosts = new Set<HostId>();
-  const ofHosts = label === null || label === 'instance';
-
-  function isNew(host: HostId, definition: SeriesDefinition): boolean {
-    const known = label === undefined ? cached(byHost, host, () => new Set()) : texts;
-    const { size } = known;
-    if (label === undefined) return known.add(identityOf(definition)).size > size;
-    if (ofHosts && !seenHosts.has(host)) for (const text of labelTexts(instanceOf(host), label)) texts.add(text);
-    for (const text of labelTexts(labelsOf(definition), label)) texts.add(text);
-    seenHosts.add(host);
-    return texts.size > size;
-  }
-
-  // Lists have the hosts of a definition side by side.
-  let complete: SeriesDefinition | null = null;
-
+  const addText = (text: string): boolean => texts.add(text).size <= seriesMax;
   return {
-    /** False if `add` would change nothing. It is much quicker. */
-    mayLack(host: HostId, definition: SeriesDefinition): boolean {
-      if (label === undefined || (ofHosts && !seenHosts.has(host))) return true;
-      if (definition === complete || label === 'instance') return false;
-      if (lacksText(texts, labelsOf(definition), label)) return true;
-      complete = definition;
-      return false;
-    },
+    addText,
     add(host: HostId, definition: SeriesDefinition): boolean {
-      if (isNew(host, definition)) series.push({ host, definition });
+      if (label !== undefined)
+        return labelTexts({ ...labelsOf(definition), ...instanceOf(host) }, label).every(addText);
+      const known = cached(byHost, host, () => new Set());
+      const { size } = known;
+      if (known.add(identityOf(definition)).size > size) series.push({ host, definition });
       return series.length <= seriesMax;
     },
-    finish: (): FoundSeries | TooMany =>
-      series.length > seriesMax ? tooMany('series', series.length) : { kind: 'found', series, missingThroughMs: null },
+    finish(): FoundSeries | TooMany {
+      const count = series.length + texts.size;
+      if (count > seriesMax) return tooMany('series', count);
+      return { kind: 'found', series, missingThroughMs: null, ...(label === undefined ? {} : { texts: [...texts] }) };
+    },
   };
 }

@@ -46,6 +46,11 @@ export interface Selected {
   readonly has: Uint8Array;
 }
 
+export const noValues = ({ count }: Steps): Selected => ({
+  values: new Float64Array(count),
+  has: new Uint8Array(count),
+});
+
 function visitsOf(selection: Selection, samples: number): readonly [visited: number, visitedMax: number] {
   const { fn, rangeMs, steps } = selection;
   const { fromMs, toMs } = spanOf(selection);
@@ -75,6 +80,7 @@ export function checkWindows(selection: Selection, samples: number): void {
 
 /**
  * @param varying parameters that differ from step to step, instead of those of the selection.
+ * @param into arrays with a place for each step. If they are given, the result has them.
  * @returns null if no step has a value.
  * @throws VedetteError like `checkWindows`.
  */
@@ -82,10 +88,12 @@ export function* selectSteps(
   { times, values, ends }: Samples,
   selection: Selection,
   varying: readonly Float64Array[] = [],
+  into?: Selected,
 ): Work<Selected | null> {
   const { fn, steps } = selection;
   checkWindows(selection, times.length);
-  const result = { values: new Float64Array(steps.count), has: new Uint8Array(steps.count) };
+  into?.has.fill(0);
+  const result = into ?? noValues(steps);
   const window: Window = {
     times,
     values,
@@ -96,12 +104,18 @@ export function* selectSteps(
     evalTimeMs: 0,
     drops: dropsOf(fn, values),
   };
-  const progress = { step: 0, units: 0 };
+  const progress = { step: firstStepWith(times[0] ?? 0, selection), units: 0 };
   do {
     computeSteps(window, ends, selection, varying, result, progress);
     yield progress.units + (progress.step === steps.count ? 150 + times.length : 0);
   } while (progress.step < steps.count);
   return result.has.includes(1) ? result : null;
+}
+
+/** The windows of earlier steps end before this time. Many series live only for a short part of a long range. */
+function firstStepWith(timeMs: Millis, { steps, atMs, offsetMs }: Selection): number {
+  const step = Math.floor((timeMs + offsetMs - steps.startMs) / steps.stepMs) - 1;
+  return atMs === null && step > 0 ? Math.min(step, steps.count) : 0;
 }
 
 /** Continues at `progress.step` for one slice of work. It is no generator, because V8 makes the loops of plain functions faster. */
@@ -118,16 +132,24 @@ function computeSteps(
   // `rate` and `increase` visit only the resets of a window.
   const perSample = unitsPerSample(fn) + window.drops.length / (times.length + 1);
   let { step } = progress;
+  let { from, to } = window;
   let units = 0;
   for (; step < steps.count && units < SLICE; step++) {
-    window.evalTimeMs = timeOf(steps, step);
-    window.endMs = (atMs ?? window.evalTimeMs) - offsetMs;
-    window.startMs = window.endMs - rangeMs;
-    while (window.to < times.length && (times[window.to] ?? 0) <= window.endMs) window.to++;
-    while (window.from < window.to && (times[window.from] ?? 0) <= window.startMs) window.from++;
-    units += 3 + perSample * (window.to - window.from);
-    if (window.from === window.to) continue;
-    const last = window.to - 1;
+    const evalTimeMs = timeOf(steps, step);
+    const endMs = (atMs ?? evalTimeMs) - offsetMs;
+    const startMs = endMs - rangeMs;
+    while (to < times.length && (times[to] ?? 0) <= endMs) to++;
+    while (from < to && (times[from] ?? 0) <= startMs) from++;
+    units += 3 + perSample * (to - from);
+    // The windows of all later steps are empty, too.
+    if (from === times.length) step = steps.count - 1;
+    if (from === to) continue;
+    window.evalTimeMs = evalTimeMs;
+    window.startMs = startMs;
+    window.endMs = endMs;
+    window.from = from;
+    window.to = to;
+    const last = to - 1;
     let value: number | undefined;
     if (compute !== undefined)
       value = compute(
@@ -135,12 +157,14 @@ function computeSteps(
         varying[0]?.[step] ?? parameters[0] ?? Number.NaN,
         varying[1]?.[step] ?? parameters[1] ?? Number.NaN,
       );
-    else if (ends === undefined || !hasEnded(ends, times[last] ?? 0, window.endMs))
+    else if (ends === undefined || !hasEnded(ends, times[last] ?? 0, endMs))
       value = fn === 'timestamp' ? (times[last] ?? 0) / 1000 : values[last];
     if (value === undefined) continue;
     result.values[step] = value;
     result.has[step] = 1;
   }
+  window.from = from;
+  window.to = to;
   progress.step = step;
   progress.units = units;
 }

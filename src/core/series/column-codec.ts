@@ -39,6 +39,9 @@ function decimalsOf(numbers: Float64Array, from: number, to: number): number | n
   return decimals;
 }
 
+/** The head of a column of integers. `integer` is the first one. */
+type Steps = Readonly<Record<'integer' | 'smallest' | 'bits' | 'power', number>>;
+
 /** Reads or writes columns, one after the other. */
 export class ColumnCursor {
   readonly #bytes: Uint8Array;
@@ -92,6 +95,7 @@ export class ColumnCursor {
     let integer = this.readInteger();
     const smallest = this.readInteger();
     numbers[from] = integer / power;
+    if (bits <= PIECE_BITS) return this.#readShortSteps(numbers, from + 1, to, { integer, smallest, bits, power });
     for (let at = from + 1; at < to; at++) {
       integer += smallest + this.#readBits(bits);
       numbers[at] = integer / power;
@@ -115,6 +119,21 @@ export class ColumnCursor {
       magnitude += (byte & 127) * factor;
     }
     return isNegative ? -magnitude - 1 : magnitude;
+  }
+
+  /** The usual case of `read`. It keeps its state in variables, which is twice as fast. */
+  #readShortSteps(numbers: Float64Array, from: number, to: number, steps: Steps): void {
+    const { smallest, bits, power } = steps;
+    const bytes = this.#bytes;
+    const mask = (1 << bits) - 1;
+    let { integer } = steps;
+    let next = this.at;
+    for (let at = from, rest = 0, restBits = 0; at < to; at++, rest >>= bits, restBits -= bits) {
+      for (; restBits < bits; restBits += 8) rest |= (bytes[next++] ?? 0) << restBits;
+      integer += smallest + (rest & mask);
+      numbers[at] = integer / power;
+    }
+    this.at = next;
   }
 
   #writePlain(numbers: Float64Array, from: number, to: number): void {

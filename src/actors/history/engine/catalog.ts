@@ -34,7 +34,7 @@ export interface Catalog {
 }
 
 /** Files in one statement. DuckDB holds a group for each series of each. */
-const BATCH_FILES = 16;
+export const BATCH_FILES = 16;
 /** For a few hosts, a list of their own is much quicker to make. For more, the list of all hosts serves more queries. */
 export const OWN_LIST_HOSTS_MAX = 3;
 /** Estimates of the heap for a series, and for a definition without its text. */
@@ -94,13 +94,25 @@ export async function visitSeries(
     if (!(await list(connection, { ...query, paths: unknown.slice(at, at + BATCH_FILES), where: own }, visit))) return;
 }
 
-export function visitFrom(catalog: Catalog, first: number, visit: VisitSeries): boolean {
+function visitFrom(catalog: Catalog, first: number, visit: VisitSeries): boolean {
   for (let at = first; at < catalog.hosts.length; at++) if (!visit(catalog, at)) return false;
   return true;
 }
 
-/** Returns false if `visit` has ended the list. */
-async function list(connection: DuckDBConnection, { level, paths, where }: CatalogQuery, visit: VisitSeries) {
+/** A definition in some files. */
+export interface ListedDefinition {
+  readonly texts: readonly [metric: string, labels: string, unit: string, kind: string];
+  /** The host of each series. A host is there once for each file that has it. */
+  readonly hosts: readonly string[];
+  /** Four for each series: the position of its file, and its `Extent`. */
+  readonly numbers: Float64Array;
+}
+
+/** Reads the series of files that were checked, in pieces. */
+export async function* readDefinitions(
+  connection: DuckDBConnection,
+  { level, paths, where }: Omit<CatalogQuery, 'hosts'>,
+): AsyncIterable<readonly ListedDefinition[]> {
   const [samples, oldest, newest] =
     level === 'raw' ? ['count(*)', 'time', 'time'] : ['sum(count)', 'first_time', 'last_time'];
   const sql = `select ${DEFINITION}, string_agg(host, chr(10)), flatten(list([file, samples, oldest, newest])) from
@@ -108,20 +120,30 @@ async function list(connection: DuckDBConnection, { level, paths, where }: Catal
        epoch_ms(min(${oldest}))::double as oldest, epoch_ms(max(${newest}))::double as newest
      from ${filesOf(paths)} where ${where} group by ${DEFINITION}, host, file_index)
     group by all`;
+  for await (const rows of askInChunks(connection, sql)) {
+    const texts = [0, 1, 2, 3, 4].map((column) => rows.texts(column));
+    yield rows.lists(5).map((numbers, row) => {
+      const [metric = '', labels = '', unit = '', kind = '', hosts = ''] = texts.map((column) => column[row]);
+      return { texts: [metric, labels, unit, kind], hosts: hosts.split('\n'), numbers };
+    });
+  }
+}
+
+/** Returns false if `visit` has ended the list. */
+async function list(connection: DuckDBConnection, query: CatalogQuery, visit: VisitSeries) {
+  const { paths, where } = query;
   const began = shared;
   const empty = (): Catalog => ({ hosts: [], definitions: [], extents: [] });
   let lists = paths.map(empty);
   let bytes = 0;
   const isKept = () => shared === began && bytes <= limits.history.catalogBytes / 4;
-  for await (const rows of askInChunks(connection, sql)) {
+  for await (const listed of readDefinitions(connection, query)) {
     // The lists may be long.
     if (!isKept()) lists = paths.map(empty);
     const firsts = lists.map(({ hosts }) => hosts.length);
-    const texts = [0, 1, 2, 3, 4].map((column) => rows.texts(column));
-    for (const [row, numbers] of rows.lists(5).entries()) {
-      const [metric = '', labels = '', unit = '', kind = '', hosts = ''] = texts.map((column) => column[row]);
-      const definition = sharedDefinition(metric, labels, unit, kind);
-      hosts.split('\n').forEach((host, at) => {
+    for (const { texts, hosts, numbers } of listed) {
+      const definition = sharedDefinition(...texts);
+      hosts.forEach((host, at) => {
         const catalog = lists[numbers[4 * at] ?? -1];
         catalog?.hosts.push(sharedHost(host));
         catalog?.definitions.push(definition);
@@ -136,8 +158,11 @@ async function list(connection: DuckDBConnection, { level, paths, where }: Catal
   return true;
 }
 
-/** Like `marksIn`. The files need not be checked: a copy that replaces a damaged file has its name, but not its time. */
-export async function keptMarksIn(connection: DuckDBConnection, paths: readonly string[]): Promise<PackedMarks[]> {
+/** The marks of each file, by its path. The files need not be checked: a copy that replaces a damaged file has its name, but not its time. */
+export async function keptMarksIn(
+  connection: DuckDBConnection,
+  paths: readonly string[],
+): Promise<Map<string, readonly PackedMarks[]>> {
   const keys = new Map(paths.map((path) => [path, `${path} ${statSync(path).ctimeMs}`]));
   const known = new Map(paths.map((path) => [path, marks.get(keys.get(path) ?? '')]));
   const unknown = paths.filter((path) => known.get(path) === undefined);
@@ -146,5 +171,5 @@ export async function keptMarksIn(connection: DuckDBConnection, paths: readonly 
     const bytes = own.reduce((sum, [metric, packed]) => sum + 100 + metric.length + packed.length, 0);
     marks.set(keys.get(unknown[at] ?? '') ?? '', own, bytes);
   }
-  return [...known.values()].flatMap((own) => own ?? []);
+  return new Map(paths.map((path) => [path, known.get(path) ?? []]));
 }

@@ -2,8 +2,9 @@
 // process first reads it, and again if it was changed, or after `forgetChecks`.
 import { createReadStream, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { cached } from '../../../core/cached.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
-import { parseHistoryFile } from '../../../core/history/files.ts';
+import { type HistoryFile, parseHistoryFile } from '../../../core/history/files.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { crc32c } from '../../stores/native-functions.ts';
@@ -11,7 +12,15 @@ import { crc32c } from '../../stores/native-functions.ts';
 /** For each path that was checked, the time of the file's last change. */
 const checked = new Map<string, number>();
 
-export const forgetChecks = (): void => checked.clear();
+/** Each query looks at the names of its files several times. */
+const names = new Map<string, HistoryFile | null>();
+
+export const fileAt = (path: string): HistoryFile | null => cached(names, path, () => parseHistoryFile(basename(path)));
+
+export function forgetChecks(): void {
+  checked.clear();
+  names.clear();
+}
 
 /** @throws VedetteError DATA_LOSS if the file is missing, unreadable, or does not match the checksum in its name. The field is its path. */
 export async function checkFile(path: string): Promise<void> {
@@ -33,7 +42,7 @@ export async function checksumOf(path: string): Promise<number> {
 /** The files that may have samples from `fromMs` to before `beforeMs`. */
 export const filesBetween = (paths: readonly string[], fromMs: Millis, beforeMs: Millis): string[] =>
   paths.filter((path) => {
-    const file = parseHistoryFile(basename(path));
+    const file = fileAt(path);
     return fromMs < beforeMs && file !== null && file.toMs >= fromMs && file.fromMs < beforeMs;
   });
 
@@ -54,4 +63,4 @@ export async function checkedFiles(paths: readonly string[], fromMs: Millis, bef
 
 /** The time of the oldest sample in these files; Infinity if there are none. */
 export const oldestIn = (paths: readonly string[]): Millis =>
-  Math.min(...paths.flatMap((path) => parseHistoryFile(basename(path))?.fromMs ?? []));
+  Math.min(...paths.flatMap((path) => fileAt(path)?.fromMs ?? []));

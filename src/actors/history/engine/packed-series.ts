@@ -1,24 +1,28 @@
-// Series of a file with their samples, which are packed as in a broker's memory and take one or two bytes each.
-//
-//   a series:  | last time | samples | length in bytes | times | values |  … a chunk for every 256 samples   (core/series/column-codec.ts)
-import { firstAtLeast, type RunDefinition } from '../../../core/history/series-runs.ts';
+// Series of a file with their samples, which are packed (core/history/packed-samples.ts).
+import { cached } from '../../../core/cached.ts';
+import { CHUNK_SAMPLES, type Chunks } from '../../../core/history/packed-samples.ts';
+import type { RunDefinition } from '../../../core/history/series-runs.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
+import { labelsOf } from '../../../core/prometheus/selector.ts';
 import { ColumnCursor, columnBytesMax } from '../../../core/series/column-codec.ts';
 import { type Catalog, SERIES_BYTES } from './catalog.ts';
 
 export interface PackedSeries extends Catalog {
+  readonly bytes: Uint8Array;
   readonly cursor: ColumnCursor;
+  /** The positions of the series of each name in PromQL. */
+  readonly byName: ReadonlyMap<string, readonly number[]>;
   /** The position of the first chunk of each series, and the end of the last one. */
   readonly starts: readonly number[];
   readonly samples: number;
 }
 
-/** One odd value makes its whole chunk longer, and a short range unpacks whole chunks. */
-const CHUNK_SAMPLES = 256;
 const CHUNK_BYTES_MAX = 3 * 8 + 2 * columnBytesMax(CHUNK_SAMPLES);
-const scratch = { times: new Float64Array(CHUNK_SAMPLES), values: new Float64Array(CHUNK_SAMPLES) };
+/** An estimate of the heap for an entry of `byName`. */
+const NAME_BYTES = 100;
 
-export const bytesIn = ({ starts }: PackedSeries): number => (starts.at(-1) ?? 0) + (SERIES_BYTES + 8) * starts.length;
+export const bytesIn = ({ bytes, starts, byName }: PackedSeries): number =>
+  bytes.length + (SERIES_BYTES + 16) * starts.length + NAME_BYTES * byName.size;
 
 export interface Run {
   readonly definition: RunDefinition;
@@ -47,35 +51,40 @@ export function packSeries(runs: readonly Run[]): PackedSeries {
     }
     starts.push(cursor.at);
   }
+  const packed = new Uint8Array(bytes.subarray(0, cursor.at));
+  const byName = new Map<string, number[]>();
+  runs.forEach(({ definition }, at) =>
+    cached(byName, labelsOf(definition.series)['__name__'] ?? '', () => []).push(at),
+  );
   return {
     hosts: runs.map(({ host }) => host),
     definitions: runs.map(({ definition }) => definition),
     extents: runs.flatMap(({ times }) => [times.length, times[0] ?? 0, times.at(-1) ?? 0]),
-    cursor: new ColumnCursor(new Uint8Array(bytes.subarray(0, cursor.at))),
+    bytes: packed,
+    cursor: new ColumnCursor(packed),
+    byName,
     starts,
     samples,
   };
 }
 
-/** Gives the samples of a series from `startMs` to `endMs`, both inclusive, to `take`. They are valid only during that call. */
-export function unpackSeries(
-  { cursor, starts }: PackedSeries,
+/** The chunks of a series that may have samples from `startMs` to `endMs`, both inclusive. */
+export function chunksIn(
+  { bytes, cursor, starts }: PackedSeries,
   series: number,
   startMs: Millis,
   endMs: Millis,
-  take: (times: Float64Array, values: Float64Array, from: number, to: number) => void,
-): void {
-  const { times, values } = scratch;
-  for (cursor.at = starts[series] ?? 0; cursor.at < (starts[series + 1] ?? 0); ) {
-    const [lastMs, count, length] = [cursor.readInteger(), cursor.readInteger(), cursor.readInteger()];
-    if (lastMs < startMs) {
-      cursor.at += length;
-      continue;
-    }
-    cursor.read(times, 0, count);
-    cursor.read(values, 0, count);
-    const from = (times[0] ?? 0) >= startMs ? 0 : firstAtLeast(times.subarray(0, count), startMs);
-    take(times, values, from, lastMs <= endMs ? count : firstAtLeast(times.subarray(0, count), Math.floor(endMs) + 1));
-    if (lastMs >= endMs) return;
+): Chunks {
+  let from = starts[series] ?? 0;
+  let samples = 0;
+  for (cursor.at = from; cursor.at < (starts[series + 1] ?? 0); ) {
+    const lastMs = cursor.readInteger();
+    const count = cursor.readInteger();
+    const length = cursor.readInteger();
+    cursor.at += length;
+    if (lastMs < startMs) from = cursor.at;
+    else samples += count;
+    if (lastMs >= endMs) break;
   }
+  return { bytes, from, to: cursor.at, samples };
 }

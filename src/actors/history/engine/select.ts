@@ -1,10 +1,8 @@
 // Finds the series that match PromQL matchers, with or without their samples: in files, in their marks, and in recent blocks.
-import { basename } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { cached } from '../../../core/cached.ts';
 import { type CollectedSeries, SampleCollector } from '../../../core/history/collect-samples.ts';
 import { eachMinute, minuteOf, type Minutes, touches } from '../../../core/history/detail.ts';
-import { parseHistoryFile } from '../../../core/history/files.ts';
 import {
   createSeriesList,
   type FoundSamples,
@@ -21,11 +19,12 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { OUTSIDE_STEM, stemOf } from '../../../core/prometheus/names.ts';
 import { isBoundLabel } from '../../../core/promql/bound-labels.ts';
 import type { KeptFiles, SamplesInFiles, SeriesInFiles } from '../history-engine.ts';
-import { extentAt, keptMarksIn, visitFrom, type VisitSeries, visitSeries } from './catalog.ts';
-import { checkedFiles, filesBetween } from './check-files.ts';
+import { type CatalogQuery, extentAt, keptMarksIn, type VisitSeries, visitSeries } from './catalog.ts';
+import { checkedFiles, fileAt, filesBetween } from './check-files.ts';
 import { loadTable, quoted } from './database.ts';
-import { unpackMarks } from './marks.ts';
-import { type PackedSeries, unpackSeries } from './packed-series.ts';
+import { addUnpacked, type Places, takePacked } from './kept-answer.ts';
+import { createTextFinder } from './label-texts.ts';
+import { type PackedMarks, unpackMarks } from './marks.ts';
 import { piecesFor } from './pieces.ts';
 import { SAMPLE_COLUMNS, scanRows } from './stored-runs.ts';
 
@@ -36,8 +35,6 @@ const ROLLUP_COLUMNS = {
 
 /** Files of rollups have the same series as those of samples in fewer rows, unless they cover this many times as long. */
 const ROLLUP_GAIN = 8;
-/** Samples are unpacked into buffers of this size, because a short range needs only a small part of a large file. */
-const BUFFER_SAMPLES = 16_384;
 
 /** A series whose unit or kind has changed is stored under several definitions. */
 interface Wanted extends RunDefinition {
@@ -109,50 +106,28 @@ async function fromPieces(
   const { startMs, endMs, detail } = query;
   const collector = new SampleCollector(query, query.samplesFromMs);
   if (detail !== undefined && collector.rollupsBeforeMs > startMs) return null;
-  const since = new Map(query.hosts.map(({ host, sinceMs }) => [host, Math.max(startMs, sinceMs)]));
   const paths = filesBetween(query.files.raw, startMs, endMs + 1);
   const where = `${nameCondition(query)} and ${labelCondition(query)}`;
-  const pieces = await piecesFor(connection, { paths, where, hosts: [...since.keys()], signal });
+  const pieces = await piecesFor(connection, { paths, where, hosts: query.hosts.map(({ host }) => host), signal });
   if (pieces === null) return null;
-  const wanted: (readonly [CollectedSeries, PackedSeries, number])[] = [];
-  const isSelected = selecting(query);
+  const wanted = new Map<CollectedSeries, Places>();
+  const [isSelected, name] = [selecting(query), nameIn(query)];
   for (const piece of pieces)
-    visitFrom(piece, 0, (_, at) => {
-      if (!isSelected(piece, at)) return true;
-      const extent = extentAt(piece, at);
-      wanted.push([
-        collector.expect(piece.hosts[at] as HostId, piece.definitions[at] as RunDefinition, extent),
-        piece,
-        at,
-      ]);
-      return true;
-    });
+    for (const at of name === undefined ? piece.hosts.keys() : (piece.byName.get(name) ?? [])) {
+      if (!isSelected(piece, at)) continue;
+      const [host, definition] = [piece.hosts[at] as HostId, piece.definitions[at] as RunDefinition];
+      cached(wanted, collector.expect(host, definition, extentAt(piece, at)), () => []).push([piece, at]);
+    }
   collector.addOthers(await marksOf(connection, paths, query, signal), selectRuns(seriesRuns(query.recent), query));
-  const refusal = collector.refusal(1);
-  if (refusal !== null) return refusal;
   const sampled = collector.sampledMinutes();
-  const isAll = sampled === null || sampled.length <= 2;
-  let [times, values] = [new Float64Array(0), new Float64Array(0)];
-  let count = 0;
-  function take(someTimes: Float64Array, someValues: Float64Array, from: number, to: number): void {
-    for (let at = from; at < to; at++) {
-      if (!isAll && !touches(sampled, someTimes[at] ?? 0)) continue;
-      times[count] = someTimes[at] ?? 0;
-      values[count++] = someValues[at] ?? 0;
-    }
-  }
-  for (const [series, piece, at] of wanted) {
-    const { samples } = extentAt(piece, at);
-    if (count + samples > times.length) {
-      const room = Math.max(BUFFER_SAMPLES, samples);
-      [times, values, count] = [new Float64Array(room), new Float64Array(room), 0];
-    }
-    const first = count;
-    unpackSeries(piece, at, since.get(series.host) ?? startMs, endMs, take);
-    collector.addRows(series, times.subarray(first, count), values.subarray(first, count));
-    if (collector.isFull) break;
-  }
-  return collector.finish();
+  const minutes = sampled === null || sampled.length <= 2 ? null : sampled;
+  const mayPack = query.mayPack === true && minutes === null && collector.refusal(1, Number.POSITIVE_INFINITY) === null;
+  const packed = mayPack ? takePacked(wanted, query) : null;
+  const refusal = packed === null ? collector.refusal(1) : null;
+  if (refusal !== null) return refusal;
+  addUnpacked(collector, wanted, query, minutes);
+  const found = collector.finish();
+  return packed === null || found.kind === 'tooMany' ? found : { ...found, packed };
 }
 
 export async function listSeries(
@@ -160,15 +135,23 @@ export async function listSeries(
   query: SeriesInFiles,
   signal: AbortSignal,
 ): Promise<FoundSeries | TooMany> {
-  const { files, startMs, endMs, samplesFromMs } = query;
+  const { files, startMs, endMs, samplesFromMs, label } = query;
   const list = createSeriesList(query);
-  const isSelected = selecting(query);
-  await visitFiles(connection, query, samplesFromMs, signal, (catalog, at) => {
-    const [host, { series }] = [catalog.hosts[at] as HostId, catalog.definitions[at] as RunDefinition];
-    return !list.mayLack(host, series) || !isSelected(catalog, at) || list.add(host, series);
-  });
-  const marks = await marksOf(connection, filesBetween(files.raw, startMs, endMs + 1), query, signal);
-  for (const { host, series } of [...marks, ...selectRuns(seriesRuns(query.recent), query)]) list.add(host, series);
+  const raw = filesBetween(files.raw, startMs, endMs + 1);
+  if (label === undefined) {
+    const isSelected = selecting(query);
+    const add: VisitSeries = (catalog, at) =>
+      !isSelected(catalog, at) ||
+      list.add(catalog.hosts[at] as HostId, (catalog.definitions[at] as RunDefinition).series);
+    for await (const listed of filesToList(query, samplesFromMs, signal)) await visitSeries(connection, listed, add);
+    for (const { host, series } of await marksOf(connection, raw, query, signal)) list.add(host, series);
+  } else {
+    const texts = createTextFinder({ ...query, label }, list.addText);
+    for await (const listed of filesToList(texts.selection, samplesFromMs, signal))
+      await texts.inRows(connection, listed);
+    await texts.inMarks(raw, (paths, visit) => visitMarks(connection, paths, texts.selection, signal, visit));
+  }
+  for (const { host, series } of selectRuns(seriesRuns(query.recent), query)) list.add(host, series);
   return list.finish();
 }
 
@@ -186,7 +169,7 @@ async function findWanted(
   const textOf = ({ series, labels }: RunDefinition) =>
     JSON.stringify([series.metric, series.unit, series.kind, labels]);
   const isSelected = selecting(query);
-  await visitFiles(connection, query, collector.exactFromMs, signal, (catalog, at) => {
+  const add: VisitSeries = (catalog, at) => {
     if (!isSelected(catalog, at)) return true;
     const [host, found] = [catalog.hosts[at] as HostId, catalog.definitions[at] as RunDefinition];
     const definition = cached(shared, found, () => cached(byText, textOf(found), () => found));
@@ -195,7 +178,9 @@ async function findWanted(
     if (!own.some(({ series }) => series === definition.series))
       own.push({ series: definition.series, labels: definition.labels, host, collected });
     return !collector.isFull;
-  });
+  };
+  for await (const listed of filesToList(query, collector.exactFromMs, signal))
+    await visitSeries(connection, listed, add);
   return [...wanted.values()].flat();
 }
 
@@ -213,14 +198,12 @@ function selecting(query: Selection): VisitSeries {
   };
 }
 
-/** Visits the series of each file that may be selected. @param samplesFromMs before this time, only files of rollups may be used. */
-async function visitFiles(
-  connection: DuckDBConnection,
+/** The files of each level whose series may be selected. @param samplesFromMs before this time, only files of rollups may be used. */
+async function* filesToList(
   query: Selection & KeptFiles,
   samplesFromMs: Millis,
   signal: AbortSignal,
-  visit: VisitSeries,
-): Promise<void> {
+): AsyncIterable<CatalogQuery> {
   const { files, startMs, endMs, hasAllRollups } = query;
   const spanOf = (paths: readonly string[]) =>
     paths.map((path) => timesOf([path])).reduce((sum, [from, to]) => sum + to - from, 0);
@@ -235,14 +218,14 @@ async function visitFiles(
     );
     signal.throwIfAborted();
     const where = `${nameCondition(query)} and ${labelCondition(query)}`;
-    await visitSeries(connection, { level, paths, where, hosts: query.hosts.map(({ host }) => host) }, visit);
+    yield { level, paths, where, hosts: query.hosts.map(({ host }) => host) };
   }
   signal.throwIfAborted();
 }
 
 /** The times of the first and the last sample in some files. */
 function timesOf(paths: readonly string[]): [fromMs: Millis, toMs: Millis] {
-  const files = paths.flatMap((path) => parseHistoryFile(basename(path)) ?? []);
+  const files = paths.flatMap((path) => fileAt(path) ?? []);
   return [Math.min(...files.map(({ fromMs }) => fromMs)), Math.max(...files.map(({ toMs }) => toMs))];
 }
 
@@ -278,20 +261,34 @@ function labelCondition({ matchers }: Selection): string {
   return ['true', ...values.slice(0, 8)].join(' and ');
 }
 
-/** Packed marks have their own checksums, so gigabytes of samples are checked only if one of those fails. */
 async function marksOf(
   connection: DuckDBConnection,
   paths: readonly string[],
   query: Selection,
   signal: AbortSignal,
 ): Promise<SeriesRun[]> {
+  const runs: SeriesRun[][] = [];
+  await visitMarks(connection, paths, query, signal, (_, some) => runs.push(some));
+  return selectRuns(runs.flat(), query);
+}
+
+/**
+ * Visits the marks of each file that may be selected, in the order of the log. Packed marks have their own checksums, so gigabytes of samples
+ * are checked only if one of those fails.
+ */
+async function visitMarks(
+  connection: DuckDBConnection,
+  paths: readonly string[],
+  query: Selection,
+  signal: AbortSignal,
+  visit: (path: string, runs: SeriesRun[]) => void,
+): Promise<void> {
   const name = nameIn(query);
   const stem = name === undefined ? null : stemOf(name);
+  const mayMatch = ([metric]: PackedMarks) => stem?.startsWith(stemOf(metric)) ?? true;
   try {
-    const packed = (await keptMarksIn(connection, paths)).filter(
-      ([metric]) => stem?.startsWith(stemOf(metric)) ?? true,
-    );
-    return selectRuns(packed.flatMap(unpackMarks), query);
+    for (const [path, packed] of await keptMarksIn(connection, paths))
+      visit(path, packed.filter(mayMatch).flatMap(unpackMarks));
   } catch (error) {
     signal.throwIfAborted();
     await checkedFiles(paths, query.startMs, query.endMs + 1);
