@@ -99,13 +99,16 @@ export function createQueues({
   const queues = Array.from({ length: QUEUES }, (): Series[] => []);
   for (let host = 0; host < hosts; host++)
     for (const template of templates)
+      // V8 would give objects that are built by spreading many shapes, and sending would take longer than a broker needs.
       queues[random.integer(0, QUEUES - 1)]?.push({
-        ...{ template, host, churns: random.next() < churn, power: powerOf(template), value: template.value },
-        ...{
-          isCounter: /_(total|count|sum)$/.test(template.labels['__name__'] ?? ''),
-          generation: -1,
-          bytes: Buffer.alloc(0),
-        },
+        template,
+        host,
+        churns: random.next() < churn,
+        power: powerOf(template),
+        value: template.value,
+        isCounter: /_(total|count|sum)$/.test(template.labels['__name__'] ?? ''),
+        generation: -1,
+        bytes: Buffer.alloc(0),
       });
   return queues.map((all, queue) => {
     const own = random.fork(`${queue}`);
