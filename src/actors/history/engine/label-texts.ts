@@ -13,6 +13,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { labelsOf } from '../../../core/prometheus/selector.ts';
 import { instanceOf } from '../../../core/prometheus/series.ts';
+import type { Matcher } from '../../../core/promql/syntax.ts';
 import { BATCH_FILES, type CatalogQuery, OWN_LIST_HOSTS_MAX, readDefinitions } from './catalog.ts';
 import { Kept } from './kept.ts';
 import { inCondition } from './selection.ts';
@@ -100,16 +101,14 @@ export function createTextFinder<Query extends Selection & { readonly label: str
   add: (text: string) => boolean,
 ) {
   const { label, startMs, endMs } = query;
-  // A list of values asks for the series that have its label. Without that matcher, all lists share one read. Derived series need it.
-  const implied = query.matchers.filter(
-    (one) => one.label === label && one.op === '!=' && one.value === '' && label !== DERIVED_FROM_IN_PROMQL,
-  );
-  const matchers = query.matchers.filter(
-    (one) =>
-      one.label !== 'instance' &&
-      !(one.op === '!=' && one.value === '' && one.label === '__name__') &&
-      !implied.includes(one),
-  );
+  // A list asks for the series that have a name, or its label. Without such matchers, all lists share one read. Derived series need theirs.
+  const isImplied = (one: Matcher) =>
+    one.op === '!=' &&
+    one.value === '' &&
+    [label, '__name__'].includes(one.label) &&
+    one.label !== DERIVED_FROM_IN_PROMQL;
+  const matchers = query.matchers.filter((one) => one.label !== 'instance' && !isImplied(one));
+  const skipsEmpty = query.matchers.some((one) => one.label === label && isImplied(one));
   const key = JSON.stringify(matchers);
   const since = new Map(query.hosts.map(({ host, sinceMs }) => [host as string, Math.max(startMs, sinceMs)]));
   let isFull = false;
@@ -122,7 +121,7 @@ export function createTextFinder<Query extends Selection & { readonly label: str
         (times[2 * at] ?? 0) <= endMs && (times[2 * at + 1] ?? 0) >= fromMs;
       const own = label === null ? undefined : ofHost.get(label);
       own?.values.forEach((value, at) => {
-        if (isInRange(own, at) && (value !== '' || implied.length === 0)) isFull ||= !add(value);
+        if (isInRange(own, at) && !(skipsEmpty && value === '')) isFull ||= !add(value);
       });
       for (const [name, spans] of label === null ? ofHost : [])
         if (spans.values.some((_, at) => isInRange(spans, at))) isFull ||= !add(name);
