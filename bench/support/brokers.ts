@@ -14,7 +14,8 @@ export const program = fileURLToPath(new URL('bin/vedette.mjs', packageRoot));
 const BROKERS = ['b1', 'b2', 'b3'];
 /** Enough for all rows of a run. */
 const MEMORY = '4G';
-const READY_WITHIN_MS = 60_000;
+/** Brokers that begin with a kept day apply its log first. */
+const READY_WITHIN_MS = 180_000;
 
 /** Returns the gRPC addresses of the brokers. */
 export const brokerAddresses = (port: number): string[] => BROKERS.map((_, n) => `127.0.0.1:${port + 2 * n}`);
