@@ -274,13 +274,16 @@ test('the pointer shows the values at the same time in all charts', async ({ pag
   await page.mouse.move(0, 0);
 });
 
-test('a host that has stopped is shown as offline, with its last values in grey', async ({ page, agents }) => {
+test('a host that has stopped is shown as offline, with its last values in grey', async ({ page, url, agents }) => {
   await goByKeys(page, 'h');
   await page.locator('[data-host="web-10"]').waitFor();
   agents.get('web-10')?.kill('SIGKILL');
   const dead = page.locator('[data-host="web-10"][data-state="offline"][data-old="true"]');
   await dead.waitFor({ timeout: 60_000 });
-  assert.match(await dead.innerText(), /offline \d+ s/);
+  const shownSeconds = Number(/offline (\d+) s/.exec(await dead.innerText())?.[1]);
+  const { stateSince } = (await (await fetch(`${url}/api/v1/hosts/web-10`)).json()) as { stateSince: number };
+  // The last heartbeat is more than ten seconds older.
+  assert.ok(shownSeconds <= (Date.now() - stateSince) / 1000 + 5, `${shownSeconds} s count from the change of state`);
   assert.match(await dead.innerText(), /\d\s*%/);
   await page.getByRole('button', { name: '1 offline' }).click();
   await shows(page, ['web-10']);

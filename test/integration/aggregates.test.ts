@@ -273,6 +273,20 @@ test('vedette top and vedette query show the same values, and suggest a name aft
   assert.equal([wrong.code, /1:\d+/.test(wrong.said)], [2, true], wrong.said);
   assert.match((await run('why', 'web-3', '--since', since)).said, /web-3 .*in the /);
   assert.match((await run('why', 'web-3', '--since', since, '--metric', 'cpu')).said, /no series for --metric cpu/);
+  const compared = async (...flags: string[]) => {
+    const { said } = await run(
+      'why',
+      'web-3',
+      '--since',
+      '30s',
+      '--until',
+      new Date(FROM + 59_000).toISOString(),
+      ...flags,
+    );
+    return (JSON.parse(said) as { changes: { metric: string }[] }).changes.map(({ metric }) => metric).sort();
+  };
+  assert.equal(await compared('--json'), ['web.load', 'web.requests']);
+  assert.equal(await compared('--json', '--metric', 'load'), ['web.load']);
   assert.match((await run('top', 'web.load', '--labels', 'nolabel=x')).said, /nolabel/);
   assert.match((await run('why', 'wbe-3')).said, /there is no host "wbe-3"; did you mean web-\d\?/);
 });

@@ -143,7 +143,8 @@ const budget = createWindowBudget(() => 0);
 
 function readShardsWith(samples: Files['samples']) {
   const series: Files['series'] = async () => ({ kind: 'found', series: [], missingThroughMs: null });
-  const reader = createReader({ budget, pool: createInlinePool(reduce), files: { samples, series } as Files });
+  const hasAll: Files['hasAll'] = () => true;
+  const reader = createReader({ budget, pool: createInlinePool(reduce), files: { samples, series, hasAll } as Files });
   return createReadShards({ clock: createVirtualClock({ startMs: Date.UTC(2026) }), reader });
 }
 

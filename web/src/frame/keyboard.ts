@@ -1,5 +1,5 @@
-// Keyboard shortcuts. `/` focuses the search field, and `g` followed by a letter opens a page. Pages can add their own. Shortcuts do not work
-// while the user types in a field, while a dialog is open, or with Ctrl, Alt or Meta.
+// Keyboard shortcuts. `/` focuses the search field, and `g` followed by a letter opens a page. Pages can add their own, which come first.
+// Shortcuts do not work while the user types in a field, while a dialog is open, or with Ctrl, Alt or Meta.
 import { onCleanup } from 'solid-js';
 import { go } from './address.ts';
 import { sections } from './sections.ts';
@@ -30,10 +30,9 @@ function press(key: string, at: number): boolean {
     go(section.href);
     return true;
   }
-  if (key === '/' && focusSearch()) return true;
   const act = pageKeys.get(key);
   act?.();
-  return act !== undefined;
+  return act !== undefined || (key === '/' && focusSearch());
 }
 
 addEventListener('keydown', (event) => {
