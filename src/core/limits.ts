@@ -159,11 +159,13 @@ export const limits = {
     catalogBytes: 120 * MIB,
     /** The names and values of labels in files that the history process keeps (engine/label-texts.ts). That is a day of about 150 exporters. */
     labelBytes: 32 * MIB,
+    /** The spans of time in files that the writing of old samples keeps (engine/file-spans.ts). That is a month of 30 exporters: 4,600 files of 15 KB. */
+    spanBytes: 70 * MIB,
     /** The samples from files that the history process keeps, packed (engine/pieces.ts). That is a day of about 15 exporters. */
     pieceBytes: 48 * MIB,
-    /** The definitions from such samples that the broker keeps (history/packed-samples.ts). That is about 7,000. */
+    /** The definitions of series that a broker caches for packed samples (history/packed-samples.ts). That is about 7,000. */
     answeredBytes: 8 * MIB,
-    /** A selector that has more samples in its files is read anew each time, so that it does not displace all others. */
+    /** A selector that has more samples in its files is read anew each time. So is one that would take most of `pieceBytes`. */
     pieceSamplesMax: 8_000_000,
     /** The rows that one statement reads for that. */
     pieceBatchRows: 1_000_000,

@@ -133,6 +133,14 @@ test('a file with too many rows for one statement is read in parts, and kept', a
   assert.equal(await readsFor(store, 5, HOSTS, hour(0), hour(2) - 1), 0);
 });
 
+test('a long range that is too large to keep does not stop a short one from being kept', async () => {
+  const { store } = await open(3);
+  Object.assign(limits.history, { pieceBatchRows: 1_300, pieceSamplesMax: 2_000 });
+  await readsFor(store, 4, HOSTS, hour(0), hour(3) - 1);
+  await readsFor(store, 4, HOSTS, hour(0), hour(0.5));
+  assert.equal(await readsFor(store, 4, HOSTS, hour(0), hour(0.5)), 0);
+});
+
 test('answers are the same if the samples are too many to keep', async () => {
   const { store } = await open(2);
   Object.assign(limits.history, { pieceBytes: 1_000 });
@@ -210,6 +218,12 @@ test('one read of the files gives the names and the values of all labels, for an
   await checkLists(list);
   assert.equal(reads, 0);
   assert.equal(await list('b_pod', 0, 2, { matchers: [{ label: '__name__', op: '=~', value: '[xz].*' }] }), 'z0 z1');
+});
+
+test('the labels of one host do not answer for the others', async () => {
+  const list = await openPods();
+  assert.equal(await list('__name__', 0, 2, { hosts: [{ host: 'a' as HostId, sinceMs: 0 }] }), 'x_up');
+  await checkLists(list);
 });
 
 test('lists of labels are the same if they are too long to keep', async () => {

@@ -193,7 +193,8 @@ test('an alert rule sees a value of minus infinity', () => {
 
 test('while the files cannot be read, the metric `up` comes from memory, and the answer says that rows are missing', async () => {
   const now = Date.UTC(2026);
-  const read = readShardsWith(() => Promise.reject(unavailable('the history process has ended')));
+  let reads = 0;
+  const read = readShardsWith(() => (reads++, Promise.reject(unavailable('the history process has ended'))));
   const { series, missingThroughMs } = await read([evictedShard(now)], {
     ...{ matchers: [{ label: '__name__', op: '=', value: 'up' }], fn: 'value', parameters: [], rangeMs: 300_000 },
     ...{ offsetMs: 0, atMs: null, steps: { startMs: now - 60_000, stepMs: 60_000, count: 2 } },
@@ -203,6 +204,7 @@ test('while the files cannot be read, the metric `up` comes from memory, and the
     [{ __name__: 'up', instance: 'web-1' }],
   );
   assert.is(missingThroughMs, now - 1);
+  assert.is(reads, 2, 'the hosts and the stored series are asked for, and neither of them again');
 });
 
 test('the dashboard for Grafana asks only for metrics that agents report', () => {

@@ -1,4 +1,4 @@
-// Encodes a proposal for each attempt to send it to a leader, with as few series as may do. A leader that lacks a schema refuses the rows.
+// Encodes a proposal for each attempt to send it to a leader, without the schemas that the leader probably knows. A leader that lacks a schema refuses the rows.
 //
 //                     leaves out a schema                                          sends the others
 //   first attempt     that this leader was sent before, or that is in the log      as changes, if they are

@@ -1,35 +1,15 @@
 // Joins the samples that a series has in several places. Of two samples with the same time, the one that was written later counts: memory
 // wins over files, and the store over rows.
-import { firstAtLeast } from '../../core/history/series-runs.ts';
 import type { Samples } from '../../core/promql/samples.ts';
 import { endsOf } from '../../core/promql/staleness.ts';
 import { isMeasured, STALE } from '../../core/series/sample-record.ts';
-import type { TimesAndValues } from '../shard/series/series-memory.ts';
+import { NO_SAMPLES, overlaid, type TimesAndValues } from '../../core/series/sorted-samples.ts';
 import type { SeriesParts } from './find-series.ts';
 
 const NONE = new Float64Array(0);
-const NO_SAMPLES: TimesAndValues = { times: NONE, values: NONE };
 
-/** Returns one of its arguments if the other has no samples. */
-export function mergeByTime(first: TimesAndValues | null, winner: TimesAndValues | null): TimesAndValues {
-  if (first === null || first.times.length === 0) return winner ?? NO_SAMPLES;
-  if (winner === null || winner.times.length === 0) return first;
-  const length = first.times.length + winner.times.length;
-  const [times, values] = [new Float64Array(length), new Float64Array(length)];
-  // Usually all of the first come before the others.
-  const before = firstAtLeast(first.times, winner.times[0] ?? 0);
-  times.set(first.times.subarray(0, before));
-  values.set(first.values.subarray(0, before));
-  let count = before;
-  for (let a = before, b = 0; a + b < length; count++) {
-    const timeA = first.times[a] ?? Number.POSITIVE_INFINITY;
-    const timeB = winner.times[b] ?? Number.POSITIVE_INFINITY;
-    times[count] = Math.min(timeA, timeB);
-    values[count] = (timeA < timeB ? first.values[a] : winner.values[b++]) ?? Number.NaN;
-    if (timeA <= timeB) a++;
-  }
-  return { times: times.subarray(0, count), values: values.subarray(0, count) };
-}
+export const mergeByTime = (first: TimesAndValues | null, winner: TimesAndValues | null): TimesAndValues =>
+  overlaid(first ?? NO_SAMPLES, winner ?? NO_SAMPLES);
 
 /** Returns its argument if all samples stay. */
 function filtered(samples: TimesAndValues, keep: (value: number) => boolean): TimesAndValues {

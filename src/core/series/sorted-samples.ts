@@ -1,4 +1,5 @@
 // Cuts and combines the samples of one series. A result may share the arrays of an argument.
+import { firstAtLeast } from '../history/series-runs.ts';
 import type { Millis } from '../ids.ts';
 
 export interface TimesAndValues {
@@ -25,8 +26,11 @@ export function overlaid(earlier: TimesAndValues, later: TimesAndValues): TimesA
   if (earlier.times.length === 0) return later;
   const most = earlier.times.length + later.times.length;
   const both = new Float64Array(2 * most);
-  let count = 0;
-  for (let one = 0, other = 0; one + other < most; count++) {
+  // Usually all of the earlier ones come before the others.
+  let count = firstAtLeast(earlier.times, later.times[0] ?? 0);
+  both.set(earlier.times.subarray(0, count));
+  both.set(earlier.values.subarray(0, count), most);
+  for (let one = count, other = 0; one + other < most; count++) {
     const earlierMs = earlier.times[one] ?? Number.POSITIVE_INFINITY;
     const laterMs = later.times[other] ?? Number.POSITIVE_INFINITY;
     both[count] = Math.min(earlierMs, laterMs);

@@ -7,9 +7,11 @@ import { cached } from '../../../core/cached.ts';
 import { hash32 } from '../../../core/hash.ts';
 import { firstAtLeast, type SeriesRun } from '../../../core/history/series-runs.ts';
 import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
 import { HOUR_MS } from '../../../core/units.ts';
 import { checkedFiles } from './check-files.ts';
 import { askInChunks, storable } from './database.ts';
+import { Kept } from './kept.ts';
 import { marksIn, unpackMarks } from './marks.ts';
 import { filesOf } from './selection.ts';
 
@@ -24,13 +26,9 @@ interface KeptSpan extends Omit<Span, 'series'> {
   readonly series: Uint32Array;
 }
 
-/** A month of 30 node_exporters makes 4,600 files. Each has two spans of 1,700 series, or 14 KB. */
-const BYTES_MAX = 64 * 2 ** 20;
 const SPAN_BYTES = 250;
 
-/** By path, which has the checksum of the file. The one that was used last is at the end. */
-const known = new Map<string, readonly KeptSpan[]>();
-let knownBytes = 0;
+const known = new Kept<readonly KeptSpan[]>(() => limits.history.spanBytes);
 
 const bytesOf = (spans: readonly KeptSpan[]): number =>
   spans.reduce((sum, { series }) => sum + SPAN_BYTES + series.byteLength, SPAN_BYTES);
@@ -58,13 +56,7 @@ export async function filesBeside(
 
 async function spansOf(connection: DuckDBConnection, path: string): Promise<readonly KeptSpan[]> {
   const spans = known.get(path) ?? (await readSpans(connection, path));
-  if (!known.delete(path)) knownBytes += bytesOf(spans);
-  known.set(path, spans);
-  for (const [oldest, own] of known) {
-    if (knownBytes <= BYTES_MAX) break;
-    known.delete(oldest);
-    knownBytes -= bytesOf(own);
-  }
+  known.set(path, spans, bytesOf(spans));
   return spans;
 }
 

@@ -29,6 +29,8 @@ export class Kept<Value> {
 
   set(key: string, value: Value, valueBytes: number): void {
     const bytes = ENTRY_BYTES + 2 * key.length + valueBytes;
+    // Such a value would displace all others, and then itself.
+    if (bytes > this.#bytesMax()) return;
     this.#bytes += bytes - (this.#entries.get(key)?.bytes ?? 0);
     this.#entries.set(key, { value, bytes });
     for (const [oldest, entry] of this.#entries) {

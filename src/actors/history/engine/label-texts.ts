@@ -101,7 +101,7 @@ export function createTextFinder<Query extends Selection & { readonly label: str
   add: (text: string) => boolean,
 ) {
   const { label, startMs, endMs } = query;
-  // A list asks for the series that have a name, or its label. Without such matchers, all lists share one read. Derived series need theirs.
+  // The matchers that every list implies are dropped, so that all lists share one read. The matcher for derived series stays.
   const isImplied = (one: Matcher) =>
     one.op === '!=' &&
     one.value === '' &&

@@ -37,10 +37,13 @@ const FIRST_BATCH_BYTES = 1 * MIB;
 const FILES_BYTES_MAX = 512 * MIB;
 /** Reading all series of a host takes as long as about ten reads of one metric. A dashboard that has asked for three goes on. */
 const CONDITIONS_BEFORE_ALL = 3;
+/** One selector may take this share of the cache, so that it does not displace all others. */
+const PIECE_SHARE_MAX = 0.75;
 const NONE = new Float64Array(0);
 
-/** Null stands for a piece that is too large. */
-const pieces = new Kept<Piece | null>(() => limits.history.pieceBytes);
+const pieces = new Kept<Piece>(() => limits.history.pieceBytes);
+/** For a piece that was too large, the samples that its query allowed. A query over fewer files allows more. */
+const tooLarge = new Kept<number>(() => 256 * KIB);
 sharesDefinitions(pieces);
 /** For a few hosts, the conditions that were read from their files. */
 const conditions = new Kept<Set<string>>(() => 256 * KIB);
@@ -49,6 +52,7 @@ const inTurn = createQueryQueue({ atOnce: 1, waitingMax: Number.POSITIVE_INFINIT
 
 const checkAll = (paths: readonly string[]) => checkedFiles(paths, Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY);
 const samplesIn = (piece: Piece | null): number => piece?.reduce((sum, { samples }) => sum + samples, 0) ?? 0;
+const packedBytesIn = (piece: Piece | null): number => piece?.reduce((sum, one) => sum + bytesIn(one), 0) ?? 0;
 
 /** The selected series of all files. Null if they have too many samples to keep. @throws VedetteError like `checkFile`. */
 export async function piecesFor(connection: DuckDBConnection, query: PiecesQuery): Promise<Piece | null> {
@@ -88,19 +92,23 @@ async function load(
   where: string,
   find: (path: string) => Piece | null,
 ): Promise<Piece | null> {
-  const { pieceSamplesMax, pieceBatchRows } = limits.history;
+  const { pieceBytes, pieceSamplesMax, pieceBatchRows } = limits.history;
   const sizeOf = (path: string) => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   const files = paths.map((path) => ({ path, key: `${path} ${where}`, bytes: sizeOf(path), piece: find(path) }));
   const bytesOf = (some: typeof files) => some.reduce((sum, { bytes }) => sum + bytes, 0);
   if (bytesOf(files) > FILES_BYTES_MAX) return null;
   const seen = files.filter(({ key, piece }) => piece !== null && piece === pieces.get(key));
+  const shareOf = ({ bytes }: (typeof files)[number]) => (pieceSamplesMax * bytes) / bytesOf(files);
   for (let filesMax = files.length; ; ) {
     const lacking = files.filter(({ piece }) => piece === null);
     const [first] = lacking;
     if (first === undefined) return files.flatMap(({ piece }) => piece ?? []);
-    if (lacking.some(({ key }) => pieces.get(key) === null)) return null;
-    const perByte = seen.reduce((sum, { piece }) => sum + samplesIn(piece), 1) / bytesOf(seen);
-    if (seen.length > 0 && perByte * bytesOf(files) > pieceSamplesMax) return null;
+    if (lacking.some((file) => (tooLarge.get(file.key) ?? -1) >= shareOf(file))) return null;
+    const perByteOf = (of: (piece: Piece | null) => number) =>
+      seen.reduce((sum, { piece }) => sum + of(piece), 1) / bytesOf(seen);
+    const perByte = perByteOf(samplesIn);
+    const share = Math.max(perByte / pieceSamplesMax, perByteOf(packedBytesIn) / (PIECE_SHARE_MAX * pieceBytes));
+    if (seen.length > 0 && share * bytesOf(files) > 1) return null;
     // The files that were seen may lack the series, so a batch is at most 16 times as large as they are.
     let room = seen.length === 0 ? FIRST_BATCH_BYTES : Math.min(pieceBatchRows / 2 / perByte, 16 * bytesOf(seen));
     const batch = lacking.filter(({ bytes }, at) => at < filesMax && ((room -= bytes) >= 0 || at === 0));
@@ -113,12 +121,14 @@ async function load(
       filesMax = Math.ceil(batch.length / 4);
       continue;
     }
-    const share = (pieceSamplesMax * first.bytes) / bytesOf(files);
-    const all = read?.map((packed) => [packed]) ?? [await readInParts(connection, first.path, where, share)];
+    const all = read?.map((packed) => [packed]) ?? [await readInParts(connection, first.path, where, shareOf(first))];
     for (const [at, file] of batch.entries()) {
       file.piece = all[at] ?? null;
-      pieces.set(file.key, file.piece, file.piece?.reduce((sum, packed) => sum + bytesIn(packed), 0) ?? 0);
-      if (file.piece === null) return null;
+      if (file.piece === null) {
+        tooLarge.set(file.key, shareOf(file), 0);
+        return null;
+      }
+      pieces.set(file.key, file.piece, packedBytesIn(file.piece));
       seen.push(file);
     }
   }
