@@ -1,6 +1,7 @@
 // The dashboard's copy of the tokens, when no broker can confirm in time that it is current, or the brokers refuse to give it.
 import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
+import { NEVER } from 'rxjs';
 import { test } from 'uvu';
 import { loginProblemOf } from '../../src/actors/access/tokens.ts';
 import { createKnownTokens } from '../../src/actors/dashboard/known-tokens.ts';
@@ -47,6 +48,11 @@ test('if the brokers refuse the token of the dashboard itself, its callers are t
     assert.match(error.message, /the brokers refuse this dashboard.*without VEDETTE_TOKEN/);
     return loginProblemOf(error) === 'refused';
   });
+});
+
+test('a broker that may lack the newest tokens does not call an unknown one wrong', async () => {
+  const tokens = { areLoaded: true, mayBeOld: true, all: [], changes: NEVER };
+  await assert.rejects(createGate({ tokens, needsTokens: true }).check('new', 'from here'), { code: 'UNAVAILABLE' });
 });
 
 test('only the single broker of its own host may keep a dashboard waiting long, because it has no other to ask', async () => {

@@ -30,6 +30,8 @@ export interface ClusterAccessPorts extends DocumentPorts {
   /** Emits when the state of the control group has changed. */
   readonly changes: Observable<void>;
   readonly index: () => LogIndex;
+  /** True if the control group may have entries that this broker has not applied. */
+  readonly isBehind: () => boolean;
   /** Creates random text that nobody can guess. */
   readonly newSecret: () => string;
 }
@@ -55,6 +57,9 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
       index: ports.index,
       get areLoaded() {
         return state.cluster !== null;
+      },
+      get mayBeOld() {
+        return ports.isBehind();
       },
       get all() {
         const current = byId();

@@ -17,6 +17,8 @@ export type Token = Json<'KnownTokens'>['tokens'][number];
 export interface Tokens {
   /** False until the process has received the tokens from the cluster. */
   readonly areLoaded: boolean;
+  /** True while a broker may lack the newest tokens: it has no leader, or has not applied its log. */
+  readonly mayBeOld?: boolean;
   /** True if the brokers have refused to give this dashboard the tokens. */
   readonly areRefused?: boolean;
   readonly all: readonly Token[];

@@ -109,6 +109,10 @@ export function createControlClients({
     ...documents,
     changes: control.changes,
     index: () => control.raft.status.applied,
+    isBehind() {
+      const { leader, applied, commit } = control.raft.status;
+      return leader === null || applied < commit;
+    },
     newSecret: broker.newSecret,
   });
 

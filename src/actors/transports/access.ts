@@ -104,6 +104,9 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
     });
     waiting--;
     if (newToken !== null) return newToken;
+    // A sender that is told that its token is wrong drops its samples.
+    if (tokens.mayBeOld === true)
+      throw unavailable('this broker does not know the token, but it is not in touch with a leader; try again');
     warn?.(`refused a wrong or revoked token ${from}`);
     throw unauthenticated('the token is wrong, or was revoked');
   }
