@@ -18,6 +18,7 @@
 //   4. If batches are in flight and the broker acknowledges none in time (it is paused, cut off, or has no quorum), the agent leaves it.
 //   5. The agent waits longer when all brokers are slow, or it would never see an answer. The wait for an acknowledgement doubles after
 //      each timeout, and then follows the time that acknowledgements take. The wait for a session doubles after several failures.
+//   6. A broker that makes its agents take turns is behind, and a new session would add to its work. So the agent then waits longer.
 import { assign, setup } from 'xstate';
 import type { Millis } from '../core/ids.ts';
 
@@ -82,6 +83,8 @@ const UNANSWERED_MAX = 2;
 const SLOWER_MAX = 8;
 /** An acknowledgement may take this many times as long as the last one. That covers an election, which takes three round trips. */
 const ACK_TIMES = 4;
+/** In turns, the wait is at least this many times the configured one: by default 8 s, which is more than a broker waits for another. */
+const IN_TURNS_TIMES = 4;
 /** With each quick acknowledgement, the wait shrinks to this share. From the longest wait, it is back after eight. */
 const SHRINK = 0.75;
 /** The wait for a session doubles after this many failures: in a usual cluster, when each broker was tried. */
@@ -89,6 +92,10 @@ const FAILURES_PER_DOUBLING = 3;
 
 const boundedAckWait = ({ ackTimeoutMs }: AgentContext, waitMs: Millis): Millis =>
   Math.min(SLOWER_MAX * ackTimeoutMs, Math.max(ackTimeoutMs, Math.floor(waitMs)));
+
+/** Only a broker that makes its agents take turns gives a window below 2. */
+const ackWait = ({ ackWaitMs, ackTimeoutMs, sendWindow }: AgentContext): Millis =>
+  Math.max(ackWaitMs, sendWindow < 2 ? IN_TURNS_TIMES * ackTimeoutMs : 0);
 
 const noEffect = () => {};
 
@@ -109,13 +116,14 @@ export const agentMachine = setup({
   guards: {
     acknowledgesAll: ({ context, event }) => event.type === 'answered' && event.acked >= context.inflight,
     acknowledgesSome: ({ event }) => event.type === 'answered' && event.acked > 0,
+    closesWindow: ({ context, event }) => event.type === 'answered' && event.sendWindow === 0 && context.sendWindow > 1,
     sentSome: ({ event }) => event.type === 'sent' && event.batches > 0,
     unanswered: ({ context }) => context.unanswered >= UNANSWERED_MAX,
   },
   delays: {
     connectTimeout: ({ context }) =>
       context.connectTimeoutMs * Math.min(SLOWER_MAX / 2, 2 ** Math.floor(context.failures / FAILURES_PER_DOUBLING)),
-    ackTimeout: ({ context }) => context.ackWaitMs,
+    ackTimeout: ({ context }) => ackWait(context),
     heartbeatInterval: ({ context }) => context.heartbeatMs,
   },
   actions: {
@@ -224,6 +232,7 @@ export const agentMachine = setup({
                     reenter: true,
                     actions: ['noteAnswer', sendWhatFits],
                   },
+                  { guard: 'closesWindow', target: 'awaiting', reenter: true, actions: 'noteAnswer' },
                   { actions: ['noteAnswer', sendWhatFits] },
                 ],
               },

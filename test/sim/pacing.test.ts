@@ -9,12 +9,12 @@ import { allReady, listHosts, startAgent } from '../support/scenes.ts';
 
 const test = suite('pacing');
 
-/** One broker with agents. `seen` counts what they send. */
-async function withAgents(count: number) {
-  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1 });
+/** Brokers with agents. `seen` counts what they send. */
+async function withAgents(count: number, brokers = 1, shards = 1) {
+  const cluster = createWorld({ brokers, shards, replicas: brokers, seed: 1 });
   const id = cluster.ids[0] as BrokerId;
-  cluster.start(id);
-  await cluster.until('the broker is ready', allReady(cluster));
+  for (const each of cluster.ids) cluster.start(each);
+  await cluster.until('the brokers are ready', allReady(cluster));
   const seen = { sessions: 0, batches: 0 };
   const clients: AgentPorts['clients'] = (address) => ({
     ...cluster.client(address),
@@ -45,9 +45,9 @@ async function withAgents(count: number) {
     queuedRows: () => agents.reduce((sum, { status }) => sum + status.queuedRows, 0),
     async starve(forMs: number): Promise<void> {
       for (let at = 0; at < forMs; at += 400) {
-        cluster.pause(id);
+        for (const each of cluster.ids) cluster.pause(each);
         await cluster.advance(398);
-        cluster.resume(id);
+        for (const each of cluster.ids) cluster.resume(each);
         await cluster.advance(2);
       }
     },
@@ -74,6 +74,25 @@ test('a broker that falls behind gets fewer and larger batches, blames no host, 
   await cluster.advance(5_000);
   assert.is(seen.batches - batches, 5 * 40);
   assert.match(cluster.warnings.join('\n'), /slows its agents[^]*no longer slows its agents/);
+});
+
+test('while brokers slow their agents, no leader changes and no agent leaves, although a broker stalls for seconds', async () => {
+  const { cluster, id, seen, paceMs, starve } = await withAgents(48, 3, 1);
+  const terms = () => cluster.broker(id).groups.map(({ status }) => status.term);
+  const slowDisks = cluster.ids.map((each) => cluster.diskFaults(each).inject({ kind: 'slow', delayMs: 500 }));
+  await starve(15_000);
+  assert.ok(cluster.ids.every((each) => cluster.broker(each).figures().paceMs > 0));
+  const before = { terms: terms(), sessions: seen.sessions };
+  // Meanwhile, the time comes at which a new cluster gives the shard to its preferred leader.
+  for (const stalled of [...cluster.ids, ...cluster.ids]) {
+    cluster.pause(stalled);
+    await cluster.advance(2_500);
+    await starve(8_000);
+  }
+  assert.equal({ terms: terms(), sessions: seen.sessions }, before);
+  for (const disk of slowDisks) disk.lift();
+  await cluster.until('the agents send at will', () => paceMs() === 0, 60_000);
+  await cluster.until('the preferred leader takes over', () => String(terms()) !== String(before.terms), 30_000);
 });
 
 test('a slow disk alone slows no agent', async () => {

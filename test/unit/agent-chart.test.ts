@@ -152,6 +152,7 @@ const table: readonly Row[] = [
     context: { inflight: 2, sendWindow: 4, unanswered: 0 },
   },
   { before: FULL, event: answered(0, 1), to: 'awaiting', effects: ['send 0'], context: { inflight: 2, sendWindow: 1 } },
+  { before: FULL, event: answered(0, 0), to: 'awaiting', effects: [], context: { inflight: 2, sendWindow: 0 } },
   { before: FULL, event: LOST, to: 'backingOff', effects: ['retry 1'], context: DISCONNECTED },
   { before: FULL, event: MOVED, to: 'connecting', effects: ['disconnect', 'connect'] },
   { before: FULL, event: STOP, to: 'stopped', effects: ['disconnect'] },

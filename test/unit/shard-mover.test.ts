@@ -50,6 +50,7 @@ function world(wanted: BrokerId[][]) {
     shards.set(id, replica);
   });
   const mover = createShardMover({
+    isLagging: () => false,
     self: a,
     shards,
     layouts: {

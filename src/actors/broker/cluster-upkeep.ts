@@ -34,6 +34,8 @@ export interface ClusterUpkeepPorts extends Pick<ClusterWatchPorts, 'storageProb
   /** Called when this broker was removed from the cluster and has left it. */
   readonly left: () => void;
   readonly fail: (error: unknown) => void;
+  /** True if this broker or another one is behind. */
+  readonly isLagging: () => boolean;
 }
 
 export interface ClusterUpkeep {
@@ -79,6 +81,7 @@ export function startClusterUpkeep({ broker, control, peers, leads, ...ports }: 
     },
     isLayoutShared: () => leads.isLayoutShared(),
     loads: () => leads.loads(),
+    isLagging: ports.isLagging,
     hasHistory: (shard, replica) => history?.hasHistory(shard, replica) ?? true,
   });
   stops.add(mover);

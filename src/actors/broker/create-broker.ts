@@ -138,6 +138,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     send: (to, envelope) => peers.sendRaft(to, envelope),
     sendHeartbeat: (to, heartbeat) => peers.send(to, heartbeat),
     isAlone: () => peers.views.length === 0,
+    patienceMs: () => parts.pacing.patienceMs(),
     options: ports.raft,
     snapshots,
     warn,
@@ -373,6 +374,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     fail,
     left: () => hasLeft.next(),
     storageProblems: () => overload.storageProblems(),
+    isLagging: () => overload.trouble().isLagging,
   });
   stops.add(consume(merge(control.changes, leads.changes), () => shards.update()));
   const spread = stops.add(createSessionSpread({ peers, ingest, isOpen: () => state() === 'serving', clock }));

@@ -17,6 +17,8 @@ export interface Pacing {
   paceMs(): Millis;
   /** For how long the broker has been slowing its agents; null if it does not. */
   slowingForMs(): Millis | null;
+  /** For how long another broker may be silent before it counts as down; 0 for the usual time. */
+  patienceMs(): Millis;
   /** The number of agents that wait for their turn. */
   waiting(): number;
   stop(): void;
@@ -77,6 +79,7 @@ export function createPacing({ self, isStrained, clock, random, inspector, warn 
     join: (tell) => turns.join(tell),
     paceMs,
     slowingForMs: () => (paceMs() === 0 ? null : clock.monotonic() - machine.snapshot.context.slowingSince),
+    patienceMs: () => (paceMs() === 0 ? 0 : limits.pacing.patienceMs),
     waiting: () => turns.waiting,
     stop() {
       isStopped = true;

@@ -64,6 +64,8 @@ export interface BrokerHeartbeatsPorts {
   readonly isFull?: () => boolean;
   /** True if the cluster has no other broker. */
   readonly isAlone?: () => boolean;
+  /** Silences of this length count as normal, whatever was measured. */
+  readonly patienceMs?: (() => Millis) | undefined;
   readonly send: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
 }
 
@@ -191,7 +193,11 @@ export function createBrokerHeartbeats(ports: BrokerHeartbeatsPorts): BrokerHear
   /** The usual gaps, and a round trip: a lost packet holds up the stream for that long, and an election would take longer. */
   function normalSilenceOf(peer: BrokerId, at: Millis): Millis {
     const link = links.get(peer);
-    return link === undefined ? 0 : normalSilenceMs(link.detector, at) + roundTripTo(peer);
+    if (link === undefined) return 0;
+    return Math.max(
+      normalSilenceMs(link.detector, at) + roundTripTo(peer),
+      link.open ? (ports.patienceMs?.() ?? 0) : 0,
+    );
   }
 
   /** The broker whose timing this one follows; null for none. */

@@ -15,7 +15,7 @@ import type { RaftGroupOptions } from '../raft/options.ts';
 import { createRaftGroup } from '../raft/create-raft-group.ts';
 import type { SnapshotPorts } from '../raft/snapshots/group-snapshots.ts';
 import type { LogStore } from '../stores/log-store.ts';
-import { createBrokerHeartbeats } from './broker-heartbeats.ts';
+import { type BrokerHeartbeatsPorts, createBrokerHeartbeats } from './broker-heartbeats.ts';
 import type { FromPeer } from './peer-messages.ts';
 
 export interface RaftGroups {
@@ -46,6 +46,7 @@ export interface RaftGroupsPorts {
   readonly sendHeartbeat: (to: BrokerId, heartbeat: BrokerHeartbeat) => void;
   /** True if the cluster has no other broker. */
   readonly isAlone?: () => boolean;
+  readonly patienceMs?: BrokerHeartbeatsPorts['patienceMs'];
   readonly options: RaftGroupOptions;
   readonly snapshots?: SnapshotPorts;
   readonly warn?: (message: string) => void;
@@ -100,6 +101,7 @@ export function createRaftGroups(ports: RaftGroupsPorts): RaftGroups {
     electionMaxMs: options.electionMaxMs,
     isFull: () => log.full,
     isAlone: () => ports.isAlone?.() === true,
+    patienceMs: ports.patienceMs,
     send(to, heartbeat) {
       showHeartbeat('sent', self, to, heartbeat);
       ports.sendHeartbeat(to, heartbeat);

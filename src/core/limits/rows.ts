@@ -172,6 +172,11 @@ export const pacing = {
   openAfterMs: 10_000,
   /** A broker that has slowed its agents for this time counts as overloaded. After a restart it has caught up sooner. */
   overloadedAfterMs: 60_000,
+  /**
+   * While a broker slows its agents, no leader is replaced for a shorter silence or a shorter write. Three brokers that share one busy core
+   * are silent for up to 3 s, and an election would only add to their work.
+   */
+  patienceMs: 5_000,
   /** At least so many agents, and this share of all, may have their turn at a time. The number grows while turns are quick. */
   placesMin: 32,
   placesShareMin: 0.1,

@@ -107,10 +107,12 @@ export function answeredAt({ heardAt }: Progress, peer: BrokerId, event: RaftEve
 
 /**
  * True if the leader's disk has not answered for too long. Such a leader would keep its role, but could not write anything. A disk that
- * is always slow does not hang.
+ * is always slow does not hang, nor does one that is no slower than the other brokers: their processors may be the cause.
  */
 export function diskHangs({ options, conditions }: RaftContext, event: RaftEvent): boolean {
-  return event.type === 'beat' && (event.diskPendingMs ?? 0) > options.diskTimeoutMs + 2 * conditions.writeMs;
+  if (event.type !== 'beat') return false;
+  const limit = Math.max(options.diskTimeoutMs + 2 * conditions.writeMs, event.normalSilenceMs ?? 0);
+  return (event.diskPendingMs ?? 0) > limit;
 }
 
 // ---------------------------------------------------------------- members that are not the leader

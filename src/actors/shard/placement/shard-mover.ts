@@ -32,6 +32,8 @@ export interface ShardMoverPorts {
   readonly peers: Pick<Peers, 'views'>;
   /** Samples per second in the shards that each broker leads. */
   readonly loads: () => ReadonlyMap<BrokerId, number>;
+  /** True if a broker is behind. A change of leader would then only add to its work, unless it balances the load. */
+  readonly isLagging: () => boolean;
   /** True if the broker has copied and verified the history files of the shard. */
   readonly hasHistory: (shard: ShardId, broker: BrokerId) => boolean;
   readonly clock: Clock;
@@ -89,6 +91,8 @@ export function createShardMover(ports: ShardMoverPorts): { stop(): void } {
         !isTransferring &&
         isQuiet(id, status, first, quietMs, at) &&
         first !== undefined &&
+        first !== self &&
+        !ports.isLagging() &&
         mayReturnLeadership(balance, load(), first),
     });
   }
