@@ -137,6 +137,15 @@ test('an answer says which shards are missing, and a recording rule does not sto
   const { warnings, data } = await ask(cluster, survivor as BrokerId, 'query', { query: 'app_load_ratio', time });
   assert.ok((data?.result.length ?? 0) < HOSTS.length);
   assert.match(warnings?.join() ?? '', /no leader with a quorum responds for shard/);
+  const day = { start: String(start / 1000 - 86_400), end: time, step: '600' };
+  for (const [path, parameters] of [
+    ['query_range', { query: 'app_load_ratio', ...day }],
+    ['label/instance/values', {}],
+    ['query', { query: Array.from({ length: 12 }, (_, at) => `app_load_ratio offset ${at + 1}s`).join(' or '), time }],
+  ] as const) {
+    const answer = await ask(cluster, survivor as BrokerId, path, parameters);
+    assert.match(answer.warnings?.join() ?? JSON.stringify(answer), /no leader with a quorum responds for shard/);
+  }
 
   const { recordingRules } = cluster.broker(survivor as BrokerId);
   const leader = () =>

@@ -3,6 +3,7 @@
 // watchdog: 180s
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createCheckedClock } from '../../src/actors/broker/checked-clock.ts';
 import { createProcessFaults } from '../../src/actors/faults/process-faults.ts';
 import { createNodeDisk } from '../../src/actors/stores/node-disk.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
@@ -146,6 +147,15 @@ test('a broker with an empty disk and a wrong clock goes by the time of its clus
   await cluster.until('it has written the file', () => cluster.parts(follower).length > 0);
   await cluster.advance(A_WHILE);
   assert.ok(storedTimes(cluster, follower).includes(START));
+});
+
+test('a new broker waits for the time of its cluster while its logs have none', () => {
+  const clockFile = { read: () => null, write() {} };
+  const clock = createCheckedClock({ clock: createVirtualClock({ startMs: START }), clockFile, say() {}, warn() {} });
+  clock.beginWith(0);
+  assert.not(clock.hasWarned());
+  clock.beginWith(START - MONTH_MS);
+  assert.ok(clock.hasWarned());
 });
 
 for (const skewMs of [MONTH_MS, -MONTH_MS])

@@ -76,7 +76,7 @@ export function createCheckedClock({ clock, clockFile, history, say, warn }: Che
     defer: (run) => clock.defer(run),
     range,
     beginWith(clusterMs) {
-      if (!isNew) return;
+      if (!isNew || clusterMs === 0) return;
       [isNew, time, countedAt] = [false, trustedAt(clusterMs), clock.monotonic()];
       check(true);
       clockFile.write(time);

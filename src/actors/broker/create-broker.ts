@@ -403,7 +403,8 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
   const healthTimer = watchHealth(clock, merge(control.raft.statusChanges, shardChanges), () => {
     const { ready: isReady, reasons } = health();
     lifecycle.noteHealth(isReady);
-    if (isReady)
+    // A joining broker is ready with a part of the log. The entry that has added it is recent.
+    if (isReady && control.state.brokers.has(id))
       clock.beginWith(Math.max(control.state.stampMs, ...Array.from(serving.values(), (shard) => shard.stampMs)));
     // Until the cluster is founded, founding.ts logs which brokers are missing.
     if (cluster.value !== null && !state().startsWith('stop')) statusLog.noteHealth(reasons);

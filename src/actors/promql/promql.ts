@@ -17,7 +17,7 @@ import { type Evaluation, evaluate, type QueryValue, type SelectedSeries } from 
 import { createQueryParser } from '../../core/promql/parsed-queries.ts';
 import { sortedByLabels } from '../../core/promql/samples.ts';
 import { type Selection, spanOf } from '../../core/promql/select.ts';
-import { estimatesIn, type Warning } from '../../core/promql/warnings.ts';
+import { estimatesIn, isMissingData, type Warning } from '../../core/promql/warnings.ts';
 import { durationText } from '../../core/units.ts';
 import type { Work } from '../../core/work.ts';
 import { runWork, withDeadline } from '../../streams/run-work.ts';
@@ -146,8 +146,9 @@ export function createPromql(ports: PromqlPorts): Promql {
   const estimatedRules = new Set<string>();
   const [viewers, rules] = [createQueryQueue(limits.promql), createQueryQueue(limits.promql)];
 
-  async function select(selection: Selection, signal: AbortSignal): Promise<PromqlAnswer<readonly SelectedSeries[]>> {
-    const gathered = await gathering.gather(selection, true, signal);
+  /** @param before the warnings of the query so far. If each selector waited for the same missing leader, the query would time out. */
+  async function select(selection: Selection, signal: AbortSignal, before: readonly Warning[]) {
+    const gathered = await gathering.gather(selection, true, signal, !before.some(isMissingData));
     const series = gathered.partials.flatMap((partial) => partial.series);
     // The order decides ties of `topk`. It must not depend on which steps were kept.
     const needsOrder = selection.steps.count > 1 && series.length > 1;
@@ -161,7 +162,9 @@ export function createPromql(ports: PromqlPorts): Promql {
   ): Promise<T> {
     const { deadlineMs } = limits.promql;
     const timeoutMs = Math.max(0, Math.min(asked ?? deadlineMs, deadlineMs));
-    const advice = `add matchers, or use a longer step${timeoutMs < deadlineMs ? ' or timeout' : ''}`;
+    const advice =
+      `add matchers, or use a longer step${timeoutMs < deadlineMs ? ' or timeout' : ''}. ` +
+      'If the query is small, a broker or its history may hang: see the logs of the brokers';
     const timedOut = () =>
       new VedetteError('DEADLINE_EXCEEDED', `query timed out after ${durationText(timeoutMs)}: ${advice}`);
     return withDeadline(clock, { timeoutMs, timedOut, signal }, run);
@@ -179,8 +182,8 @@ export function createPromql(ports: PromqlPorts): Promql {
       const next: IteratorResult<Selection, T> = await runWork(advance(evaluation, series), clock, signal);
       if (next.done === true) return next.value;
       const [found, hints] = await Promise.all([
-        select({ ...next.value, mayReuse }, signal),
-        isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal)),
+        select({ ...next.value, mayReuse }, signal, warnings),
+        isRule ? [] : derivedHint(next.value, (derived) => select(derived, signal, warnings)),
       ]);
       warnings.push(...found.warnings, ...hints);
       series = found.value;

@@ -32,10 +32,11 @@ export interface Gathered<Result> {
 export interface Gathering<Request, Result> {
   /**
    * @param eventual the answer may be about a second old, and shards without a leader are read as they are rather than left out.
+   * @param mayWait false if shards without a leader are not tried again.
    * @throws VedetteError if the request is invalid; RESOURCE_EXHAUSTED if a broker has too many queries or too little memory; UNAVAILABLE if no
    * shard could be read, so that the caller can try another broker.
    */
-  gather(request: Request, eventual: boolean, signal?: AbortSignal): Promise<Gathered<Result>>;
+  gather(request: Request, eventual: boolean, signal?: AbortSignal, mayWait?: boolean): Promise<Gathered<Result>>;
   /** Reads shards of this broker. */
   readLocal(asked: PartRequest<Request>, signal?: AbortSignal): Promise<Part<Result>>;
 }
@@ -156,17 +157,17 @@ export function createGathering<Request, Result>(
 
   return {
     readLocal,
-    async gather(request, eventual, signal) {
-      const until =
-        clock.monotonic() +
-        directory.slackMs() +
-        allShardsMs * kindFactor * timeoutFactorFor(startOf(request), clock.now());
+    async gather(request, eventual, signal, mayWait = true) {
+      const waitMs = mayWait ? directory.slackMs() + allShardsMs * kindFactor : 0;
+      let until = clock.monotonic() + waitMs;
       const parts: Part<Result>[] = [];
       const shards = shardsOf(hostsOf(request), directory, parseHostName);
       let missing: readonly ShardId[] = shards;
       for (let attempt = 0; missing.length > 0 && (attempt === 0 || clock.monotonic() < until); attempt++) {
         if (attempt > 0) await reach.pause();
         const answers = await readRound(request, missing, attempt, eventual ? 'current' : 'confirmed', signal);
+        // A read of files may take long, but an election takes no longer for it.
+        if (attempt === 0 && timeoutFactorFor(startOf(request), clock.now()) > 1) until = clock.monotonic() + waitMs;
         parts.push(...answers);
         missing = answers.flatMap((part) => part.missing);
       }
