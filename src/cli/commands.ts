@@ -28,6 +28,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   dashboards: async () => (await import('./dashboards/dashboards.ts')).dashboardsCommand,
   annotate: async () => (await import('./dashboards/annotations.ts')).annotateCommand,
   annotations: async () => (await import('./dashboards/annotations.ts')).annotationsCommand,
+  prometheus: async (word) => (await import('./prometheus/prometheus.ts')).prometheusCommand(word),
   certs: async () => (await import('./access/certs.ts')).certsCommand,
   tokens: async () => (await import('./access/tokens.ts')).tokensCommand,
   audit: async () => (await import('./access/audit.ts')).auditCommand,

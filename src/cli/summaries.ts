@@ -21,6 +21,7 @@ export const SUMMARIES = {
   dashboards: 'list, export, apply and delete saved dashboards',
   annotate: 'add a line of text, such as a deploy, to the charts of some hosts',
   annotations: 'list and delete the lines of text that charts show',
+  prometheus: 'move from Prometheus: check its configuration, import its data, compare both systems',
   certs: 'create the certificates that encrypt connections',
   tokens: 'create, list and revoke the tokens that identify people, agents and programs',
   audit: 'list the changes that admins made',
