@@ -62,6 +62,7 @@ steps:
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.network.conntrack.utilization", value: 0.8 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.file_handle.utilization", value: 0.8 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "node_textfile_scrape_error", value: 1 }
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: "vedette_scrape_config_error{error=unreadable}", value: 1 }
   - { at: 1s, fault: metric, target: "agent:host-1", metric: "systemd.unit.failed", value: 1 }
   - at: 1s
     fault: metric
@@ -81,4 +82,5 @@ expect:
   - { alert-once: conntrack-full }
   - { alert-once: file-handles-full }
   - { alert-once: textfile-failing }
+  - { alert-once: scrape-config-failing }
   - { alert-once: unit-failed }

@@ -24,8 +24,9 @@ import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
+import { scrapeConfigFlags, scrapeConfigOf } from './common/scrape-config.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
-import { fail } from './common/process.ts';
+import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
 import { SUMMARIES } from './summaries.ts';
 
@@ -61,6 +62,7 @@ export const agentCommand: Command = {
     programs: programsFlag,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
+    ...scrapeConfigFlags,
     textfile: { value: 'DIR', help: "add the metrics in the directory's *.prom files, as node_exporter does" },
     'scrape-interval': {
       value: 'DURATION',
@@ -100,11 +102,12 @@ async function runAgent(values: Values): Promise<number> {
   if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
+  const watchConfig = await scrapeConfigOf(values);
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
-  const isScraping = targets.length > 0 || textfile !== undefined || hasRecords(disk, scrapes);
+  const isScraping = targets.length > 0 || textfile !== undefined || watchConfig !== null || hasRecords(disk, scrapes);
   const scraping = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
@@ -134,8 +137,8 @@ async function runAgent(values: Values): Promise<number> {
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite: () => !ownDisk.isWaiting(), warn }),
       }),
       ...(scraping && {
-        startScraper: (broker) =>
-          scraping.startScraper({
+        startScraper(broker) {
+          const scraper = scraping.startScraper({
             ...ports,
             hostId,
             broker,
@@ -144,7 +147,11 @@ async function runAgent(values: Values): Promise<number> {
             intervalMs: scrapeMs,
             fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),
             queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
-          }),
+            ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),
+          });
+          if (watchConfig !== null) reloadOnHangUp(() => scraper.reload());
+          return scraper;
+        },
       }),
       ...(checks && {
         startChecks: (broker) =>

@@ -17,6 +17,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   ingest: 'samples into three brokers',
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
+  scrape: 'one agent that scrapes 300 targets with 1,000 series each',
   query: 'aggregates and the top k',
   explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
@@ -37,7 +38,7 @@ const V8: Readonly<Record<string, readonly string[]>> = { sim: SIMULATOR_V8 };
 const CLUSTER_FLAGS = {
   hosts: {
     value: 'N',
-    help: 'ingest, ingest-history, query, push, history, exporters, explain: hosts (default 1000; push 100; exporters 30; explain 20)',
+    help: 'ingest, ingest-history, query, push, history, exporters, scrape, explain: hosts (default 1000; push 100; exporters 30; scrape 300; explain 20)',
   },
   metrics: {
     value: 'N',
@@ -87,6 +88,7 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   ingest: { ...CLUSTER_FLAGS, ...INGEST_FLAGS },
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
+  scrape: { hosts: CLUSTER_FLAGS.hosts },
   culprits: CULPRIT_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },

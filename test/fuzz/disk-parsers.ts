@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { openSchemaTable } from '../../src/actors/agent/schema-table.ts';
+import { md5 } from '../../src/actors/agent/scrape/load-config.ts';
 import { decodeRecording, encodeRecording } from '../../src/actors/inspector/recording-file.ts';
 import { parseRow } from '../../src/actors/redis/row-json.ts';
 import { parseDescriptions, parseSeriesName } from '../../src/actors/redis/series-names.ts';
@@ -11,7 +12,7 @@ import { openQueue } from '../../src/actors/stores/queue.ts';
 import { parseFileList } from '../../src/actors/history/file-list.ts';
 import { openSnapshots } from '../../src/actors/stores/snapshots.ts';
 import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
-import { readDocuments } from '../../src/cli/alerts/yaml-documents.ts';
+import { readDocuments } from '../../src/actors/stores/yaml-documents.ts';
 import { parseManifest } from '../../src/cli/backup/manifest.ts';
 import { checkFormat } from '../../src/cli/checks/check-files.ts';
 import { readYaml as readConfig } from '../../src/cli/common/yaml.ts';
@@ -22,6 +23,11 @@ import { VedetteError } from '../../src/core/errors.ts';
 import { parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
+import { targetsOfDocker, targetsOfGroups } from '../../src/core/scrape-targets/found-targets.ts';
+import type { DockerSettings } from '../../src/core/scrape-targets/source-settings.ts';
+import { targetOf } from '../../src/core/scrape-targets/target.ts';
+import { wildcardPattern } from '../../src/core/scrape-targets/wildcards.ts';
 import { parseContainerCgroup, parseContainerLog, parseStatValue } from '../../src/core/linux-containers.ts';
 import {
   parseDiskstats,
@@ -255,6 +261,42 @@ export const diskParsers: readonly Parser[] = [
       const documents = readDocuments(yaml);
       for (const { content } of Array.isArray(documents) ? documents : [])
         for (const [, name, written] of checkFormat.entriesIn(content)) checkFormat.parse(name, written);
+    },
+  ),
+  ofText(
+    'prometheus.yml',
+    [
+      'global: { scrape_interval: 15s, external_labels: { a: $B } }\nalerting: { alertmanagers: [{ static_configs: [{ targets: [a] }] }] }\nscrape_configs:\n- job_name: a\n  params: { b: [c] }\n  oauth2: { client_id: a, token_url: b }\n  dns_sd_configs: [{ names: [a] }]\n  docker_sd_configs: [{ host: "unix:///a" }]\n',
+      'scrape_configs:\n- job_name: a\n  label_limit: 2\n  relabel_configs: &a\n  - { source_labels: [__address__], regex: "(?P<b>.+):(\\\\d+)", target_label: c$2, replacement: "${b}" }\n  - { action: hashmod, modulus: 3, target_label: d }\n  - { action: labelmap, regex: __(.+)__ }\n  metric_relabel_configs: *a\n',
+    ],
+    (yaml) => {
+      const documents = readDocuments(yaml);
+      const context = { version: 3, md5, environment: {}, findings: [], locate: (path: string) => path } as const;
+      for (const document of Array.isArray(documents) ? documents : [])
+        for (const job of readScrapeConfig('file', document, { ...context, findings: [] }).jobs) {
+          targetOf(job, { __address__: 'a:1' }, context);
+          job.rules.relabel(new Map([['__name__', 'a']]));
+        }
+    },
+  ),
+  ofText('wildcards of files', ['*.y?ml', '[a-c]\\*[^x].json'], (pattern) => wildcardPattern(pattern).test('a.yaml')),
+  ofValues(
+    'found targets',
+    [
+      [{ targets: ['a:1'], labels: { b: 'c' } }],
+      [
+        {
+          Id: 'a',
+          Names: ['/a'],
+          Labels: { 'a.b': 'c' },
+          Ports: [{ Type: 'tcp', PrivatePort: 1 }],
+          NetworkSettings: { Networks: { a: { IPAddress: '::1' } } },
+        },
+      ],
+    ],
+    (content) => {
+      targetsOfDocker({ port: 80, usesFirstNetwork: true } as DockerSettings, content, content);
+      targetsOfGroups('file', { content, lineOf: () => 1 });
     },
   ),
   ofText('addresses of checks', ['0xa.0.1', '[2001:db8::1%eth0]', '::ffff:10.0.0.1', 'a.test'], (address) =>

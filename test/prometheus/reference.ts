@@ -69,9 +69,10 @@ export const RULES = `groups:
       - { record: "limit:hot", expr: vector(25), labels: { team: ops } }
 `;
 
-/** @param rules with a recording rule, Prometheus refuses samples that are more than an hour old. */
+/** @param rules with a recording rule, Prometheus refuses samples that are more than an hour old. @param own another prometheus.yml. */
 export async function startPrometheus(
   rules = RULES,
+  own?: string,
 ): Promise<{ readonly url: string; readonly process: ChildProcess }> {
   const directory = tempDirectory('prometheus');
   const port = (await freePortBase(1)) + 1;
@@ -81,7 +82,7 @@ export async function startPrometheus(
   const child = spawn(
     process.env['VEDETTE_PROMETHEUS'] ?? 'prometheus',
     [
-      `--config.file=${config}`,
+      `--config.file=${own ?? config}`,
       `--storage.tsdb.path=${join(directory, 'data')}`,
       `--web.listen-address=127.0.0.1:${port}`,
       '--web.enable-remote-write-receiver',

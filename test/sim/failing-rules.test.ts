@@ -70,6 +70,7 @@ test('if the hosts cannot be listed, the rules about them fail, and the log says
   const readings = createReadings({
     ...{ clock, pool: { call: fail } as never, promql: { query: fail }, warn: (text) => warnings.push(text) },
     state: { brokers: new Map(), events: createClusterEvents() },
+    externalLabels: () => Promise.resolve({}),
     ...{ leaderlessShards: () => 0, overloadedBrokers: () => 0, clocks: () => ({ heard: [], doubtedClocks: [] }) },
     ...{ others: () => [], runs: () => [], receivers: () => new Map(), outcomes: () => new Map() },
     ...{ verdicts: () => new Map(), rules: () => builtInRules, alerts: () => ({ active: new Map(), past: [] }) },

@@ -90,6 +90,7 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
       promql: { query: () => Promise.reject(new Error('no rule here is a query')) },
+      externalLabels: () => Promise.resolve({}),
       pool,
       clock,
       state: { brokers, events: createClusterEvents() },

@@ -9,7 +9,7 @@ import { readYaml as readScenario } from '../../scenarios/engine/yaml-file.ts';
 import { parseBrowserMessage } from '../../src/actors/dashboard/browser-messages.ts';
 import { createSampleIntake } from '../../src/actors/protocols/sample-intake.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
-import { readDocuments } from '../../src/cli/alerts/yaml-documents.ts';
+import { readDocuments } from '../../src/actors/stores/yaml-documents.ts';
 import { readYaml as readConfig } from '../../src/cli/common/yaml.ts';
 import { describeError, type VedetteError } from '../../src/core/errors.ts';
 import { checkJsonSize } from '../../src/core/json-size.ts';

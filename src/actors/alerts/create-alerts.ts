@@ -25,6 +25,7 @@ import { createAlertDocuments, openAlertStores } from './documents.ts';
 import { createEvaluator } from './evaluator.ts';
 import { type ClusterTrouble, createExcuses } from './excuses.ts';
 import { createExplainer, type ExplainerPorts } from './explainer.ts';
+import { createExternalLabels, withExternalLabels } from './external-labels.ts';
 import { createHeartbeats } from './heartbeats.ts';
 import { createKnownNames } from './known-names.ts';
 import { createNotifier } from './notifier.ts';
@@ -80,14 +81,14 @@ function createRecord(ports: AlertsPorts): (change: ControlChange) => Promise<bo
 
 export function createAlerts(ports: AlertsPorts): Alerts {
   const { self, control, change, caughtUp, pool, promql, clock, warn, inspector } = ports;
-  const send = createSender(ports.send, clock);
-  const { state } = control;
+  const [{ state }, externalLabels] = [control, createExternalLabels(promql, clock)];
+  const send = withExternalLabels(createSender(ports.send, clock), externalLabels);
   const stores = openAlertStores({ ...ports, state });
   const hasNewFormats = () => control.features.has('alerts');
   const hasJobs = () => control.features.has('jobs');
   const documents = createAlertDocuments(stores, (feature) => control.features.has(feature));
   const readings = createReadings({
-    ...{ pool, promql, clock, state },
+    ...{ pool, promql, clock, state, externalLabels },
     rules: documents.rules,
     alerts: () => state.alerts,
     leaderlessShards: ports.leaderlessShards,

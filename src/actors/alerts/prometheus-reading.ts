@@ -4,7 +4,7 @@
 // answer. Answers are kept as long as the recorded annotations, unless a new series appears.
 import { type SeriesValue, shortKey } from '../../core/alerts/findings.ts';
 import type { PrometheusFields } from '../../core/alerts/prometheus-fields.ts';
-import { fillIn, isSetByRule } from '../../core/alerts/prometheus-templates.ts';
+import { fillIn, isSetByRule, usesExternalLabels } from '../../core/alerts/prometheus-templates.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { cached } from '../../core/cached.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -16,6 +16,7 @@ import { sampleOf, templateError, type Value } from '../../core/templates/values
 import { mapped, type Work } from '../../core/work.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { runWork } from '../../streams/run-work.ts';
+import type { ExternalLabels } from './external-labels.ts';
 import { placeOf, resultSeries, type RuleQueries } from './promql-values.ts';
 import type { Reading } from './readings.ts';
 
@@ -38,6 +39,7 @@ const { queriesMax, querySeriesMax, refreshMs, activePerRuleMax } = limits.alert
 export function createPrometheusReading(
   promql: RuleQueries,
   clock: Clock,
+  externalLabels: ExternalLabels,
 ): (rule: Rule, fields: PrometheusFields) => Promise<Reading> {
   const kept = new WeakMap<Rule, Answers>();
 
@@ -89,6 +91,7 @@ export function createPrometheusReading(
         `the query gives ${samples.length} series; a rule may have ${activePerRuleMax} alerts`,
       );
     const answers = await answersFor(rule, samples);
+    const external = samples.length > 0 && usesExternalLabels(fields) ? await externalLabels() : {};
     const subjects = new Set<string>();
 
     function query(text: string): readonly Value[] {
@@ -103,7 +106,8 @@ export function createPrometheusReading(
     function* addSamples(): Work<void> {
       for (const sample of samples.slice(subjects.size)) {
         let units = 10 * labelUnits(sample);
-        const { labels, annotations } = fillIn(fields, sample, { nowMs, query, spend: (more) => void (units += more) });
+        const spend = (more: number) => void (units += more);
+        const { labels, annotations } = fillIn(fields, sample, { nowMs, query, spend }, external);
         const place = placeOf(Object.fromEntries(Object.entries(labels).filter(([name]) => !isSetByRule(rule, name))));
         const owner = 'instance' in labels ? place.owner : shortKey(place.owner);
         if (subjects.has(owner + place.key))

@@ -14,6 +14,7 @@ import { runWork } from '../../streams/run-work.ts';
 import type { HostAnswer } from '../queries/fetch-hosts.ts';
 import { type BuiltInPorts, createBuiltInReading } from './built-in-reading.ts';
 import { createHostList } from './host-list.ts';
+import type { ExternalLabels } from './external-labels.ts';
 import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
@@ -52,6 +53,7 @@ export interface Readings {
 
 export interface ReadingsPorts extends BuiltInPorts {
   readonly promql: RuleQueries;
+  readonly externalLabels: ExternalLabels;
   readonly warn: (message: string) => void;
 }
 
@@ -61,7 +63,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const report = createDetailLog(ports);
-  const prometheusReading = createPrometheusReading(ports.promql, clock);
+  const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
 
   /** @param hasValue false if the rows have no value for the subject. */
   function arrivedUntil(subject: string, hasValue: boolean): Millis | null {

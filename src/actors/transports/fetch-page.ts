@@ -5,15 +5,15 @@ import { type HttpOptions, httpRequest } from './outgoing/http-client.ts';
 
 const HEADERS = { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'accept-encoding': 'gzip' };
 
-/** Throws an error that says why the page is missing or incomplete. @param url may have a user and a password. */
+/** Throws an error that says why the page is missing or incomplete. With `form`, it is a POST. @param url may have a user and a password. */
 export async function* fetchPage(
   url: string,
   signal: AbortSignal,
-  options: Partial<HttpOptions> = {},
+  { form, ...options }: Partial<HttpOptions> & { readonly form?: string } = {},
 ): AsyncGenerator<string> {
   const { waitMs: timeoutMs, redirectsMax } = limits.scrape;
   const { status, body, close } = await httpRequest(
-    { method: 'GET', url, signal },
+    { method: form === undefined ? 'GET' : 'POST', url, body: form, signal },
     { timeoutMs, redirectsMax, ...options, headers: { ...HEADERS, ...options.headers } },
   );
   const decoder = new StringDecoder();

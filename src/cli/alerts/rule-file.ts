@@ -20,7 +20,7 @@ import { isObject } from '../../core/is-object.ts';
 import { recordingRuleKind } from '../../core/promql/recording-rule.ts';
 import { checkWritten } from '../common/named-entries.ts';
 import { fromPrometheus, type ImportedRule, itemsOf, type Reporter } from './prometheus-rules.ts';
-import { type Path, readDocuments, type YamlDocument } from './yaml-documents.ts';
+import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 
 /** The kind of each section of a file. */
 export const KINDS = { receivers: receiverKind, rules: ruleKind, recording: recordingRuleKind };

@@ -4,7 +4,7 @@ import { contentOf, type DocumentKind, parseDocument } from '../../core/control/
 import { describeError, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { finish } from '../../core/work.ts';
-import { type Path, readDocuments, type YamlDocument } from '../alerts/yaml-documents.ts';
+import { type Path, readDocuments, type YamlDocument } from '../../actors/stores/yaml-documents.ts';
 import { findFiles } from './find-files.ts';
 import { hint } from './process.ts';
 import { readTextFile } from './read-file.ts';

@@ -115,6 +115,14 @@ const PARENT_POLL_MS = 200;
 
 const isSupervised = (): boolean => process.env['VEDETTE_SUPERVISED'] === '1' && process.send !== undefined;
 
+let reloads = false;
+
+/** Makes SIGHUP call this function, instead of stopping the process. */
+export function reloadOnHangUp(listener: () => void): void {
+  reloads = true;
+  process.on('SIGHUP', listener);
+}
+
 /**
  * Resolves when the process should stop: after a signal, or when the supervisor or npx is gone. If the process does not end in time, or on
  * a second Ctrl-C, it exits at once.
@@ -132,7 +140,7 @@ export function stopSignal(): Promise<string> {
       setTimeout(() => forceExit(`it did not stop within ${timeout / 1000} s`), timeout).unref();
     };
     const signals = isSupervised() ? (['SIGTERM'] as const) : (['SIGINT', 'SIGTERM', 'SIGHUP'] as const);
-    for (const signal of signals) process.on(signal, () => stop(signal));
+    for (const signal of signals) process.on(signal, () => (signal !== 'SIGHUP' || !reloads) && stop(signal));
     // npx sends signals to a shell between it and this process. The shell ends without passing them on.
     if (process.env['npm_command'] === 'exec')
       setInterval(() => {

@@ -8,7 +8,9 @@ import { SUMMARIES } from '../summaries.ts';
  * Loaded on demand. Each has a name such as `prometheus import`. Its `words` are only the arguments, such as `URL`, but the first of
  * `values.words` is the subcommand.
  */
-const SUBCOMMANDS: Readonly<Record<string, () => Promise<Command>>> = {};
+const SUBCOMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
+  check: async () => (await import('./check.ts')).checkCommand,
+};
 
 /** @param word the first argument. */
 export async function prometheusCommand(word = ''): Promise<Command> {

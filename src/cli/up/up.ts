@@ -31,6 +31,7 @@ import {
 } from '../common/flags.ts';
 import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
+import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { ask, watchTrouble } from './up-figures.ts';
@@ -59,6 +60,7 @@ export const upCommand: Command = {
     ...remoteWriteHttpFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
+    ...scrapeConfigFlags,
     programs: programsFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
@@ -233,6 +235,7 @@ async function runUp(values: Values): Promise<number> {
   const data = resolve(values.text('data'));
   const disk = createNodeDisk();
   const plan = planOf(values, data, disk);
+  await passScrapeConfig(values);
   checkDistinct(plan);
   // A new data directory is created only if the ports are free. In an existing one, the lock is checked first: if another `vedette up` is
   // running, that is the better error.

@@ -1,6 +1,7 @@
 // The built-in rules about the resources and parts of a host. Thresholds follow the mixin of node_exporter where it has the same rule.
 //
 // Invariant: a selector also matches the series of release 0.1.0, and a message can be read without the labels that these lack.
+import { CONFIG_ERROR } from '../scrape-targets/config-series.ts';
 import type { RuleJson } from './rule.ts';
 
 const MOUNT = '{labels.system.filesystem.mountpoint}';
@@ -177,6 +178,13 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     window: '2m',
     message: 'A *.prom file on {host} cannot be read',
     why: 'Its metrics are missing, and so are their alerts. The log of the agent or of node_exporter names the file.',
+  },
+  'scrape-config-failing': {
+    ...IS_SET,
+    metric: CONFIG_ERROR,
+    for: '30s',
+    message: 'The --scrape-config of {host} has a problem: {labels.error}',
+    why: 'Its changes do not take effect, or some targets are not scraped. `vedette prometheus check` and the log of the agent have the details.',
   },
 };
 

@@ -45,13 +45,17 @@ export const templateProblems = (fields: PrometheusFields) =>
 export const isSetByRule = ({ prometheus }: Rule, label: string): boolean =>
   label === 'alertname' || (label !== 'instance' && labelOf(prometheus?.labels ?? {}, label)?.includes('{{') === false);
 
+export const usesExternalLabels = ({ labels, annotations }: PrometheusFields): boolean =>
+  [...Object.values(labels), ...Object.values(annotations)].some((text) => /[eE]xternalLabels/.test(text));
+
 /** Errors of `surroundings` that are no VedetteError pass through. */
 export function fillIn(
   fields: PrometheusFields,
   series: { readonly labels: Texts; readonly value: number },
   surroundings: Surroundings,
+  externalLabels: Texts = {},
 ): { readonly labels: Texts; readonly annotations: Texts } {
-  const data = alertData(series.labels, series.value);
+  const data = alertData(series.labels, series.value, externalLabels);
   function filled(texts: Texts): Texts {
     const entries = parsed(texts).map(([name, template]) => {
       const text =

@@ -20,10 +20,27 @@ export const scrape = {
   /** A scrape fails if the agent has waited this long for the service. The time in which the agent reads the page does not count. */
   waitMs: 10_000,
   redirectsMax: 20,
+  /** The shortest `scrape_interval` and `refresh_interval` of --scrape-config. */
+  intervalMinMs: 100,
+  /** The targets of one job, after relabelling. The later ones are left out, with an alert. */
+  jobTargetsMax: 10_000,
+  /** The dropped targets of one job that are shown, unless `keep_dropped_targets` is lower. */
+  droppedShownMax: 1_000,
+  /** A file of --scrape-config, or the answer of a source of targets. A larger one counts as broken. */
+  configBytesMax: 16 * MIB,
+  /** The interval at which these files are read. A change counts when the file has stayed the same for `settleMs`. */
+  filesEveryMs: 5_000,
+  settleMs: 250,
+  /** The results that each rule of relabelling remembers. */
+  matchesKept: 5_000,
   /** Samples of one request to a broker, and the characters of their labels. The agent compresses a request without a pause. */
   requestSeries: 1_000,
   requestLabelsSize: 512 * KIB,
+  /** The requests of one scrape that are sent together. */
   requestsInFlight: 4,
+  /** The scrapes that are sent together, and their compressed size. If an answer takes 300 ms, that allows 200 scrapes a second. */
+  scrapesInFlight: 64,
+  bytesInFlight: 2 * MIB,
   /** After this time a request is sent again. A broker gives up earlier, after `protocols.acknowledgeMs`. */
   requestMs: 15_000,
   /** Backoff after a failed request. */

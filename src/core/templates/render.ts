@@ -9,11 +9,15 @@ const { unitsMax } = limits.alerts.templates;
 /** The units of work (core/work.ts) for a text, a value or a round of a loop. */
 const STEP_UNITS = 50;
 
-/** The value of `.` at the top of a template. vedette has no external labels, and no external URL. */
-export const alertData = (labels: Readonly<Record<string, string>>, value: number): Struct => ({
+/** The value of `.` at the top of a template. vedette has no external URL. */
+export const alertData = (
+  labels: Readonly<Record<string, string>>,
+  value: number,
+  external: Readonly<Record<string, string>> = {},
+): Struct => ({
   fields: new Map<string, Value>([
     ['Labels', mapOf(labels)],
-    ['ExternalLabels', mapOf({})],
+    ['ExternalLabels', mapOf(external)],
     ['ExternalURL', ''],
     ['Value', value],
   ]),

@@ -2,8 +2,10 @@
 //
 // Invariants
 //   1. A scrape leaves the queue when each of its requests was stored, or refused for good.
-//   2. A scrape is sent after the one before it has left, so the samples of a series arrive in order.
+//   2. A scrape is sent after the one before it of the same target was answered, so the samples of a series arrive in order. The scrapes of
+//      different targets are sent together.
 //   3. The first request of a scrape, which has `up`, is stored before the others are sent.
+import { setMaxListeners } from 'node:events';
 import { cached } from '../../../core/cached.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
 import type { HostId, Millis } from '../../../core/ids.ts';
@@ -23,6 +25,8 @@ export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'vers
   /** The address of the broker that has the agent's session; null while there is none. */
   readonly broker: () => string | null;
   readonly clients: (address: string) => Pick<MonitorClient, 'write' | 'reportMetrics'>;
+  /** Is told what the brokers have refused of a scrape, or ''. Returns true if it writes that to the log itself. */
+  readonly answered?: (target: string, problem: string) => boolean;
   readonly signal: AbortSignal;
 }
 
@@ -32,80 +36,120 @@ export interface ScrapeSender {
   recorded(): void;
 }
 
-const { requestsInFlight, requestMs, retryBaseMs, retryMaxMs } = limits.scrape;
+interface Sending {
+  readonly sequence: number;
+  readonly target: string;
+  readonly bytes: number;
+  readonly sent: Promise<void>;
+  isDone: boolean;
+}
+
+const { scrapesInFlight, bytesInFlight, requestsInFlight, requestMs, retryBaseMs, retryMaxMs } = limits.scrape;
 /** Single requests fail in every election, so the log has only the failures that last. */
 const ATTEMPTS_BEFORE_WARNING = 4;
 
 export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
-  const { clock, queue, signal } = ports;
+  const { queue, signal } = ports;
   const counts = { ackedRows: 0, rejectedFrames: 0 };
   const reportFailure = createProblemLog('sending scraped samples', ports);
+  const sendUntilAnswered = createRequestSender(ports, reportFailure);
   const refusalLogs = new Map<string, (problem: string) => void>();
+  /** The oldest scrapes of the queue, in its order. */
+  const sending: Sending[] = [];
   let wake = () => {};
+  // Each request listens to it.
+  setMaxListeners(0, signal);
   whenAborted(signal, () => wake());
+
+  /** Returns false if nothing waits, or if enough scrapes are on their way. */
+  function sendNextScrape(): boolean {
+    const bytes = sending.reduce((sum, one) => sum + one.bytes, 0);
+    if (sending.length >= scrapesInFlight || bytes >= bytesInFlight) return false;
+    const [next] = queue.readFrom((sending.at(-1)?.sequence ?? queue.firstSequence - 1) + 1, 0);
+    if (next === undefined) return false;
+    const { sequence, record } = next;
+    const scrape = vedette.v1.QueuedScrape.decode(record);
+    const before = sending.findLast(({ target }) => target === scrape.target)?.sent ?? Promise.resolve();
+    const sent = before.then(async () => {
+      await sendScrape(sequence, scrape);
+      own.isDone = true;
+      wake();
+    });
+    const own: Sending = { sequence, target: scrape.target, bytes: record.length, sent, isDone: false };
+    sending.push(own);
+    return true;
+  }
 
   async function sendQueue(): Promise<void> {
     while (!signal.aborted) {
       try {
-        const [next] = queue.readFrom(queue.firstSequence, 0);
-        if (next === undefined) await new Promise<void>((resolve) => (wake = resolve));
-        else await sendScrape(next.sequence, vedette.v1.QueuedScrape.decode(next.record));
+        for (let first = sending[0]; first?.isDone === true; first = sending[0]) {
+          if (first.sequence >= queue.firstSequence) counts.ackedRows++;
+          queue.ackThrough(first.sequence);
+          sending.shift();
+        }
+        if (!sendNextScrape()) await new Promise<void>((resolve) => (wake = resolve));
       } catch (error) {
         if (signal.aborted) return;
         reportFailure(describeError(error));
-        await pause(retryMaxMs);
+        await pause(ports, retryMaxMs);
       }
     }
   }
 
-  async function sendScrape(sequence: number, { hostId, job, bodies }: vedette.v1.QueuedScrape): Promise<void> {
+  async function sendScrape(sequence: number, scrape: vedette.v1.QueuedScrape): Promise<void> {
+    const { job, target } = scrape;
     const refusals: Refusal[] = [];
-    const waiting = [...bodies];
+    const waiting = [...scrape.bodies];
     const sendNext = async (count: number) => {
-      for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, hostId, body));
+      for (const body of take(waiting, count)) refusals.push(await sendUntilAnswered(sequence, scrape, body));
     };
     await sendNext(1);
-    await Promise.all(Array.from({ length: requestsInFlight }, () => sendNext(Infinity)));
+    await Promise.all(Array.from({ length: Math.min(requestsInFlight, waiting.length) }, () => sendNext(Infinity)));
     if (signal.aborted || sequence < queue.firstSequence) return;
-    queue.ackThrough(sequence);
-    counts.ackedRows++;
     reportFailure('');
     const refused = refusals.filter(({ reason }) => reason !== '');
     counts.rejectedFrames += refused.length;
     const samples = refused.reduce((sum, { rejected }) => sum + rejected, 0);
-    const report = cached(refusalLogs, job, () => createProblemLog(`storing the samples of ${job}`, ports));
-    report(refused[0] === undefined ? '' : `the broker refused ${samples || 'some'} of them: ${refused[0].reason}`);
+    const problem =
+      refused[0] === undefined ? '' : `the broker refused ${samples || 'some'} of them: ${refused[0].reason}`;
+    if (ports.answered?.(target, problem) === true) return;
+    cached(refusalLogs, job, () => createProblemLog(`storing the samples of ${job}`, ports))(problem);
   }
 
-  /** Also returns when the agent stops, or a limit of the queue has removed the scrape. */
-  async function sendUntilAnswered(sequence: number, hostId: string, body: Uint8Array): Promise<Refusal> {
-    for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
-      const address = ports.broker();
-      if (address === null) {
-        await pause(retryBaseMs);
-        continue;
-      }
-      try {
-        return await write(ports.clients(address), body);
-      } catch (error) {
-        const reason = describeError(error);
-        if (isFinal(error, hostId)) return { rejected: 0, reason };
-        if (++failures >= ATTEMPTS_BEFORE_WARNING) reportFailure(`they wait in the queue (${address}: ${reason})`);
-        await pause(backoffDelay(failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, ports.random));
-      }
-    }
-    return { rejected: 0, reason: '' };
-  }
+  void sendQueue();
+  return { counts, recorded: () => wake() };
+}
 
-  function isFinal(error: unknown, hostId: string): boolean {
+/** Never ends if the agent stops meanwhile. */
+function pause({ clock, signal }: ScrapeSenderPorts, ms: Millis): Promise<void> {
+  return new Promise((resolve) => {
+    let stopListening = () => {};
+    const timer = clock.after(ms, () => {
+      stopListening();
+      resolve();
+    });
+    stopListening = whenAborted(signal, () => timer.cancel());
+  });
+}
+
+/** The function also returns when the agent stops, or a limit of the queue has removed the scrape. */
+function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: string) => void) {
+  const { queue, signal } = ports;
+
+  function isFinal(error: unknown, { hostId, showsLife }: vedette.v1.QueuedScrape): boolean {
     if (!(error instanceof VedetteError)) return false;
-    // The agent may have had another --host-id when it scraped. If its token does not allow that host, the scrape would block the queue.
-    if (error.code === 'PERMISSION_DENIED') return hostId !== ports.hostId;
+    // A scrape may be for another host, also because the agent had another --host-id. If the token does not allow it, it would block the queue.
+    if (error.code === 'PERMISSION_DENIED') return showsLife || hostId !== ports.hostId;
     return error.code === 'INVALID_ARGUMENT' || (error.code === 'RESOURCE_EXHAUSTED' && error.field === 'body');
   }
 
-  async function write(client: ReturnType<ScrapeSenderPorts['clients']>, body: Uint8Array): Promise<Refusal> {
-    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: true };
+  async function write(
+    client: ReturnType<ScrapeSenderPorts['clients']>,
+    body: Uint8Array,
+    showsLife: boolean,
+  ): Promise<Refusal> {
+    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !showsLife };
     try {
       return await client.write(request, { deadlineMs: requestMs, signal });
     } catch (error) {
@@ -114,20 +158,28 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     }
   }
 
-  /** Never ends if the agent stops meanwhile. */
-  function pause(ms: Millis): Promise<void> {
-    return new Promise((resolve) => {
-      let stopListening = () => {};
-      const timer = clock.after(ms, () => {
-        stopListening();
-        resolve();
-      });
-      stopListening = whenAborted(signal, () => timer.cancel());
-    });
-  }
-
-  void sendQueue();
-  return { counts, recorded: () => wake() };
+  return async function sendUntilAnswered(
+    sequence: number,
+    scrape: vedette.v1.QueuedScrape,
+    body: Uint8Array,
+  ): Promise<Refusal> {
+    for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
+      const address = ports.broker();
+      if (address === null) {
+        await pause(ports, retryBaseMs);
+        continue;
+      }
+      try {
+        return await write(ports.clients(address), body, scrape.showsLife);
+      } catch (error) {
+        const reason = describeError(error);
+        if (isFinal(error, scrape)) return { rejected: 0, reason };
+        if (++failures >= ATTEMPTS_BEFORE_WARNING) reportFailure(`they wait in the queue (${address}: ${reason})`);
+        await pause(ports, backoffDelay(failures, { baseMs: retryBaseMs, maxMs: retryMaxMs }, ports.random));
+      }
+    }
+    return { rejected: 0, reason: '' };
+  };
 }
 
 /** Removes up to `count` items from a list, each when it is needed. Several loops can share the list. */

@@ -1,21 +1,22 @@
-// Reads the metrics that services on this host serve for Prometheus, and sends them to the brokers as samples of the host.
+// Reads the metrics that services serve for Prometheus, and sends them to the brokers.
 //
-//   every interval ─▶ GET /metrics of each service, in parallel ─▶ requests of remote write ─▶ queue on disk ─▶ sender ─▶ broker
+//   --scrape, --textfile ─┬▶ targets ─▶ a page at each interval ─▶ requests of remote write ─▶ queue on disk ─▶ sender ─▶ broker
+//   --scrape-config ──────┘
 //
 // The scrapes have their own queue, so they cannot push the host's rows out. A page is read in pieces and in turns (streams/run-work.ts), so it
 // is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
-import SnappyJS from 'snappyjs';
-import { describeError } from '../../../core/errors.ts';
+import { setMaxListeners } from 'node:events';
 import type { Millis } from '../../../core/ids.ts';
 import { instanceName } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
-import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
-import { Scrape } from '../../../core/protocols/scrape/scrape.ts';
-import { repeat } from '../../../streams/repeat.ts';
-import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
+import { configPage } from '../../../core/scrape-targets/config-series.ts';
+import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts';
+import { hideSecrets } from '../../../core/secrets.ts';
 import type { AgentScraper } from '../agent.ts';
 import { createProblemLog } from '../problem-log.ts';
+import type { ConfigTargets } from './config-targets.ts';
+import { RunningTarget, type RunningTargetPorts, type ScrapedTarget } from './running-target.ts';
 import { type ScrapeSenderPorts, startScrapeSender } from './scrape-sender.ts';
 import { textfilePage } from './textfiles.ts';
 
@@ -25,104 +26,140 @@ export interface ScrapeTarget {
   readonly url: string;
 }
 
-export interface ScraperPorts extends Omit<ScrapeSenderPorts, 'signal'> {
+export interface ScraperPorts
+  extends Omit<ScrapeSenderPorts, 'signal' | 'answered'>,
+    Pick<RunningTargetPorts, 'owns' | 'recordsFailure' | 'options'> {
+  /** Services of this host. Their series belong to it. */
   readonly targets: readonly ScrapeTarget[];
   /** A directory with *.prom files, and the label `job` of their series. */
   readonly textfiles?: { readonly job: string; readonly directory: string };
+  /** The interval of `targets` and `textfiles`. */
   readonly intervalMs: Millis;
-  /** Gives the pieces of a page. Throws if the service does not respond in time. */
+  /** Gives the pieces of a page of `targets`. Throws if the service does not respond in time. */
   readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
-  readonly options?: Partial<Record<'samplesMax' | 'pageSizeMax' | 'lineSizeMax', number>>;
+  /** Starts `watchConfig` of config-targets.ts. It is a port, because that file loads the packages for YAML and patterns. */
+  readonly watchConfig?: ((changed: (targets: readonly ScrapedTarget[]) => void) => ConfigTargets) | undefined;
 }
 
-export function startScraper(ports: ScraperPorts): AgentScraper {
-  const { clock, queue } = ports;
-  const stopping = new AbortController();
-  const sender = startScrapeSender({ ...ports, signal: stopping.signal });
-  const sources = ports.targets.map(({ job, url }) => ({
-    job,
-    name: withoutLogin(url),
-    read: (_: Pace, signal: AbortSignal) => ports.fetchPage(url, signal),
-  }));
-  if (ports.textfiles !== undefined) {
-    const { job, directory } = ports.textfiles;
-    sources.push({ job, name: directory, read: textfilePage(directory, createProblemLog(directory, ports)) });
+export interface Scraper extends AgentScraper, ScrapeTargets {
+  /** Reads the file of --scrape-config now. */
+  reload(): void;
+}
+
+/** The interval of the series about the configuration itself. */
+const CONFIG_SERIES_MS = 5_000;
+
+function ownTargets(ports: ScraperPorts): ScrapedTarget[] {
+  const { hostId, intervalMs, textfiles } = ports;
+  const own = (job: string, url: string, read: ScrapedTarget['read']): ScrapedTarget => ({
+    ...{ key: `${hostId}/${job}`, job, url, read, namesError: true, isLoopback: true },
+    ...{ labels: { instance: instanceName(hostId), job }, discoveredLabels: { job } },
+    ...{ intervalMs, timeoutMs: limits.scrape.waitMs },
+  });
+  const targets = ports.targets.map(({ job, url }) =>
+    own(job, withoutSecrets(url), (_, signal) => ports.fetchPage(url, signal)),
+  );
+  if (textfiles === undefined) return targets;
+  const { job, directory } = textfiles;
+  return [...targets, own(job, directory, textfilePage(directory, createProblemLog(directory, ports)))];
+}
+
+/** Returns the running targets for a new list. One that only gets another URL or job keeps its series, so that they get no stale markers. */
+function follow(
+  running: ReadonlyMap<string, RunningTarget>,
+  targets: readonly ScrapedTarget[],
+  ports: RunningTargetPorts,
+): Map<string, RunningTarget> {
+  const wanted = new Map(targets.map((target) => [target.key, target]));
+  const left = new Map<string, RunningTarget>();
+  for (const [key, one] of running) {
+    if (wanted.has(key)) continue;
+    const labels = JSON.stringify(one.target.labels);
+    left.get(labels)?.stop();
+    left.set(labels, one);
   }
-  const services = sources.map(({ job, name, read }) => ({
-    job,
-    read,
-    known: new KnownSeries({ instance: instanceName(ports.hostId), job }),
-    report: createProblemLog(name, ports),
-    // Node warns of a leak if one signal has more than ten listeners.
-    stopping: new AbortController(),
-    scrapes: 0,
-    isBusy: false,
-  }));
+  const next = new Map<string, RunningTarget>();
+  for (const [key, target] of wanted) {
+    const labels = running.has(key) ? '' : JSON.stringify(target.labels);
+    const one = running.get(key) ?? left.get(labels) ?? new RunningTarget(target, ports);
+    left.delete(labels);
+    one.change(target);
+    next.set(key, one);
+  }
+  for (const one of left.values()) one.end();
+  return next;
+}
+
+export function startScraper(ports: ScraperPorts): Scraper {
+  const { queue, hostId } = ports;
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  // Each scrape listens to it.
+  setMaxListeners(0, signal);
+  let running = new Map<string, RunningTarget>();
   let sampledRows = 0;
 
-  async function scrapeService(service: (typeof services)[number], at: Millis): Promise<void> {
-    const { job, read, known } = service;
-    const { signal } = service.stopping;
-    const scrape = new Scrape({
-      known,
-      at,
-      number: ++service.scrapes,
-      namesError: true,
-      limits: { ...limits.scrape, ...ports.options },
-    });
-    const pace = createPace(clock, signal);
-    const began = clock.monotonic();
-    try {
-      for await (const piece of read(pace, signal)) {
-        await runPaced(scrape.read(piece), pace);
-        if (scrape.isCut) break;
-      }
-    } catch (error) {
-      scrape.fail(describeError(error) || 'no response');
-    }
-    const bodies: Uint8Array[] = [];
-    const compress = (request: Uint8Array) => bodies.push(SnappyJS.compress(request));
-    await runPaced(scrape.finish(clock.monotonic() - began, compress), pace);
-    if (signal.aborted) return;
-    queue.append(vedette.v1.QueuedScrape.encode({ hostId: ports.hostId, job, bodies }).finish(), 1, at);
-    sampledRows++;
-    sender.recorded();
-    service.report(scrape.problems.join('; '));
+  function answered(key: string, refusal: string): boolean {
+    running.get(key)?.answered(refusal);
+    return running.has(key);
   }
 
-  const scraping = repeat(clock, ports.intervalMs, () => {
-    const at = Math.floor(clock.now());
-    for (const service of services) {
-      // A service that is slower than the interval is asked less often.
-      if (service.isBusy) continue;
-      service.isBusy = true;
-      void scrapeService(service, at)
-        .catch((error: unknown) => {
-          if (!stopping.signal.aborted) service.report(`its metrics cannot be recorded: ${describeError(error)}`);
-        })
-        .finally(() => {
-          service.isBusy = false;
-        });
-    }
+  function record({ key, job, labels, rules }: ScrapedTarget, bodies: Uint8Array[], at: Millis): void {
+    // The session shows that the agent's own host is alive. With `honor_labels`, a page may be about any host.
+    const showsLife = rules !== undefined && (rules.honorsLabels || labels['instance'] !== instanceName(hostId));
+    queue.append(vedette.v1.QueuedScrape.encode({ hostId, job, bodies, target: key, showsLife }).finish(), 1, at);
+    sampledRows++;
+    sender.recorded();
+  }
+
+  const sender = startScrapeSender({ ...ports, answered, signal });
+  const [own, targetPorts] = [ownTargets(ports), { ...ports, record, signal }];
+  running = follow(running, own, targetPorts);
+  const config = ports.watchConfig?.((targets) => {
+    running = follow(running, [...own, ...targets], targetPorts);
   });
+
+  /** Refused samples count, too. With a token for too few hosts, not even `up` is stored, so no other alert would fire. */
+  function problem(): string {
+    const refused = [...running.values()].find(({ target, refusal }) => target.rules && refusal !== '');
+    return config?.problem() || (refused ? `${refused.target.url}: ${refused.state.lastError}` : '');
+  }
+
+  const aboutConfig =
+    config &&
+    new RunningTarget(
+      {
+        ...{ key: hostId, job: '--scrape-config', url: '--scrape-config', isLoopback: true, isBare: true },
+        ...{ labels: { instance: instanceName(hostId) }, discoveredLabels: {} },
+        ...{ intervalMs: CONFIG_SERIES_MS, timeoutMs: CONFIG_SERIES_MS },
+        async *read() {
+          yield await Promise.resolve(configPage(problem(), config.externalLabels()));
+        },
+      },
+      { ...targetPorts, owns: undefined },
+    );
 
   return {
     get counts() {
       const queuedRows = queue.nextSequence - queue.firstSequence;
       return { sampledRows, queuedRows, droppedRows: queue.droppedRows, ...sender.counts };
     },
+    targets: () => Array.from(running.values(), ({ state }) => state),
+    dropped: () => config?.dropped() ?? [],
+    configProblem: problem,
+    reload: () => config?.reload(),
     stop() {
       stopping.abort();
-      for (const service of services) service.stopping.abort();
-      scraping.cancel();
+      config?.stop();
+      for (const one of [...running.values(), aboutConfig]) one?.stop();
       queue.close();
     },
   };
 }
 
-function withoutLogin(text: string): string {
+function withoutSecrets(text: string): string {
   const url = new URL(text);
   url.username = '';
   url.password = '';
-  return url.href;
+  return hideSecrets(url.href);
 }

@@ -20,7 +20,7 @@ export interface HttpOptions extends ConnectionOptions {
   /** For the whole response, with its redirects, but without the time that the caller spends on the pieces of its body. */
   readonly timeoutMs: Millis;
   /** Without it, a redirect is the response. Set it only for GET. */
-  readonly redirectsMax?: number;
+  readonly redirectsMax?: number | undefined;
   /** Requests with this same object share connections. If the server has just closed one, the request is sent again. */
   readonly keepAlive?: boolean;
 }
@@ -104,14 +104,16 @@ async function send(request: HttpRequest, options: HttpOptions, signal: AbortSig
 }
 
 async function follow(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
-  const { ca, insecure, proxy, timeoutMs, redirectsMax } = options;
+  const { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, redirectsMax } = options;
   const first = new URL(request.url);
   let url = first;
   for (let redirects = 0; ; redirects++) {
     const isHome = url.origin === first.origin;
     if (isHome) [url.username, url.password] = [first.username, first.password];
     const headers = Object.entries(options.headers ?? {}).filter(([name]) => /^accept(?:-encoding)?$/i.test(name));
-    const allowed = isHome ? options : { ca, insecure, proxy, timeoutMs, headers: Object.fromEntries(headers) };
+    const allowed = isHome
+      ? options
+      : { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, headers: Object.fromEntries(headers) };
     const answered = await send({ ...request, url: url.href }, allowed, signal);
     const { statusCode = 0, headers: received } = answered.response;
     if (redirectsMax === undefined || !REDIRECTS.has(statusCode) || received.location === undefined) return answered;

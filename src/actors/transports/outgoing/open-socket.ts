@@ -1,7 +1,7 @@
 // Opens a connection to another system: directly or through an HTTP proxy, with or without TLS.
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
+import { createConnection, type Socket } from 'node:net';
 import { connect } from 'node:tls';
 import type { Endpoint } from '../../../core/checks/target.ts';
 import { limits } from '../../../core/limits.ts';
@@ -18,6 +18,10 @@ export interface ConnectionOptions extends TlsOptions {
   readonly insecure?: boolean | undefined;
   /** The URL of an HTTP proxy, which may have a user and a password. Without it, no proxy is used, whatever the environment says. */
   readonly proxy?: string | undefined;
+  /** More headers for the proxy's CONNECT. */
+  readonly connectHeaders?: Readonly<Record<string, string>> | undefined;
+  /** A Unix socket, which takes the place of the URL's host. */
+  readonly socketPath?: string | undefined;
 }
 
 /** Runs a step on a socket that nobody else has yet, and closes it if the step fails or the signal ends it. */
@@ -80,7 +84,7 @@ export async function openTcp(to: Endpoint, options: ConnectionOptions, signal: 
   if (proxy === '') return openDirectly(to, signal);
   const socket = await openProxy(proxy, options, signal);
   const path = `${to.host.includes(':') ? `[${to.host}]` : to.host}:${to.port}`;
-  const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy) };
+  const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy), ...options.connectHeaders };
   return prepare(socket, signal, async () => {
     const headBytesMax = limits.http.responseHeadBytesMax;
     const { response } = await exchange(socket, { method: 'CONNECT', path, headers, headBytesMax });
@@ -94,6 +98,10 @@ export async function openTcp(to: Endpoint, options: ConnectionOptions, signal: 
 export async function openHttp(url: URL, options: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
   const { proxy = '', serverName = hostOf(url), insecure = false } = options;
   const to = { host: hostOf(url), port: portOf(url) };
+  if (options.socketPath !== undefined) {
+    const socket = createConnection(options.socketPath).on('error', () => {});
+    return prepare(socket, signal, () => once(socket, 'connect', { signal }).then(() => socket));
+  }
   if (url.protocol === 'http:') return proxy === '' ? openDirectly(to, signal) : openProxy(proxy, options, signal);
   const trust = trustOf(options);
   return withTls(await openTcp(to, options, signal), serverName, trust, insecure, signal);

@@ -21,6 +21,8 @@ export interface TlsOptions {
   /** A client certificate, and its key. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
+  /** The only version of TLS that is allowed. */
+  readonly tlsVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
 }
 
 export interface Trust {
@@ -109,13 +111,14 @@ function createTrust(secureContext: SecureContext, fingerprints: ReadonlySet<str
 const kept = new Map<string, { readonly trust: Trust; readonly version: string; readonly untilMs: number }>();
 
 /** @param withSystem true to trust the host's authorities besides `ca`. @throws if `cert` and `key` are no pair. */
-export function trustOf({ ca = '', cert, key }: TlsOptions, withSystem = ca === ''): Trust {
-  const id = JSON.stringify([ca, cert, key, withSystem]);
+export function trustOf({ ca = '', cert, key, tlsVersion }: TlsOptions, withSystem = ca === ''): Trust {
+  const id = JSON.stringify([ca, cert, key, tlsVersion, withSystem]);
   const version = withSystem ? versionOfSystemAuthorities() : '';
   let entry = kept.get(id);
   if (entry?.version !== version || Date.now() >= entry.untilMs) {
     const anchors = anchorsIn([ca, ...(withSystem ? systemAuthorities() : [])], Date.now());
-    const trust = createTrust(createSecureContext({ ca: anchors.ca, cert, key }), anchors.fingerprints);
+    const versions = tlsVersion && { minVersion: tlsVersion, maxVersion: tlsVersion };
+    const trust = createTrust(createSecureContext({ ca: anchors.ca, cert, key, ...versions }), anchors.fingerprints);
     entry = { trust, version, untilMs: anchors.untilMs };
   }
   kept.delete(id);

@@ -18,6 +18,7 @@ export interface Word {
 export interface Series {
   /** The same for every order and spelling of its labels. */
   readonly key: string;
+  /** Its name on the page, before relabelling. */
   readonly name: string;
   /** A name, its value, the next name, …; sorted by name. */
   readonly words: readonly Word[];
@@ -36,15 +37,40 @@ export interface Series {
 }
 
 /** V8 keeps a whole string alive for a slice of it, so a text that outlives its page must be a copy. */
-const copyOf = (text: string): string => JSON.parse(JSON.stringify(text)) as string;
+export const copyOf = (text: string): string => JSON.parse(JSON.stringify(text)) as string;
+
+/** The settings of a job of prometheus.yml that decide the labels of its series. */
+export interface LabelRules {
+  /** True if a label of the page wins over the target's. */
+  readonly honorsLabels: boolean;
+  /** True to write `le="1"` as `le="1.0"`, as Prometheus 3 does. */
+  readonly normalizesBounds: boolean;
+  /** Changes the labels. Returns null to drop the series, and otherwise the reason why it is wrong, or ''. */
+  relabel(labels: Map<string, string>): string | null;
+}
 
 const { labelsMax, wordsMax } = limits.scrape;
+
+const BOUNDS: Partial<Record<PromqlType, string>> = { histogram: 'le', summary: 'quantile' };
+
+/** Go's shortest form of a number, with `.0` after a whole one. */
+function boundText(text: string): string {
+  const bound = Number(text);
+  if (!Number.isFinite(bound) || text.trim() === '') return text;
+  const size = Math.abs(bound);
+  if (size >= 1e6 || (size > 0 && size < 1e-4))
+    return bound.toExponential().replace(/e([+-])(\d)$/, (_, sign: string, digit: string) => `e${sign}0${digit}`);
+  return Number.isInteger(bound) ? `${bound}.0` : String(bound);
+}
 
 export class KnownSeries {
   readonly #added: ReadonlyMap<string, string>;
   readonly #byText = new Map<string, Series>();
   readonly #byKey = new Map<string, Series>();
   readonly #words = new Map<string, Word>();
+  /** The texts that relabelling has dropped, with the number of the last scrape that had them. */
+  readonly #dropped = new Map<string, { scrape: number }>();
+  #rules: LabelRules | undefined;
   #nextWord = 0;
   #labels = 0;
 
@@ -61,6 +87,14 @@ export class KnownSeries {
     return this.#byText.get(text);
   }
 
+  /** The series stay, so that those which the new rules change get their stale markers. */
+  follow(rules: LabelRules | undefined): void {
+    if (rules === this.#rules) return;
+    this.#rules = rules;
+    this.#byText.clear();
+    this.#dropped.clear();
+  }
+
   /** The reason why a page may add no more series; null if it may. */
   get refusal(): string | null {
     if (this.#labels > labelsMax) return `the series before it have more than ${labelsMax} labels`;
@@ -69,33 +103,85 @@ export class KnownSeries {
       : null;
   }
 
-  /** Returns the series of a text that is not known, or the reason why the text is wrong. */
-  add(text: string): Series | string {
+  /** Returns the series of a text that is not known, or the reason why the text is wrong. No rule applies to it. */
+  add(text: string, knownAs = text): Series | string {
     const labels = readSeries(text);
     if (typeof labels === 'string') return labels;
+    this.#addLabels(labels, false);
+    return this.#remember(knownAs, labels.get('__name__') ?? '', labels);
+  }
+
+  /** Returns a series that the scraper itself writes, such as `up`. */
+  own(text: string): Series | string {
+    // The page may have the same text. Its lines never begin with a space.
+    return this.#byText.get(` ${text}`) ?? this.add(text, ` ${text}`);
+  }
+
+  /** Like `add`, for a line of the page. Returns null if relabelling drops it. */
+  addFromPage(text: string, scrape: number, types: ReadonlyMap<string, PromqlType>): Series | string | null {
+    const rules = this.#rules;
+    if (rules === undefined) return this.add(text);
+    const dropped = this.#dropped.get(text);
+    if (dropped !== undefined) {
+      dropped.scrape = scrape;
+      return null;
+    }
+    const labels = readSeries(text);
+    if (typeof labels === 'string') return labels;
+    const name = labels.get('__name__') ?? '';
+    const bound = rules.normalizesBounds ? BOUNDS[types.get(name) ?? 'unknown'] : undefined;
+    if (bound !== undefined && labels.has(bound)) labels.set(bound, boundText(labels.get(bound) ?? ''));
+    this.#addLabels(labels, rules.honorsLabels);
+    const problem = rules.relabel(labels);
+    if (problem !== null) return problem || this.#remember(text, name, labels);
+    if (this.#dropped.size < wordsMax) this.#dropped.set(copyOf(text), { scrape });
+    return null;
+  }
+
+  /** Forgets the dropped texts that this scrape did not have. */
+  keepDroppedOf(scrape: number): void {
+    for (const [text, seen] of this.#dropped) if (seen.scrape !== scrape) this.#dropped.delete(text);
+  }
+
+  #addLabels(labels: Map<string, string>, honorsLabels: boolean): void {
+    const displaced: [string, string][] = [];
     for (const [name, value] of this.#added) {
+      const own = labels.get(name);
+      // An empty label of the page counts, too: the Pushgateway writes `instance=""`.
+      if (honorsLabels && own !== undefined) continue;
+      if (own) displaced.push([name, own]);
+      labels.set(name, value);
+    }
+    for (const [name, value] of labels) if (value === '') labels.delete(name);
+    for (const [name, value] of displaced.sort(([a], [b]) => a.length - b.length)) {
       // As in Prometheus, the service's own label moves to the first free name with the prefix `exported_`.
       let free = name;
-      while (labels.get(free)) free = `exported_${free}`;
-      labels.set(free, labels.get(name) ?? '').set(name, value);
+      while (labels.has(free)) free = `exported_${free}`;
+      labels.set(free, value);
     }
+  }
+
+  #remember(text: string, metric: string, labels: ReadonlyMap<string, string>): Series {
     const words: Word[] = [];
-    for (const name of [...labels.keys()].sort()) {
-      const value = labels.get(name);
-      if (value) words.push(this.#word(name), this.#word(value));
-    }
+    for (const name of [...labels.keys()].sort()) words.push(this.#word(name), this.#word(labels.get(name) ?? ''));
     const key = words.map(({ id }) => id).join();
-    const series = this.#byKey.get(key) ?? this.#create(key, this.#word(labels.get('__name__') ?? '').text, words);
-    this.#byText.delete(series.text);
+    const series = this.#byKey.get(key) ?? this.#create(key, this.#words.get(metric)?.text ?? copyOf(metric), words);
+    this.#forgetText(series);
     series.text = copyOf(text);
     this.#byText.set(series.text, series);
     return series;
   }
 
-  forget({ key, text, words }: Series): void {
+  /** After a change of the rules, the text may belong to another series. */
+  #forgetText(series: Series): void {
+    if (this.#byText.get(series.text) === series) this.#byText.delete(series.text);
+  }
+
+  forget(series: Series): void {
+    const { key, words } = series;
     this.#labels -= words.length / 2;
     this.#byKey.delete(key);
-    this.#byText.delete(text);
+    this.#forgetText(series);
     for (const word of words) if (--word.uses === 0) this.#words.delete(word.text);
   }
 

@@ -1,7 +1,8 @@
 // One scrape of a service: turns the pieces of its page into requests of remote write, as Prometheus would store the page.
 //
 // Invariants
-//   1. A line that is wrong, repeated or beyond a limit costs only itself, and `problems` says so.
+//   1. A line that is wrong, repeated or beyond a limit costs only itself, and `problems` says so. With `rules`, a wrong line fails the
+//      scrape, as in Prometheus.
 //   2. A scrape that fails has no samples of the page, even if a part of it was read.
 //   3. A series that the last scrape had and this one lacks gets one stale marker, unless the page gave it a timestamp.
 //   4. `up` is the first sample, so it is the last that a limit of the brokers refuses.
@@ -14,7 +15,7 @@ import { sizeText } from '../../units.ts';
 import { each, type Work } from '../../work.ts';
 import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
 import { readSample, readTypes } from './exposition.ts';
-import type { KnownSeries, Series } from './known-series.ts';
+import type { KnownSeries, LabelRules, Series } from './known-series.ts';
 
 const { futureMaxMs, pastMaxMs } = limits.frames;
 const SHOWN = 100;
@@ -37,6 +38,16 @@ class Tally {
   }
 }
 
+/** The settings of a job of prometheus.yml for its pages. */
+export interface PageRules extends LabelRules {
+  readonly honorsTimestamps: boolean;
+  /** True if series with timestamps get stale markers, too. */
+  readonly marksTimestamps: boolean;
+  /** A scrape fails with more samples after relabelling, or with more characters. */
+  readonly sampleLimit: number;
+  readonly sizeLimit: number;
+}
+
 export interface ScrapeOptions {
   /** The series of the service's earlier scrapes. Only one scrape may use them at a time. */
   readonly known: KnownSeries;
@@ -44,6 +55,9 @@ export interface ScrapeOptions {
   readonly number: number;
   /** True to add the series `scrape_error` to a scrape that fails. */
   readonly namesError?: boolean;
+  /** True to leave out `up` and `scrape_*`. */
+  readonly isBare?: boolean;
+  readonly rules?: PageRules | undefined;
   /** The time of the samples without a timestamp. */
   readonly at: Millis;
   readonly limits: { readonly [Name in 'samplesMax' | 'pageSizeMax' | 'lineSizeMax']: number };
@@ -52,6 +66,13 @@ export interface ScrapeOptions {
 /** Only printable ASCII is kept, because an error may quote any bytes of a page. */
 const errorSeries = (text: string): string =>
   `${SCRAPE_ERROR}{error=${JSON.stringify(text.slice(0, limits.jobs.valueLengthMax).replaceAll(/[^ -~]/g, '?'))}}`;
+
+/** Writes a stale marker for each series of a target that is gone. */
+export function* endSeries(known: KnownSeries, at: Millis, send: (request: Uint8Array) => void): Work<void> {
+  const encoder = new ScrapeEncoder(send);
+  yield* each(known.all(), SAMPLE_UNITS, (series) => series.isMarked && encoder.add(series, at, STALE));
+  encoder.flush();
+}
 
 export class Scrape {
   readonly #options: ScrapeOptions;
@@ -66,6 +87,8 @@ export class Scrape {
   /** The lines with a sample, including those that are left out. */
   #samples = 0;
   #surplus = 0;
+  #dropped = 0;
+  #added = 0;
   #size = 0;
   #typesSize = 0;
   /** The beginning of a line that continues in the next piece. */
@@ -74,11 +97,28 @@ export class Scrape {
 
   constructor(options: ScrapeOptions) {
     this.#options = options;
+    options.known.follow(options.rules);
+  }
+
+  /** The lines with a sample. */
+  get samples(): number {
+    return this.#samples;
+  }
+
+  /** Complete after `finish`. A page on which no line can be read is not a page of metrics. */
+  get isUp(): boolean {
+    const mayBeWrong = this.#options.rules === undefined && this.#samples > 0;
+    return this.#failure === '' && (this.#wrong.count === 0 || mayBeWrong);
+  }
+
+  /** True if samples of the page are missing. */
+  get hasLosses(): boolean {
+    return !this.isUp || this.isCut || this.#wrong.count + this.#surplus > 0;
   }
 
   /** True if the page is larger than the limit. Its remaining pieces are not needed. */
   get isCut(): boolean {
-    return this.#size > this.#options.limits.pageSizeMax;
+    return this.#size > Math.min(this.#options.limits.pageSizeMax, this.#options.rules?.sizeLimit ?? Infinity);
   }
 
   *read(piece: string): Work<void> {
@@ -97,24 +137,35 @@ export class Scrape {
 
   /** Call it once, after the last piece or after `fail`. @param send gets each request, not compressed. */
   *finish(durationMs: Millis, send: (request: Uint8Array) => void): Work<void> {
-    const { known, number, at } = this.#options;
-    if (this.#failure === '' && !this.isCut) this.#readLine(this.#rest);
-    // A page on which no line can be read is not a page of metrics.
-    const isUp = this.#failure === '' && (this.#samples > 0 || this.#wrong.count === 0);
+    const { known, number, at, rules, namesError = false, isBare = false } = this.#options;
+    const { sizeLimit = Infinity, sampleLimit = Infinity, marksTimestamps = false } = rules ?? {};
+    if (this.#size > sizeLimit)
+      this.#failure ||= `body_size_limit exceeded: the page has more than ${sizeText(sizeLimit)}`;
+    const isWhole = this.#failure === '';
+    if (isWhole && !this.isCut) this.#readLine(this.#rest);
+    const kept = this.#samples - this.#dropped;
+    if (kept > sampleLimit) this.#failure ||= `sample_limit exceeded: ${kept} is more than ${sampleLimit}`;
+    const { isUp } = this;
     const encoder = new ScrapeEncoder(send);
     const own = {
       up: Number(isUp),
       scrape_duration_seconds: durationMs / 1000,
-      scrape_samples_scraped: isUp ? this.#samples : 0,
-      ...(!isUp && this.#options.namesError === true && { [errorSeries(this.problems[0] ?? '')]: 1 }),
+      scrape_samples_scraped: isWhole ? this.#samples : 0,
+      ...(rules && {
+        scrape_samples_post_metric_relabeling: isWhole ? kept : 0,
+        scrape_series_added: isUp ? this.#added : 0,
+      }),
+      ...(!isUp && namesError && { [errorSeries(this.problems[0] ?? '')]: 1 }),
     };
     const written = new Set<Series>();
-    for (const [name, value] of Object.entries(own)) {
-      const series = known.known(name) ?? known.add(name);
+    for (const [name, value] of Object.entries(isBare ? {} : own)) {
+      const series = known.own(name);
       if (typeof series === 'string') continue;
       // The page may have a series of this name. It is kept, unless it is `up`.
       if (isUp && series.scrape === number && name !== 'up') continue;
       series.type = 'gauge';
+      // Only a target of a file can end.
+      series.isMarked = rules !== undefined;
       written.add(series);
       encoder.add(series, at, value);
     }
@@ -123,7 +174,7 @@ export class Scrape {
       const time = this.#times[index] ?? null;
       // A page repeats a sample with a timestamp until there is a newer one.
       if (written.has(series) || (time !== null && time === series.recordedAt)) return;
-      series.isMarked = time === null;
+      series.isMarked = time === null || marksTimestamps;
       series.recordedAt = time;
       encoder.add(series, time ?? at, this.#values[index] ?? Number.NaN);
     });
@@ -137,6 +188,7 @@ export class Scrape {
         known.forget(series);
       },
     );
+    known.keepDroppedOf(number);
     encoder.flush();
   }
 
@@ -157,7 +209,7 @@ export class Scrape {
   }
 
   #readLine(whole: string): void {
-    const { known, limits: bounds } = this.#options;
+    const { known, number, rules, limits: bounds } = this.#options;
     // `trim` also removes a carriage return and a byte order mark.
     const line = whole.trim();
     if (whole.length > bounds.lineSizeMax)
@@ -171,10 +223,12 @@ export class Scrape {
       this.#surplus++;
       return;
     }
-    const series = known.known(sample.series) ?? known.refusal ?? known.add(sample.series);
+    const series = known.known(sample.series) ?? known.refusal ?? known.addFromPage(sample.series, number, this.#types);
     if (typeof series === 'string') return this.#wrong.add(line, series);
     this.#samples++;
-    this.#add(series, this.#timeOf(series, sample.time, line), sample.value, line);
+    const time = rules?.honorsTimestamps === false ? null : sample.time;
+    if (series === null) this.#dropped++;
+    else this.#add(series, this.#timeOf(series, time, line), sample.value, line);
   }
 
   #readComment(line: string): void {
@@ -202,6 +256,7 @@ export class Scrape {
     const { number, at } = this.#options;
     // OpenMetrics allows several samples of a series, if their timestamps ascend.
     if (series.scrape === number && (time ?? at) <= series.readAt) return this.#repeated.add(line);
+    if (series.scrape === 0) this.#added++;
     series.scrape = number;
     series.readAt = time ?? at;
     series.type = this.#types.get(series.name) ?? 'unknown';

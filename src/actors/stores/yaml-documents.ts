@@ -1,4 +1,4 @@
-// Reads the YAML documents of a rule file, as leniently as Prometheus does, and finds the line of each part.
+// Reads the YAML documents of a rule file or of prometheus.yml, as leniently as Prometheus does, and finds the line of each part.
 import {
   type Document,
   isAlias,
@@ -12,7 +12,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
-import { findMistake, isTypedInRules, keepTexts, mistakeOf } from '../../actors/stores/yaml-rules.ts';
+import { findMistake, isTypedInRules, keepTexts, mistakeOf } from './yaml-rules.ts';
 import { describeError } from '../../core/errors.ts';
 
 export type Path = readonly (string | number)[];

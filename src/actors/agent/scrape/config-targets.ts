@@ -1,0 +1,206 @@
+// Follows the file of --scrape-config and its sources of targets.
+//
+//   file, every few seconds ─▶ jobs ─▶ sources ─▶ found labels ─▶ relabelling ─▶ `changed`, with all targets
+//
+// Invariants
+//   1. A file with an error changes nothing: the last good one goes on.
+//   2. A job or a source whose settings stay the same is not started again.
+//   3. A job keeps its targets until all its new sources have answered or failed, so a reload writes no needless stale markers.
+import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { findingText } from '../../../core/scrape-targets/config-fields.ts';
+import type { Config } from '../../../core/scrape-targets/config.ts';
+import { type JobTargets, targetsOfJob } from '../../../core/scrape-targets/job-targets.ts';
+import type { Job } from '../../../core/scrape-targets/job.ts';
+import type { DroppedTarget, TargetLabels } from '../../../core/scrape-targets/target-state.ts';
+import type { JobTarget } from '../../../core/scrape-targets/target.ts';
+import { countText } from '../../../core/units.ts';
+import { repeat } from '../../../streams/repeat.ts';
+import { runWork } from '../../../streams/run-work.ts';
+import { sleep } from '../../../streams/sleep.ts';
+import { createProblemLog } from '../problem-log.ts';
+import type { ConfigPorts } from './config-ports.ts';
+import { createHttpAccess, type HttpAccess } from './http-access.ts';
+import { type LoadedConfig, loadConfig, md5, readTexts } from './load-config.ts';
+import type { ScrapedTarget } from './running-target.ts';
+import { type Found, openSource } from './sources.ts';
+
+export interface ConfigTargets {
+  dropped(): DroppedTarget[];
+  /** The first reason why samples may be missing, or ''. */
+  problem(): string;
+  externalLabels(): TargetLabels;
+  reload(): void;
+  stop(): void;
+}
+
+interface RunningSource {
+  readonly isLocal: boolean | undefined;
+  readonly stopping: AbortController;
+  /** Null before its first answer. */
+  found: Found | null;
+}
+
+interface RunningJob {
+  readonly job: Job;
+  readonly access: HttpAccess;
+  readonly sources: readonly RunningSource[];
+  /** The answers of the sources from which `result` was made; null if it is that of the job's former settings. */
+  inputs: readonly (Found | null)[] | null;
+  result: Omit<JobTargets, 'targets'> & { readonly targets: readonly ScrapedTarget[] };
+}
+
+const { filesEveryMs, settleMs } = limits.scrape;
+
+/** Returns a function that runs `task`. A call during a run leads to one more run after it. */
+function serially(task: () => Promise<void>, failed: (error: unknown) => void): () => void {
+  let [isWaiting, last] = [false, Promise.resolve()];
+  return () => {
+    if (isWaiting) return;
+    isWaiting = true;
+    last = last
+      .then(() => {
+        isWaiting = false;
+        return task();
+      })
+      .catch(failed);
+  };
+}
+
+function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarget, count: number): ScrapedTarget {
+  const { timeoutMs } = target;
+  const headers = {
+    accept: job.accept,
+    'accept-encoding': job.acceptsGzip ? 'gzip' : 'identity',
+    'x-prometheus-scrape-timeout-seconds': String(timeoutMs / 1000),
+  };
+  const limit = job.limits['target_limit'] || Infinity;
+  function read(_: unknown, signal: AbortSignal): AsyncIterable<string> {
+    if (count > limit) throw new Error(`target_limit exceeded: ${count} is more than ${limit}`);
+    return access(secretUrl, signal, { timeoutMs, headers });
+  }
+  return { ...target, rules: job.rules, read };
+}
+
+/** Keeps a source running for each setting of the jobs. @param changed is called when a source has a new answer. */
+function createJobs(ports: ConfigPorts, changed: () => void) {
+  let sources = new Map<string, RunningSource>();
+  let jobs: readonly RunningJob[] = [];
+
+  function use(wanted: readonly Job[]): void {
+    const [before, former] = [sources, new Map(jobs.map((one) => [one.job.name, one]))];
+    sources = new Map();
+    jobs = wanted.map((job) => {
+      const own = job.sources.map((settings) => {
+        const key = JSON.stringify(settings);
+        const source = sources.get(key) ?? before.get(key) ?? start(settings);
+        sources.set(key, source);
+        return source;
+      });
+      const earlier = former.get(job.name);
+      if (earlier?.job.fingerprint === job.fingerprint) return earlier;
+      const result = earlier?.result ?? { targets: [], dropped: [], problems: [] };
+      return { job, access: createHttpAccess(job.http, ports), sources: own, inputs: null, result };
+    });
+    for (const [key, { stopping }] of before) if (!sources.has(key)) stopping.abort();
+  }
+
+  function start(settings: Job['sources'][number]): RunningSource {
+    const source = openSource(settings, ports);
+    const running: RunningSource = { isLocal: source.isLocal, stopping: new AbortController(), found: null };
+    source.watch((found) => {
+      running.found = found;
+      changed();
+    }, running.stopping.signal);
+    return running;
+  }
+
+  async function relabel(signal: AbortSignal): Promise<void> {
+    for (const one of jobs) {
+      const inputs = one.sources.map(({ found }) => found);
+      if (one.inputs?.every((found, at) => found === inputs[at]) === true) continue;
+      if (one.inputs === null && one.result.targets.length > 0 && inputs.includes(null)) continue;
+      const found = one.sources.map(({ isLocal }, at) => ({ isLocal, targets: inputs[at]?.targets ?? [] }));
+      const result = await runWork(targetsOfJob(one.job, found, { version: ports.version, md5 }), ports.clock, signal);
+      one.inputs = inputs;
+      one.result = { ...result, targets: result.targets.map((target) => scraped(one, target, result.targets.length)) };
+    }
+  }
+
+  const problems = (): string[] => [
+    ...[...sources.values()].flatMap(({ found }) => found?.problem || []),
+    ...jobs.flatMap(({ result }) => result.problems),
+  ];
+  return { use, relabel, problems, results: () => jobs.map(({ result }) => result) };
+}
+
+export function watchConfig(ports: ConfigPorts, changed: (targets: readonly ScrapedTarget[]) => void): ConfigTargets {
+  const { clock, path } = ports;
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const report = createProblemLog('finding targets', ports);
+  const failed = (error: unknown) => signal.aborted || ports.warn(`${path}: ${describeError(error)}`);
+  let loaded: LoadedConfig | null = null;
+  let good: Config | null = null;
+  let fileProblems: readonly string[] = [];
+  let isAsked = false;
+
+  const update = serially(async () => {
+    await jobs.relabel(signal);
+    if (signal.aborted) return;
+    changed(jobs.results().flatMap(({ targets }) => targets));
+    report(jobs.problems().slice(0, 5).join('; '));
+  }, failed);
+  const jobs = createJobs(ports, update);
+
+  function take({ config, findings }: LoadedConfig): void {
+    const errors = findings.filter(({ kind }) => kind === 'error');
+    if (config === null || errors.length > 0) {
+      fileProblems = errors.map(
+        (error) => `${findingText(error)}${good === null ? '' : '. The last good file stays in use'}`,
+      );
+      for (const problem of fileProblems.slice(0, 10)) ports.warn(problem);
+      return;
+    }
+    for (const finding of findings) (finding.kind === 'note' ? ports.say : ports.warn)(findingText(finding));
+    fileProblems = findings.filter(({ kind, isInJob }) => kind === 'unsupported' && isInJob).map(findingText);
+    ports.say(`${path} has ${countText(config.jobs.length, 'job')}`);
+    good = config;
+    jobs.use(config.jobs);
+    update();
+  }
+
+  const check = serially(async () => {
+    const isSettled = loaded === null || isAsked;
+    isAsked = false;
+    const seen = isSettled ? '' : JSON.stringify(await readTexts(ports, loaded?.config?.jobFiles ?? []));
+    if (seen === JSON.stringify(loaded?.texts)) return;
+    // Half of a file may be valid, and would end the targets of the other half.
+    if (!isSettled) await sleep(clock, settleMs);
+    const next = await loadConfig(ports);
+    if (signal.aborted) return;
+    if (!isSettled && JSON.stringify(await readTexts(ports, loaded?.config?.jobFiles ?? [])) !== seen) return;
+    loaded = next;
+    if (!signal.aborted) take(next);
+  }, failed);
+  const timer = repeat(clock, filesEveryMs, check);
+  check();
+
+  return {
+    dropped: () => jobs.results().flatMap(({ dropped }) => dropped),
+    problem() {
+      const [first = '', ...others] = [...fileProblems, ...jobs.problems()];
+      return others.length === 0 ? first : `${first} (and ${countText(others.length, 'more problem')})`;
+    },
+    externalLabels: () => good?.externalLabels ?? {},
+    reload() {
+      isAsked = true;
+      check();
+    },
+    stop() {
+      stopping.abort();
+      timer.cancel();
+      jobs.use([]);
+    },
+  };
+}

@@ -1,0 +1,188 @@
+// Scrapes one target at its interval.
+//
+// Invariants
+//   1. The times of the scrapes follow from the target's key and the clock alone. So two agents give a target the same timestamps.
+//   2. A target has one scrape at a time. If that is slower than the interval, the target is asked less often.
+//   3. Only `end` writes markers for all series, and only if this agent owns the target.
+import SnappyJS from 'snappyjs';
+import { describeError } from '../../../core/errors.ts';
+import { hash32 } from '../../../core/hash.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { KnownSeries } from '../../../core/protocols/scrape/known-series.ts';
+import { endSeries, Scrape, type ScrapeOptions } from '../../../core/protocols/scrape/scrape.ts';
+import type { Owns, TargetState } from '../../../core/scrape-targets/target-state.ts';
+import type { Target } from '../../../core/scrape-targets/target.ts';
+import type { Work } from '../../../core/work.ts';
+import type { Clock, Timer } from '../../../streams/clock.ts';
+import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
+import { createProblemLog } from '../problem-log.ts';
+
+export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare'> {
+  /** Gives the pieces of its page. Throws if it does not respond in time. */
+  readonly read: (pace: Pace, signal: AbortSignal) => AsyncIterable<string>;
+}
+
+export interface RunningTargetPorts {
+  readonly clock: Clock;
+  readonly warn: (message: string) => void;
+  readonly owns?: Owns | undefined;
+  /** Returns false if a page that could not be fetched must leave no `up` and no stale markers. */
+  readonly recordsFailure?: ((target: Pick<Target, 'key'>) => boolean) | undefined;
+  readonly options?: Partial<ScrapeOptions['limits']>;
+  /** Takes the compressed requests of a scrape. */
+  readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis) => void;
+  /** Aborted when the agent stops. */
+  readonly signal: AbortSignal;
+}
+
+type Outcome = Pick<TargetState, 'health' | 'lastError' | 'lastScrapeMs' | 'durationMs' | 'samples'>;
+const UNKNOWN: Outcome = { health: 'unknown', lastError: '', lastScrapeMs: 0, durationMs: 0, samples: 0 };
+
+/** A scrape that begins within this time of its turn gets the timestamp of its turn. */
+const slackOf = ({ intervalMs }: Target): Millis => Math.min(1_000, intervalMs / 2);
+
+function turnAfter({ key, intervalMs }: Target, time: Millis): Millis {
+  const offset = hash32(key) % intervalMs;
+  return offset + (Math.floor((time - offset) / intervalMs) + 1) * intervalMs;
+}
+
+export class RunningTarget {
+  readonly #ports: RunningTargetPorts;
+  readonly #report: (problem: string) => void;
+  readonly #reportRefusal: (problem: string) => void;
+  #target: ScrapedTarget;
+  #known: KnownSeries | null = null;
+  #outcome = UNKNOWN;
+  #refusal = '';
+  #isOwned: boolean;
+  #scrapes = 0;
+  /** Null during a scrape, and after the end. */
+  #timer: Timer | null = null;
+  #scraping: Promise<void> = Promise.resolve();
+  #hasEnded = false;
+
+  constructor(target: ScrapedTarget, ports: RunningTargetPorts) {
+    this.#ports = ports;
+    this.#target = target;
+    this.#report = createProblemLog(target.url, ports);
+    const instance = target.rules === undefined ? '' : ` at ${target.labels['instance']}`;
+    this.#reportRefusal = createProblemLog(`storing the samples of ${target.job}${instance}`, ports);
+    this.#isOwned = ports.owns === undefined;
+    this.#waitFrom(ports.clock.now());
+  }
+
+  get target(): ScrapedTarget {
+    return this.#target;
+  }
+
+  /** What the brokers have refused of its last scrape, or ''. */
+  get refusal(): string {
+    return this.#refusal;
+  }
+
+  get state(): TargetState {
+    const { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs } = this.#target;
+    const lastError = this.#outcome.lastError || (this.#refusal && `its samples were sent, but ${this.#refusal}`);
+    const target = { key, job, url, labels, discoveredLabels, isLoopback, intervalMs, timeoutMs };
+    return { ...target, isOwned: this.#isOwned, ...this.#outcome, lastError };
+  }
+
+  answered(refusal: string): void {
+    this.#refusal = refusal;
+    this.#reportRefusal(refusal);
+  }
+
+  /** Goes on with other settings. @param target has the same labels, so the series go on, too. */
+  change(target: ScrapedTarget): void {
+    const hasMoved = target.key !== this.#target.key || target.intervalMs !== this.#target.intervalMs;
+    this.#target = target;
+    if (!hasMoved || this.#timer === null) return;
+    this.#timer.cancel();
+    this.#waitFrom(this.#ports.clock.now());
+  }
+
+  stop(): void {
+    this.#hasEnded = true;
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  /** Call it when the target has left the configuration. */
+  end(): void {
+    this.stop();
+    const now = Math.floor(this.#ports.clock.now());
+    this.#scraping = this.#scraping
+      .then(async () => {
+        const [known, at] = [this.#known, Math.max(now, this.#outcome.lastScrapeMs + 1)];
+        if (known !== null) await this.#record(this.#target, at, (send) => endSeries(known, at, send));
+      })
+      .catch((error: unknown) => this.#failed(error));
+  }
+
+  #waitFrom(time: Millis): void {
+    const { clock } = this.#ports;
+    const turn = turnAfter(this.#target, time);
+    this.#timer = clock.after(Math.max(0, turn - clock.now()), () => {
+      this.#timer = null;
+      this.#scraping = this.#takeTurn(turn);
+    });
+  }
+
+  async #takeTurn(turn: Millis): Promise<void> {
+    const { clock, owns } = this.#ports;
+    const slackMs = slackOf(this.#target);
+    // The process may have been paused, or its clock may have been set.
+    const at = Math.abs(clock.now() - turn) <= slackMs ? turn : Math.floor(clock.now());
+    this.#isOwned = owns?.(this.#target, at) ?? true;
+    if (this.#isOwned) await this.#scrape(this.#target, at).catch((error: unknown) => this.#failed(error));
+    else [this.#known, this.#outcome, this.#refusal] = [null, UNKNOWN, ''];
+    const now = clock.now();
+    if (!this.#hasEnded) this.#waitFrom(now < at - slackMs ? now : Math.max(at, now - slackMs / 2));
+  }
+
+  async #scrape(target: ScrapedTarget, at: Millis): Promise<void> {
+    const { clock, signal, options, recordsFailure } = this.#ports;
+    const { rules, namesError = false, isBare = false } = target;
+    const known = (this.#known ??= new KnownSeries(target.labels));
+    const bounds = { ...limits.scrape, ...options };
+    const scrape = new Scrape({ known, at, number: ++this.#scrapes, rules, namesError, isBare, limits: bounds });
+    const pace = createPace(clock, signal);
+    const began = clock.monotonic();
+    let isRecorded = true;
+    try {
+      for await (const piece of target.read(pace, signal)) {
+        await runPaced(scrape.read(piece), pace);
+        if (scrape.isCut) break;
+      }
+    } catch (error) {
+      scrape.fail(describeError(error) || 'no response');
+      isRecorded = recordsFailure?.(target) ?? true;
+    }
+    const durationMs = clock.monotonic() - began;
+    if (isRecorded) await this.#record(target, at, (send) => scrape.finish(durationMs, send));
+    const problems = scrape.problems.join('; ');
+    const [health, lastError] = [scrape.isUp ? 'up' : 'down', scrape.hasLosses ? problems : ''] as const;
+    this.#outcome = { health, lastError, lastScrapeMs: at, durationMs, samples: scrape.samples };
+    this.#report(problems);
+  }
+
+  async #record(
+    target: ScrapedTarget,
+    at: Millis,
+    write: (send: (request: Uint8Array) => void) => Work<void>,
+  ): Promise<void> {
+    const { clock, signal, record } = this.#ports;
+    const bodies: Uint8Array[] = [];
+    await runPaced(
+      write((request) => bodies.push(SnappyJS.compress(request))),
+      createPace(clock, signal),
+    );
+    signal.throwIfAborted();
+    record(target, bodies, at);
+  }
+
+  #failed(error: unknown): void {
+    if (!this.#ports.signal.aborted) this.#report(`its metrics cannot be recorded: ${describeError(error)}`);
+  }
+}

@@ -1,0 +1,158 @@
+// `vedette prometheus check FILE`: says what the agent will make of a prometheus.yml, and which commands come next. It reads only files,
+// and connects to nothing.
+import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
+import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
+import { fileReader } from '../../actors/agent/scrape/sources.ts';
+import { describeError, invalidArgument } from '../../core/errors.ts';
+import { type Finding, findingText } from '../../core/scrape-targets/config-fields.ts';
+import type { Config } from '../../core/scrape-targets/config.ts';
+import { targetsOfJob } from '../../core/scrape-targets/job-targets.ts';
+import type { Job } from '../../core/scrape-targets/job.ts';
+import { countText, durationText, shortList } from '../../core/units.ts';
+import { finish } from '../../core/work.ts';
+import { readRuleFiles } from '../alerts/rule-files.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { jsonLine } from '../common/printable.ts';
+import { configFileOf, prometheusVersionFlag } from '../common/scrape-config.ts';
+import { cell, table } from '../common/table.ts';
+
+export const checkCommand: Command = {
+  name: 'prometheus check',
+  summary: 'say which parts of a prometheus.yml will work, and print the commands that come next',
+  words: 'FILE',
+  flags: { 'prometheus-version': prometheusVersionFlag, json: { help: 'print JSON' } },
+  run: runCheck,
+};
+
+type Remark = Omit<Finding, 'isInJob'>;
+
+interface JobReport {
+  readonly name: string;
+  readonly intervalMs: number;
+  /** Only those of `static_configs` and of files. */
+  readonly targets: number;
+  readonly dropped: number;
+  readonly loopback: number;
+  /** The kinds of its sources, such as `static` and `dns`. */
+  readonly sources: readonly string[];
+}
+
+async function checkJob(job: Job, { files, version }: ConfigFile, remarks: Remark[]): Promise<JobReport> {
+  const remark = (kind: Remark['kind'], message: string) => remarks.push({ kind, ...job.place, message });
+  const found = [];
+  for (const source of job.sources) {
+    if (source.kind === 'static') found.push(source);
+    if (source.kind !== 'file') continue;
+    const read = await fileReader(source.pattern, files)();
+    if (read.problem !== '') remark('unsupported', `job ${job.name}: ${read.problem}`);
+    found.push(read);
+  }
+  const { targets, dropped, problems } = finish(targetsOfJob(job, found, { version, md5 }));
+  for (const problem of problems) remark('unsupported', problem);
+  if (
+    targets.some(({ url }) =>
+      (job.name === 'prometheus' ? /:9090\// : /\/\/(?:localhost|127\.0\.0\.1|prometheus):9090\/metrics/).test(url),
+    )
+  )
+    remark(
+      'note',
+      `job ${job.name} seems to scrape Prometheus itself. Remove it when Prometheus is off, or target-down will fire`,
+    );
+  return {
+    ...{ name: job.name, intervalMs: job.intervalMs, targets: targets.length, dropped: dropped.length },
+    loopback: targets.filter(({ isLoopback }) => isLoopback).length,
+    sources: [...new Set(job.sources.map(({ kind }) => kind))],
+  };
+}
+
+/** Prometheus's messages about rules begin with the file and the line, too. */
+function ruleRemark(kind: Remark['kind'], text: string, fallback: string): Remark {
+  const [, file = fallback, line = '1', message = text] = /^(.+?):(\d+): (.*)$/s.exec(text) ?? [];
+  return { kind, file, line: Number(line), message };
+}
+
+const word = (text: string): string =>
+  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+
+function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: readonly string[]): string[] {
+  const receivers = config.alertmanagers.map(
+    (url, at) => `alertmanager${at === 0 ? '' : `-${at + 1}`}: ${JSON.stringify(`${url}/api/v2/alerts`)}`,
+  );
+  return [
+    `vedette agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
+    ...(ruleFiles.length > 0 ? [`vedette alerts apply ${ruleFiles.map(word).join(' ')}`] : []),
+    ...(receivers.length > 0
+      ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | vedette alerts apply -`]
+      : []),
+    'vedette prometheus import http://localhost:9090',
+    'vedette prometheus compare http://localhost:9090',
+  ];
+}
+
+async function examine(file: ConfigFile) {
+  const { config, findings, named } = await loadConfig(file);
+  const remarks: Remark[] = findings.map(({ isInJob: _, ...rest }) => rest);
+  const [jobs, ruleFiles]: [JobReport[], string[]] = [[], []];
+  if (config === null || findings.some(({ kind }) => kind === 'error'))
+    return { jobs, ruleFiles, remarks, commands: [] };
+  for (const job of config.jobs) jobs.push(await checkJob(job, file, remarks));
+  for (const { path, ...place } of named) {
+    const paths = await findPaths(path, file.files).catch(describeError);
+    const problem =
+      typeof paths === 'string' ? paths : paths.length === 0 ? `no file on this host matches ${path}` : '';
+    if (problem !== '') remarks.push({ kind: 'note', ...place, message: problem });
+    else if (config.ruleFiles.includes(path)) ruleFiles.push(...paths);
+  }
+  const rules = readRuleFiles(ruleFiles);
+  remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));
+  remarks.push(...rules.warnings.map((text) => ruleRemark('unsupported', text, file.path)));
+  return { jobs, ruleFiles, remarks, commands: nextCommands(file, config, ruleFiles) };
+}
+
+function jobTable(jobs: readonly JobReport[]): string {
+  const rows = jobs.map(({ name, intervalMs, targets, dropped, loopback, sources }) => [
+    ...[cell(name), cell(durationText(intervalMs)), cell(targets), cell(loopback), cell(dropped)],
+    cell(
+      shortList(
+        sources.map((kind) => (kind === 'static' || kind === 'file' ? kind : `${kind} (not asked)`)),
+        5,
+      ),
+    ),
+  ]);
+  return table(['JOB', 'EVERY', 'TARGETS', 'ON LOOPBACK', 'DROPPED', 'SOURCES'], rows);
+}
+
+async function runCheck(values: Values): Promise<number> {
+  const [, path, other] = values.words;
+  if (path === undefined || other !== undefined)
+    throw invalidArgument('words', 'name one file: vedette prometheus check /etc/prometheus/prometheus.yml');
+  const file = await configFileOf(path, values);
+  await file.files
+    .read(file.path)
+    .catch((error: unknown) => Promise.reject(invalidArgument('words', describeError(error))));
+  const { jobs, ruleFiles, remarks, commands } = await examine(file);
+  const ofKind = (kind: Remark['kind']) =>
+    remarks.filter((one) => one.kind === kind).map(({ kind: _, ...rest }) => rest);
+  const [errors, unsupported, notes] = [ofKind('error'), ofKind('unsupported'), ofKind('note')];
+  const ok = errors.length + unsupported.length === 0;
+  const section = (title: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : [`${title}\n${lines.map((line) => `  ${line}\n`).join('')}`];
+  const verdict =
+    errors.length > 0
+      ? `The agent refuses this file: it has ${countText(errors.length, 'error')}.`
+      : ok
+        ? 'Everything in this file is supported.'
+        : `The agent can use this file, but ${countText(unsupported.length, 'part')} will not work.`;
+  const text = [
+    ...(jobs.length > 0 ? [jobTable(jobs)] : []),
+    ...section('Errors:', errors.map(findingText)),
+    ...section('Will not work:', unsupported.map(findingText)),
+    ...section('Notes:', notes.map(findingText)),
+    ...section('Next, with --brokers and the address of your Prometheus:', commands),
+    `${verdict}\n`,
+  ];
+  process.stdout.write(
+    values.switch('json') ? jsonLine({ ok, jobs, errors, unsupported, notes, ruleFiles, commands }) : text.join('\n'),
+  );
+  return ok ? 0 : 1;
+}

@@ -1,0 +1,192 @@
+// Reads the fields of a map in prometheus.yml. It collects all mistakes with their lines, and returns a default in the place of a wrong value.
+//
+// Invariant: a field that no code asks for is an error, so nothing is skipped in silence.
+import { didYouMean } from '../did-you-mean.ts';
+import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
+import { promqlDuration } from '../promql/literals.ts';
+import { sizeOf } from '../units.ts';
+
+type Path = readonly (string | number)[];
+
+/** A YAML document in which all values are texts, as they were typed. */
+export interface ConfigDocument {
+  readonly content: unknown;
+  lineOf(path: Path): number;
+}
+
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface Finding extends Place {
+  /** After an `error`, the file is not used. An `unsupported` part is left out. A `note` changes nothing. */
+  readonly kind: 'error' | 'unsupported' | 'note';
+  readonly message: string;
+  /** True if it is about a job, and so about samples. */
+  readonly isInJob: boolean;
+}
+
+export const findingText = ({ file, line, message }: Place & { readonly message: string }): string =>
+  `${file}:${line}: ${message}`;
+
+interface Reading {
+  readonly file: string;
+  readonly document: ConfigDocument;
+  readonly findings: Finding[];
+  readonly maps: Fields[];
+}
+
+const shown = (text: string): string => JSON.stringify(text.slice(0, 100));
+
+/** Calls `read` with the top of the document, and then reports the fields that it has not asked for. */
+export function readFields<T>(
+  file: string,
+  document: ConfigDocument,
+  findings: Finding[],
+  read: (top: Fields) => T,
+): T {
+  const maps: Fields[] = [];
+  const result = read(new Fields({ file, document, findings, maps }, [], document.content));
+  for (const fields of maps) fields.refuseUnknown();
+  return result;
+}
+
+export class Fields {
+  readonly #reading: Reading;
+  readonly #path: Path;
+  readonly #asked = new Set<string>();
+  readonly values: Readonly<Record<string, unknown>>;
+
+  constructor(reading: Reading, path: Path, value: unknown) {
+    this.#reading = reading;
+    this.#path = path;
+    this.values = isObject(value) ? value : {};
+    reading.maps.push(this);
+    const [name = 'the file'] = path.filter((part) => typeof part === 'string').slice(-1);
+    const what = typeof path.at(-1) === 'number' ? `each item of ${name}` : name;
+    if (!isObject(value) && value !== null && value !== undefined)
+      this.report('error', '', `${what} must be a map, with lines like "name: value"`);
+  }
+
+  /** @param name the field whose line is named; '' for this map itself. */
+  placeOf(name: string): Place {
+    return { file: this.#reading.file, line: this.#reading.document.lineOf([...this.#path, name]) };
+  }
+
+  report(kind: Finding['kind'], name: string, message: string): void {
+    this.#reading.findings.push({ kind, ...this.placeOf(name), message, isInJob: this.#path[0] === 'scrape_configs' });
+  }
+
+  has(name: string): boolean {
+    this.#asked.add(name);
+    return Object.hasOwn(this.values, name) && this.values[name] !== null;
+  }
+
+  /** Reports those of these fields that the map has, unless they are off or empty. Returns the first of them. */
+  mention(kind: Finding['kind'], names: readonly string[], rest: string): string | undefined {
+    const isOff = (name: string) => /^(?:"(?:false|no|off|0s?|)"|\[\]|\{\})$/i.test(JSON.stringify(this.values[name]));
+    const given = names.filter((name) => this.has(name) && !isOff(name));
+    for (const name of given) this.report(kind, name, `${name} ${rest}`);
+    return given[0];
+  }
+
+  /** Accepts fields that make no difference to the stored samples. */
+  accept(...names: readonly string[]): void {
+    for (const name of names) this.#asked.add(name);
+  }
+
+  /** The value may be a secret, so no message quotes it. */
+  text(name: string, fallback = ''): string {
+    if (!this.has(name)) return fallback;
+    const value = this.values[name];
+    if (typeof value === 'string') return value;
+    this.report('error', name, `${name} must be a text; if it begins with { or [, put it in quotes`);
+    return fallback;
+  }
+
+  required(name: string): string {
+    if (!this.has(name) || this.values[name] === '') this.report('error', name, `${name} is missing`);
+    return this.text(name);
+  }
+
+  /** @param parse returns null for a wrong text. */
+  parsed<T>(name: string, fallback: T, expected: string, parse: (text: string) => T | null | undefined): T {
+    const text = this.text(name);
+    const value = text === '' ? fallback : parse(text);
+    if (value === null || value === undefined)
+      this.report('error', name, `${name} is ${shown(text)}; write ${expected}`);
+    return value ?? fallback;
+  }
+
+  /** Prometheus reads YAML 1.1, which has more words for a switch. */
+  flag(name: string, fallback = false): boolean {
+    return this.parsed(name, fallback, 'true or false', (text) =>
+      /^(?:true|yes|y|on)$/i.test(text) ? true : /^(?:false|no|n|off)$/i.test(text) ? false : null,
+    );
+  }
+
+  count(name: string, fallback = 0): number {
+    return this.parsed(name, fallback, 'a whole number', (text) => {
+      const number = Number(text.replaceAll('_', ''));
+      return Number.isSafeInteger(number) && number >= 0 ? number : null;
+    });
+  }
+
+  size(name: string): number {
+    return this.parsed(name, 0, 'a size such as 10MB', sizeOf);
+  }
+
+  /** As in Prometheus, 0 stands for the default. */
+  duration(name: string, fallback: Millis): Millis {
+    const parse = (text: string) => (text === '0' ? 0 : promqlDuration(text));
+    return this.parsed(name, 0, 'a duration such as 15s or 1m30s', parse) || fallback;
+  }
+
+  choice<Word extends string>(name: string, words: readonly Word[], fallback: Word): Word {
+    const parse = (text: string) => words.find((word) => word.toLowerCase() === text.toLowerCase());
+    return this.parsed(name, fallback, `one of ${words.join(', ')}`, parse);
+  }
+
+  #items(name: string): readonly unknown[] {
+    const value = this.has(name) ? this.values[name] : [];
+    if (Array.isArray(value)) return value;
+    this.report('error', name, `${name} must be a list: begin each item with "- ", or put them in [ ]`);
+    return [];
+  }
+
+  texts(name: string): string[] {
+    const items = this.#items(name).map((item) => item ?? '');
+    if (items.every((item) => typeof item === 'string')) return items;
+    this.report('error', name, `each item of ${name} must be a text; if one has ": " or braces, put it in quotes`);
+    return [];
+  }
+
+  list(name: string): Fields[] {
+    return this.#items(name).map((item, at) => new Fields(this.#reading, [...this.#path, name, at], item));
+  }
+
+  map(name: string): Fields {
+    return new Fields(this.#reading, [...this.#path, name], this.has(name) ? this.values[name] : null);
+  }
+
+  /** Reads a map whose names the user chooses. */
+  entries<T>(name: string, read: (map: Fields, key: string) => T): Record<string, T> {
+    const map = this.map(name);
+    return Object.fromEntries(Object.keys(map.values).map((key) => [key, read(map, key)]));
+  }
+
+  labels(name: string): Record<string, string> {
+    return this.entries(name, (map, key) => map.text(key));
+  }
+
+  refuseUnknown(): void {
+    for (const name of Object.keys(this.values)
+      .filter((key) => !this.#asked.has(key))
+      .slice(0, 10)) {
+      const hint = didYouMean(name, [...this.#asked], 'check its spelling and its indentation');
+      this.report('error', name, `Prometheus has no field ${shown(name)} here${hint}`);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+// Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
+import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
+import { type Locate, readHttpSettings } from './http-settings.ts';
+import { type Job, readJob, readShared, type Shared } from './job.ts';
+import type { Dialect } from './relabel.ts';
+import { readGroup } from './source-settings.ts';
+import type { TargetLabels } from './target-state.ts';
+
+export interface ConfigContext extends Dialect {
+  readonly locate: Locate;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Gets all that is wrong or unsupported. */
+  readonly findings: Finding[];
+}
+
+export interface Config {
+  readonly global: Shared;
+  readonly externalLabels: TargetLabels;
+  readonly jobs: readonly Job[];
+  /** Paths with wildcards. */
+  readonly jobFiles: readonly string[];
+  readonly ruleFiles: readonly string[];
+  /** URLs without logins. */
+  readonly alertmanagers: readonly string[];
+}
+
+/** @param earlier the jobs of other files. */
+function readJobs(top: Fields, global: Shared, earlier: readonly Job[], context: ConfigContext): Job[] {
+  const names = new Set(earlier.map(({ name }) => name));
+  return top.list('scrape_configs').map((fields) => {
+    const job = readJob(fields, global, context.locate, context);
+    if (job.name !== '' && names.has(job.name))
+      fields.report('error', 'job_name', `another job has the name ${JSON.stringify(job.name)}; give each its own`);
+    names.add(job.name);
+    return job;
+  });
+}
+
+function readAlertmanagers(alerting: Fields): string[] {
+  const relabelling = 'is not supported: alerts reach Alertmanager with the labels of their rules';
+  alerting.mention('unsupported', ['alert_relabel_configs'], relabelling);
+  return alerting.list('alertmanagers').flatMap((fields) => {
+    fields.accept('timeout', 'api_version');
+    fields.mention('unsupported', ['alert_relabel_configs'], relabelling);
+    const found = Object.keys(fields.values).filter((name) => name.endsWith('_sd_configs'));
+    fields.mention(
+      'unsupported',
+      [...found, 'relabel_configs', 'sigv4'],
+      'is not supported for Alertmanagers: give each one a receiver with its URL',
+    );
+    const logins = [
+      'basic_auth',
+      'authorization',
+      'bearer_token',
+      'bearer_token_file',
+      'oauth2',
+      'tls_config',
+      'proxy_url',
+    ];
+    fields.mention('note', logins, 'is not copied: add it to the receiver (docs/connections.md)');
+    readHttpSettings(fields, (path) => path);
+    const [scheme, prefix] = [
+      fields.text('scheme', 'http'),
+      fields
+        .text('path_prefix')
+        .replace(/^\/?(?=.)/, '/')
+        .replace(/\/$/, ''),
+    ];
+    return fields
+      .list('static_configs')
+      .flatMap(readGroup)
+      .map((target) => `${scheme}://${target['__address__']?.replace(/.*@/s, '')}${prefix}`);
+  });
+}
+
+export function readConfig(file: string, document: ConfigDocument, context: ConfigContext): Config {
+  return readFields(file, document, context.findings, (top) => {
+    const fields = top.map('global');
+    const global = readShared(fields, null, context);
+    const everyMs = fields.duration('evaluation_interval', 60_000);
+    if (everyMs !== 60_000 && top.texts('rule_files').length > 0)
+      fields.report(
+        'note',
+        'evaluation_interval',
+        'evaluation_interval is not used: recording rules run once a minute, unless their group has an interval',
+      );
+    fields.mention('note', ['query_log_file'], 'is not written');
+    fields.mention('unsupported', ['rule_query_offset'], 'is not supported: set query_offset in each group of rules');
+    top.mention(
+      'unsupported',
+      ['remote_write'],
+      'is not read from this file: start the brokers with --remote-write URL, or remove it if it leads to vedette',
+    );
+    top.mention('unsupported', ['remote_read'], 'is not supported: copy the data with "vedette prometheus import"');
+    top.mention(
+      'note',
+      ['storage', 'tracing', 'otlp', 'runtime'],
+      'has settings of Prometheus itself, which vedette does not use',
+    );
+    const fill = (text: string) =>
+      text.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (all, bare?: string, braced?: string) =>
+        context.version === 2 ? all : all === '$$' ? '$' : (context.environment[bare ?? braced ?? ''] ?? ''),
+      );
+    const paths = (name: string) => top.texts(name).map((path) => context.locate(path, top.placeOf(name)));
+    return {
+      global,
+      externalLabels: fields.entries('external_labels', (map, name) => fill(map.text(name))),
+      jobs: readJobs(top, global, [], context),
+      jobFiles: paths('scrape_config_files'),
+      ruleFiles: paths('rule_files'),
+      alertmanagers: readAlertmanagers(top.map('alerting')),
+    };
+  });
+}
+
+/** Adds the jobs of a file that `scrape_config_files` names. */
+export function withJobFile(config: Config, file: string, document: ConfigDocument, context: ConfigContext): Config {
+  const jobs = readFields(file, document, context.findings, (top) =>
+    readJobs(top, config.global, config.jobs, context),
+  );
+  return { ...config, jobs: [...config.jobs, ...jobs] };
+}

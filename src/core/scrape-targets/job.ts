@@ -1,0 +1,144 @@
+// Reads one item of `scrape_configs`.
+import { describeError } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import type { PageRules } from '../protocols/scrape/scrape.ts';
+import { durationText } from '../units.ts';
+import type { Fields, Place } from './config-fields.ts';
+import { type HttpSettings, type Locate, readHttpSettings } from './http-settings.ts';
+import { type Dialect, type Relabel, readRelabelling } from './relabel.ts';
+import { readSources, type SourceSettings } from './source-settings.ts';
+
+const LIMITS = [
+  ...['sample_limit', 'target_limit', 'keep_dropped_targets', 'body_size_limit'],
+  ...['label_limit', 'label_name_length_limit', 'label_value_length_limit'],
+] as const;
+
+/** The settings that `global` has for all jobs, and that each job can change. */
+export interface Shared {
+  readonly intervalMs: Millis;
+  readonly timeoutMs: Millis;
+  /** 0 is no limit. */
+  readonly limits: Readonly<Record<string, number>>;
+  /** The header `Accept`. */
+  readonly accept: string;
+}
+
+export interface Job extends Shared {
+  readonly name: string;
+  readonly place: Place;
+  /** Equal for two jobs with the same settings. It may hold secrets. */
+  readonly fingerprint: string;
+  readonly scheme: string;
+  readonly path: string;
+  readonly params: Readonly<Record<string, readonly string[]>>;
+  readonly http: HttpSettings;
+  readonly acceptsGzip: boolean;
+  readonly sources: readonly SourceSettings[];
+  readonly relabel: Relabel;
+  readonly rules: PageRules;
+}
+
+const PROTOCOLS: Readonly<Record<string, string>> = {
+  'openmetricstext1.0.0': 'application/openmetrics-text;version=1.0.0',
+  'openmetricstext0.0.1': 'application/openmetrics-text;version=0.0.1',
+  'prometheustext1.0.0': 'text/plain;version=1.0.0',
+  'prometheustext0.0.4': 'text/plain;version=0.0.4',
+};
+
+/** Programs spell some series differently in each format, so the agent asks for the same ones as Prometheus. */
+function acceptOf(protocols: readonly string[], { version }: Dialect): string {
+  const names = (type: string) => (version === 3 && type.endsWith('1.0.0') ? ';escaping=allow-utf-8' : '');
+  const types = protocols.flatMap((name) => (Object.hasOwn(PROTOCOLS, name) ? (PROTOCOLS[name] ?? []) : []));
+  return [...[...new Set(types)].map((type, at) => `${type}${names(type)};q=0.${6 - at}`), '*/*;q=0.1'].join();
+}
+
+/** @param outer the settings of `global`; null to read these. */
+export function readShared(fields: Fields, outer: Shared | null, dialect: Dialect): Shared {
+  const intervalMs = fields.duration('scrape_interval', outer?.intervalMs ?? 60_000);
+  const timeoutMs = fields.duration('scrape_timeout', Math.min(intervalMs, outer?.timeoutMs ?? 10_000));
+  const { intervalMinMs } = limits.scrape;
+  if (intervalMs < intervalMinMs)
+    fields.report('error', 'scrape_interval', `scrape_interval must be at least ${intervalMinMs}ms`);
+  if (timeoutMs > intervalMs)
+    fields.report(
+      'error',
+      'scrape_timeout',
+      `scrape_timeout must be at most the interval, ${durationText(intervalMs)}`,
+    );
+  if (intervalMs >= limits.protocols.blockIdleMs && fields.has('scrape_interval'))
+    fields.report(
+      'note',
+      'scrape_interval',
+      'with an interval of 5m or more, targets count as offline between their scrapes',
+    );
+  const native = ['scrape_native_histograms', 'convert_classic_histograms_to_nhcb'];
+  fields.mention('unsupported', native, 'is not supported: only classic histograms are scraped');
+  fields.mention('unsupported', ['extra_scrape_metrics'], 'is not supported');
+  fields.mention('note', ['scrape_failure_log_file'], "is not written; failures are in the agent's log");
+  fields.accept('metric_name_validation_scheme', 'metric_name_escaping_scheme', 'always_scrape_classic_histograms');
+  const protocols = fields.texts('scrape_protocols').map((name) => name.toLowerCase());
+  if (protocols.includes('prometheusproto'))
+    fields.report('note', 'scrape_protocols', 'PrometheusProto is not asked for: pages are scraped as text');
+  const usual = Object.keys(PROTOCOLS).filter((name) => dialect.version === 3 || name !== 'prometheustext1.0.0');
+  const limitOf = (name: string) => (name === 'body_size_limit' ? fields.size(name) : fields.count(name));
+  return {
+    ...{ intervalMs, timeoutMs },
+    limits: Object.fromEntries(LIMITS.map((name) => [name, limitOf(name) || (outer?.limits[name] ?? 0)])),
+    accept: protocols.length > 0 ? acceptOf(protocols, dialect) : (outer?.accept ?? acceptOf(usual, dialect)),
+  };
+}
+
+const utf8 = new TextEncoder();
+
+function exceededLimit(labels: ReadonlyMap<string, string>, bounds: Shared['limits']): string {
+  const longest = (texts: Iterable<string>) => Math.max(...Array.from(texts, (text) => utf8.encode(text).length));
+  const over = (name: string, measure: () => number) => {
+    const bound = bounds[name] ?? 0;
+    return bound > 0 && measure() > bound ? `${name} exceeded: ${measure()} is more than ${bound}` : '';
+  };
+  return (
+    over('label_limit', () => labels.size) ||
+    over('label_name_length_limit', () => longest(labels.keys())) ||
+    over('label_value_length_limit', () => longest(labels.values()))
+  );
+}
+
+function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRules {
+  const relabel = readRelabelling(fields, 'metric_relabel_configs', dialect);
+  return {
+    honorsLabels: fields.flag('honor_labels'),
+    honorsTimestamps: fields.flag('honor_timestamps', true),
+    marksTimestamps: fields.flag('track_timestamps_staleness'),
+    normalizesBounds: dialect.version === 3,
+    sampleLimit: shared.limits['sample_limit'] || Infinity,
+    sizeLimit: shared.limits['body_size_limit'] || Infinity,
+    relabel(labels) {
+      try {
+        if (!relabel(labels) || labels.size === 0) return null;
+      } catch (error) {
+        return describeError(error);
+      }
+      return labels.has('__name__') ? exceededLimit(labels, shared.limits) : 'relabelling has removed its name';
+    },
+  };
+}
+
+export function readJob(fields: Fields, global: Shared, locate: Locate, dialect: Dialect): Job {
+  const shared = readShared(fields, global, dialect);
+  fields.accept('fallback_scrape_protocol', 'scrape_classic_histograms');
+  fields.accept('native_histogram_bucket_limit', 'native_histogram_min_bucket_factor');
+  const [http, sources] = [readHttpSettings(fields, locate), readSources(fields, locate, dialect)];
+  return {
+    ...{ ...shared, http, sources },
+    name: fields.required('job_name'),
+    place: fields.placeOf('job_name'),
+    fingerprint: JSON.stringify([fields.values, shared, http, sources]),
+    scheme: fields.choice('scheme', ['http', 'https'], 'http'),
+    path: fields.text('metrics_path', '/metrics'),
+    params: fields.entries('params', (map, name) => map.texts(name)),
+    acceptsGzip: fields.flag('enable_compression', true),
+    relabel: readRelabelling(fields, 'relabel_configs', dialect),
+    rules: readPageRules(fields, shared, dialect),
+  };
+}
