@@ -92,7 +92,7 @@ const JOBS: Record<string, object> = {
     metric_relabel_configs: [{ source_labels: ['__name__'], regex: 'leaves', action: 'drop' }],
   },
   labels: { ...here(), label_limit: 4 },
-  values: { ...here(), label_value_length_limit: 16, metrics_path: '/echo' },
+  values: { ...here(), label_value_length_limit: 10, metrics_path: '/echo' },
   body: { ...here(), body_size_limit: '10B' },
   targets: { static_configs: ['a', 'b'].map((one) => ({ targets: [ADDRESS], labels: { one } })), target_limit: 1 },
   basic: { ...here(), metrics_path: 'echo/a b?', basic_auth: { username: 'mé', password_file: 'secret' } },
@@ -194,6 +194,11 @@ function marked([name, job]: [string, { relabel_configs?: object[]; metric_relab
   return { job_name: name, ...job, ...rules };
 }
 
+const UNCHANGED = {
+  ...{ job_name: 'unchanged', params: { a: ['b'] }, scrape_interval: '90s', ...here({ empty: '' }) },
+  ...{ file_sd_configs: [{ files: ['sd/*.yml'] }], http_sd_configs: [{ url: `http://${ADDRESS}/sd` }] },
+};
+
 const directory = tempDirectory('scraping');
 const FILE = `${directory}/prometheus.yml`;
 function write(name: string, content: unknown): void {
@@ -206,7 +211,7 @@ write('sd/a.json', [{ targets: [ADDRESS], labels: { from: 'json' } }]);
 write('sd/b.yml', `- targets: [${ADDRESS}]\n  labels: { from: yaml, rack: 007 }\n`);
 write('prometheus.yml', {
   global: { scrape_interval: '3s', external_labels: { region: 'eu' } },
-  scrape_configs: Object.entries(JOBS).map(marked),
+  scrape_configs: [UNCHANGED, ...Object.entries(JOBS).map(marked)],
 });
 
 const prometheus = await startPrometheus(undefined, FILE);
@@ -265,12 +270,13 @@ test('both have the same targets, with the same labels before and after relabell
       const theirs = await dataOf<Record<'activeTargets' | 'droppedTargets', Target[]>>(
         `${prometheus.url}/api/v1/targets`,
       );
+      // When it relabels, Prometheus 2.42 overwrites some of the discovered labels that it shows.
       const line = (
         job: string,
         url: string,
         { labels, discoveredLabels }: Pick<Target, 'labels' | 'discoveredLabels'>,
-      ) => `${job} ${url} ${textOf(labels)} ${textOf(discoveredLabels)}`;
-      const dropped = ({ discoveredLabels }: Pick<Target, 'discoveredLabels'>) => `dropped ${textOf(discoveredLabels)}`;
+      ) => `${job} ${url} ${textOf(labels)} ${job === UNCHANGED.job_name ? textOf(discoveredLabels) : ''}`;
+      const dropped = () => 'dropped ';
       return [
         [...targets.map((one) => line(one.job, one.url, one)), ...config.dropped().map(dropped)],
         [

@@ -24,7 +24,7 @@ export function createChildProcesses(
       let errorOutput = '';
       const child = fork(program, [...args], {
         stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-        execArgv: [...(args[0] === 'agent' ? AGENT_V8_FLAGS : V8_FLAGS), ...ownLoaders()],
+        execArgv: [...(args[0] === 'agent' ? agentV8Flags() : V8_FLAGS), ...ownLoaders()],
         env: environment(),
       });
       child.stdout?.on('data', (chunk: Buffer) => log.write(chunk));
@@ -72,7 +72,11 @@ function environment(): NodeJS.ProcessEnv {
 
 /** The same flags as in bin/vedette, where they are explained. */
 const V8_FLAGS = ['--max-semi-space-size=32'];
-const AGENT_V8_FLAGS = ['--max-semi-space-size=1', '--no-opt', '--no-maglev'];
+const agentV8Flags = (): string[] => [
+  `--max-semi-space-size=${process.env['VEDETTE_SCRAPE_CONFIG'] ? 16 : 1}`,
+  '--no-opt',
+  '--no-maglev',
+];
 
 /** The `--import` option of this process, which loads TypeScript; empty if it has none. */
 function ownLoaders(): string[] {

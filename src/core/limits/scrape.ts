@@ -34,7 +34,7 @@ export const scrape = {
   /** The results that each rule of relabelling remembers. */
   matchesKept: 5_000,
   /** Samples of one request to a broker, and the characters of their labels. The agent compresses a request without a pause. */
-  requestSeries: 1_000,
+  requestSeries: 2_000,
   requestLabelsSize: 512 * KIB,
   /** The requests of one scrape that are sent together. */
   requestsInFlight: 4,

@@ -82,10 +82,15 @@ export function exchange(socket: Socket, { body, headBytesMax, guesses, ...outgo
   });
 }
 
+/** Each piece costs a trip to another thread. With the default, a page of node_exporter would take six. */
+const UNZIPPED_BYTES = 64 * 1024;
+
 function decoderFor(encoding: string, [first = 0]: Buffer): Transform {
   if (encoding === 'br') return createBrotliDecompress();
   // Some servers send `deflate` without the wrapper of zlib, whose first byte names the method 8.
-  return encoding === 'deflate' && first % 16 !== 8 && first !== 0x1f ? createInflateRaw() : createUnzip();
+  return encoding === 'deflate' && first % 16 !== 8 && first !== 0x1f
+    ? createInflateRaw()
+    : createUnzip({ chunkSize: UNZIPPED_BYTES });
 }
 
 /** Gives the body without its compression. */

@@ -48,7 +48,7 @@ export function readSample(line: string): SampleLine | string {
   return { series, value, time: Math.round(time < SECONDS_BELOW ? time * 1000 : time) };
 }
 
-function readNumber(text: string): number | null {
+export function readNumber(text: string): number | null {
   if (DECIMAL.test(text)) {
     const number = Number(text);
     return Number.isFinite(number) ? number : null;

@@ -14,7 +14,7 @@ import { STALE } from '../../series/sample-record.ts';
 import { sizeText } from '../../units.ts';
 import { each, type Work } from '../../work.ts';
 import { compactOrder, ScrapeEncoder } from './encode-scrape.ts';
-import { readSample, readTypes } from './exposition.ts';
+import { readNumber, readSample, readTypes } from './exposition.ts';
 import type { KnownSeries, LabelRules, Series } from './known-series.ts';
 
 const { futureMaxMs, pastMaxMs } = limits.frames;
@@ -216,6 +216,7 @@ export class Scrape {
       return this.#wrong.add(line, `it is longer than ${sizeText(bounds.lineSizeMax)}`);
     if (line === '') return;
     if (line[0] === '#') return this.#readComment(line);
+    if (this.#readUsual(line)) return;
     const sample = readSample(line);
     if (typeof sample === 'string') return this.#wrong.add(line, sample);
     if (this.#series.length === bounds.samplesMax) {
@@ -229,6 +230,17 @@ export class Scrape {
     const time = rules?.honorsTimestamps === false ? null : sample.time;
     if (series === null) this.#dropped++;
     else this.#add(series, this.#timeOf(series, time, line), sample.value, line);
+  }
+
+  /** Most lines are a known series, a space and a value. Returns false for any other. */
+  #readUsual(line: string): boolean {
+    const space = line.lastIndexOf(' ');
+    const series = space < 0 ? undefined : this.#options.known.known(line.slice(0, space));
+    const value = series === undefined ? null : readNumber(line.slice(space + 1));
+    if (series === undefined || value === null || this.#series.length === this.#options.limits.samplesMax) return false;
+    this.#samples++;
+    this.#add(series, null, value, line);
+    return true;
   }
 
   #readComment(line: string): void {
