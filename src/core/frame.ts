@@ -116,5 +116,7 @@ export interface AppliedEntry {
   readonly stampMs: Millis;
   readonly rows: readonly HostRows[];
   readonly samples: readonly SampleRecord[];
+  /** Old samples from another system. Only the history reads them. Such an entry has no other rows or samples. */
+  readonly imported?: readonly SampleRecord[];
   readonly hosts: readonly HostChange[];
 }

@@ -6,7 +6,7 @@ import { health, memory, moving, overload, peers, supervisor, transport } from '
 import { checks } from './limits/checks.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
 import { http } from './limits/http.ts';
-import { protocols, remoteWrite } from './limits/protocols.ts';
+import { imports, protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
 import { redis } from './limits/redis.ts';
@@ -129,6 +129,7 @@ export const limits = {
   requests,
   protocols,
   remoteWrite,
+  imports,
   redis,
   clock: {
     /** A clock that jumps further is in doubt (trusted-time.ts). Rows may be this far ahead by default, and a restart takes less. */
@@ -146,6 +147,8 @@ export const limits = {
     partValuesMax: 16 * MIB,
     /** A shard's share of `partValuesMax` is at least this. */
     partValuesMin: 128 * KIB,
+    /** An import pauses while the values of this many large files of a shard wait to be written. So it keeps at most 1 GB in the log. */
+    importWaitingParts: 2,
     /** The size of a message with rows for the history process. Encoding one holds the broker for a few milliseconds. */
     chunkBytes: 1 * MIB,
     /**

@@ -236,7 +236,8 @@ test('each role is refused every gRPC method that it does not need', async () =>
   const reads =
     'GetMetrics StreamMetrics BatchGetMetrics Aggregate TopK Explain Prometheus ListHosts Subscribe GetStatus ListNodes GetConfig';
   const reports = 'ReportMetrics Write Export';
-  const changes = 'OpenSession AddBroker SetConfig RemoveBroker TransferLeadership ForgetHost TakeSnapshot AcceptLoss';
+  const changes =
+    'OpenSession AddBroker SetConfig RemoveBroker TransferLeadership ForgetHost TakeSnapshot AcceptLoss Import';
   const allowed: Record<string, string> = {
     nobody: 'Check List Watch',
     viewer: `${forAll} ${reads}`,

@@ -12,6 +12,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
 
   '/vedette.v1.MonitorService/ReportMetrics': 'samples',
   '/vedette.v1.MonitorService/Write': 'samples',
+  '/vedette.v1.MonitorService/Import': 'admin',
   '/vedette.v1.MonitorService/ListBrokers': 'any-token',
   '/vedette.v1.MonitorService/GetMetrics': 'viewer',
   '/vedette.v1.MonitorService/StreamMetrics': 'viewer',

@@ -15,6 +15,8 @@ export interface CallContext {
   readonly hosts?: readonly string[];
   /** The labels that the caller's token is bound to. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** Set for the method `Import`, which is otherwise like `Write`. */
+  readonly isImport?: true;
   /** Aborted when the caller has left. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -11,6 +11,7 @@ import type { ClusterConfig } from '../control/cluster-config.ts';
 import type { ClusterEvents } from '../control/cluster-events.ts';
 import { createExplain } from '../explain/explain.ts';
 import { type BrokerHistoryPorts, createBrokerHistory } from '../history/broker-history.ts';
+import type { Gatherer } from '../ingest/gatherer.ts';
 import { createIngest } from '../ingest/ingest.ts';
 import { createPacing, type PacingPorts } from '../ingest/pacing.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
@@ -18,7 +19,8 @@ import { createPrometheusApi } from '../promql/prometheus-api.ts';
 import type { RuleSources } from '../promql/prometheus-rules.ts';
 import { createPromql, type PromqlPorts } from '../promql/promql.ts';
 import { createTsdbStatus, TSDB_PATH } from '../promql/tsdb-status.ts';
-import { createBrokerIntake } from '../protocols/broker-intake.ts';
+import { type BrokerIntakePorts, createBrokerIntake } from '../protocols/broker-intake.ts';
+import { createImportIntake } from '../protocols/import-intake.ts';
 import { createQueries } from '../queries/queries.ts';
 import { createReachShard } from '../queries/reach-shard.ts';
 import { createBrokerStorage } from '../redis/broker-storage.ts';
@@ -37,6 +39,8 @@ export interface BrokerServicePorts {
   readonly config: () => ClusterConfig;
   /** True once all brokers can read records of samples. */
   readonly takesRecords: () => boolean;
+  /** Likewise for imported samples. */
+  readonly takesImports: () => boolean;
   readonly isPlanned: BrokerHistoryPorts['isPlanned'];
   readonly clusterEvents: ClusterEvents;
   readonly schemas: SchemaCache;
@@ -57,6 +61,21 @@ export interface BrokerServicePorts {
 
 export type BrokerService = ReturnType<typeof createBrokerService>;
 
+function createIntakes(ports: Omit<BrokerServicePorts, 'clusterEvents'>, router: Gatherer) {
+  const { broker, directory, stops, queue, config, takesRecords, takesImports } = ports;
+  const common: BrokerIntakePorts = {
+    ...{ router, queue, config, takesRecords, clock: broker.clock, heapBytes: broker.heapBytes },
+    address: broker.grpcAddress,
+    shardOf: (host) => directory.shardOf(host),
+    intern: ports.schemas.intern,
+    random: broker.random.fork('protocols'),
+  };
+  return {
+    samples: stops.add(createBrokerIntake(common)),
+    imports: stops.add(createImportIntake({ ...common, takesImports, history: broker.history })),
+  };
+}
+
 export function createBrokerService({ broker, directory, config, clusterEvents, ...ports }: BrokerServicePorts) {
   const { id, clock, random, inspector, warn } = broker;
   const { schemas, queue, budget, guard, refusal, stops } = ports;
@@ -69,19 +88,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
   const ingest = stops.add(
     createIngest({ ...common, schemas, queue, pacing, random: random.fork('ingest'), config, recentWaitMs }),
   );
-  const samples = createBrokerIntake({
-    address: broker.grpcAddress,
-    router: ingest,
-    shardOf: (host) => directory.shardOf(host),
-    queue,
-    intern: schemas.intern,
-    takesRecords: ports.takesRecords,
-    config,
-    clock,
-    random: random.fork('protocols'),
-    heapBytes: broker.heapBytes,
-  });
-  stops.add(samples);
+  const { samples, imports } = createIntakes({ ...ports, broker, directory, config }, ingest);
   const history =
     broker.history === undefined
       ? null
@@ -146,7 +153,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
       if (error === null) ingest.open(call, context);
       else call.responses.close(error);
     },
-    write: (request, context) => unlessRefused(() => samples.write(request, context)),
+    write: (request, context) => unlessRefused(() => (context.isImport ? imports : samples).write(request, context)),
     getMetrics: (request, context) => unlessRefused(() => queries.getMetrics(request, context)),
     streamMetrics(request, sink, context) {
       const error = refusal();

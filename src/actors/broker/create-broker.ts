@@ -263,6 +263,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     refusal: lifecycle.refusal,
     config: () => control.config,
     takesRecords: () => control.features.has('samples'),
+    takesImports: () => control.features.has('imports'),
     isPlanned: (shard) => layouts.current.replicas[shard]?.includes(id) === true,
     rules: () => clients,
     checks: () => clients.checks,

@@ -9,7 +9,7 @@
 import type { PartialResult } from '../../core/compute/partial.ts';
 import type { ReduceRequest } from '../../core/compute/request.ts';
 import type { Block } from '../../core/history/blocks.ts';
-import type { HistoryFile, Part } from '../../core/history/files.ts';
+import type { FileTimes, HistoryFile, Part } from '../../core/history/files.ts';
 import type {
   FoundSamples,
   FoundSeries,
@@ -118,7 +118,7 @@ export interface HistoryStore {
   storedThrough(shard: ShardId): LogIndex;
   progress(shard: ShardId): ShardProgress;
   /** @param copy is stored instead of the rows, if it matches its checksums and continues the files here. */
-  store(shard: ShardId, part: Part, rows: RowSource, copy?: PartCopy | null): Promise<void>;
+  store(shard: ShardId, part: Part & Pick<FileTimes, 'gap'>, rows: RowSource, copy?: PartCopy | null): Promise<void>;
   /**
    * If rows in the range have expired or are in damaged files, the result says so in `missingThroughMs`.
    * @throws VedetteError UNAVAILABLE if the files cannot be read now; INVALID_ARGUMENT if the result would be too large, or a quantile

@@ -17,7 +17,7 @@ export function rowsOfPart(shard: Log, { first, last }: Part): RowSource {
         if (error !== null) return reject(error);
         const read = entries.filter(({ index }) => index <= last).map((entry) => shard.hideDeleted(entry));
         next = (entries.at(-1)?.index ?? last) + 1;
-        resolve(read.flatMap(({ rows, samples }) => [...rows, ...samples]));
+        resolve(read.flatMap(({ rows, samples, imported }) => [...rows, ...(imported ?? samples)]));
       });
     });
 }

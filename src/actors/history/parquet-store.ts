@@ -10,10 +10,11 @@
 // Invariants
 //   1. A part is stored when its minute file has its final name. Until then its raw file is not used, and a restart removes that file.
 //   2. Each file begins at the entry after the previous one, and retention removes them in this order. So a gap means that a file was lost.
-import { covers, historyFile, overlaps, type Part, type HistoryFile } from '../../core/history/files.ts';
+import { covers, historyFile, mayHave, overlaps } from '../../core/history/files.ts';
+import type { FileTimes, HistoryFile, Part } from '../../core/history/files.ts';
 import type { FoundSeries, TooMany } from '../../core/history/found-series.ts';
 import { timeUntilFull } from '../../core/history/growth.ts';
-import { planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
+import { mergedTimes, planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
 import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -68,7 +69,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
   const pathsIn = (level: Level, shardIds: readonly ShardId[], fromMs: Millis, beforeMs: Millis): string[] =>
     shardIds
       .flatMap((shard) => filesOf(shard, level))
-      .filter((file) => file.toMs >= fromMs && file.fromMs < beforeMs)
+      .filter((file) => mayHave(file, fromMs, beforeMs))
       .map(({ path }) => path);
 
   const keptFrom = (level: Level, shardIds: readonly ShardId[]): Millis =>
@@ -204,8 +205,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
       const merged = {
         first: Math.min(...files.map(({ first }) => first)),
         last: Math.max(...files.map(({ last }) => last)),
-        fromMs: Math.min(...files.map(({ fromMs }) => fromMs)),
-        toMs: Math.max(...files.map(({ toMs }) => toMs)),
+        ...mergedTimes(files),
       };
       const [draft, paths] = [folder.draftOf(merged), files.map(({ path }) => path)];
       const written = await readFiles(() => engine.merge(paths, draft));
@@ -254,7 +254,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
         ),
       );
       if (written === null) return;
-      const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs };
+      const stored = { ...entries, fromMs: written.fromMs, toMs: written.toMs, gap: part.gap };
       for (const level of LEVELS) await folders[level].publish(drafts[level], fileOf(stored, written[level]));
       await folders.trySave();
     },
@@ -367,7 +367,7 @@ function expiredLosses({ files, missing }: HistoryFolder, isOld: (file: HistoryF
   return missing.damaged.filter((file) => isOld(file) && staying.every(({ first }) => file.first < first));
 }
 
-const fileOf = (part: Part & { fromMs: Millis; toMs: Millis }, { checksum, bytes }: WrittenFile): SizedFile => ({
+const fileOf = (part: Part & FileTimes, { checksum, bytes }: WrittenFile): SizedFile => ({
   ...historyFile({ ...part, checksum }),
   bytes,
 });

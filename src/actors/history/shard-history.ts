@@ -6,8 +6,10 @@
 // All replicas cut the log at the same entries, so they store the same parts. A follower copies the leader's files if it can (part-copy.ts).
 import { describeError, unavailable } from '../../core/errors.ts';
 import { type Block, createBlockFilter, timesOf } from '../../core/history/blocks.ts';
+import type { Part } from '../../core/history/files.ts';
 import { LogSections } from '../../core/history/log-sections.ts';
 import { PartCutter } from '../../core/history/part-cutter.ts';
+import { joinTimes, NO_TIMES, type PartTimes, timesOfEntry } from '../../core/history/part-times.ts';
 import type { LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type PartWriterEffect, partWriterMachine } from '../../machines/part-writer.ts';
@@ -60,12 +62,12 @@ export interface ShardHistory {
   stop(): void;
 }
 
-interface TimedPart extends WantedPart {
+interface TimedPart extends Part, PartTimes {
   /** The first entry with rows. */
   readonly rowsFrom: LogIndex;
 }
 
-const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues } = limits.history;
+const { retryBaseMs: baseMs, retryMaxMs: maxMs, sectionValues, importWaitingParts } = limits.history;
 
 export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const { shard, store, clock, random } = ports;
@@ -77,8 +79,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
   const sections = new LogSections(sectionValues);
   /** The fields of `TimedPart` for the part that has not ended yet. */
   let rowsFrom: LogIndex = 0;
-  let oldestMs = Number.POSITIVE_INFINITY;
-  const oldestWaiting = () => Math.min(oldestMs, ...parts.map((part) => part.oldestMs));
+  let open = NO_TIMES;
+  const oldestWaiting = () => Math.min(open.oldestMs, ...parts.map((part) => part.oldestMs));
   let stopped = false;
   let retry: Timer | null = null;
   let readAgain: Timer | null = null;
@@ -116,23 +118,18 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
         if (shard.firstReadable > unread) firstLost ??= unread;
         continue;
       }
-      const { index, rows, samples, ...entry } = next.entry;
-      const values =
-        rows.reduce((sum, { packed }) => sum + packed.length / 8, 0) +
-        samples.reduce((sum, record) => sum + record.values.length, 0);
-      const ended = cutter.take({ index, stampMs: entry.stampMs, values, isMove: entry.isMove === true });
+      const { index, stampMs, isMove = false, imported } = next.entry;
+      const times = timesOfEntry(next.entry);
+      const { values, oldestMs } = times;
+      const ended = cutter.take({ index, stampMs, values, isMove, importedMs: imported && oldestMs });
       if (ended !== null) {
-        parts.push({ ...ended, rowsFrom, oldestMs });
-        oldestMs = Number.POSITIVE_INFINITY;
+        parts.push({ ...ended, ...open, rowsFrom });
+        open = NO_TIMES;
         machine.send({ type: 'ended', at: clock.monotonic() });
       }
-      if (oldestMs === Number.POSITIVE_INFINITY) rowsFrom = index;
-      const entryMs = rows.reduce(
-        (least, { timestamps }) => Math.min(least, timestamps[0] ?? least),
-        samples.reduce((least, { times }) => Math.min(least, times[0] ?? least), Number.POSITIVE_INFINITY),
-      );
-      oldestMs = Math.min(oldestMs, entryMs);
-      if (values > 0) sections.add({ first: index, last: index, oldestMs: entryMs, values }, cutter.first);
+      if (open.oldestMs === Number.POSITIVE_INFINITY) rowsFrom = index;
+      open = joinTimes(open, times);
+      if (values > 0) sections.add({ first: index, last: index, oldestMs, values }, cutter.first);
     }
     release();
     if (reader.isBehind) reader.readMore();
@@ -143,7 +140,8 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     const [oldest] = parts;
     const through = oldest === undefined && cutter.empty ? (reader?.position ?? 0) : (oldest ?? cutter).first - 1;
     if (firstLost === null && !stopped) store.progress(shard.id).settle(through);
-    shard.release(through, oldestWaiting());
+    const waiting = parts.reduce((sum, { values }) => sum + values, 0);
+    shard.release(through, oldestWaiting(), waiting >= importWaitingParts * ports.partValuesMax);
   }
 
   function write(): void {
@@ -186,7 +184,7 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
     get next() {
       if (firstLost !== null) return firstLost;
       if (parts[0] !== undefined) return parts[0].rowsFrom;
-      return oldestMs === Number.POSITIVE_INFINITY ? (reader?.position ?? 0) + 1 : rowsFrom;
+      return open.oldestMs === Number.POSITIVE_INFINITY ? (reader?.position ?? 0) + 1 : rowsFrom;
     },
     unstoredFromMs() {
       follow();

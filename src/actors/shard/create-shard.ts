@@ -91,6 +91,7 @@ export function createShard(ports: ShardPorts): Shard {
   let storedBefore: Millis = Number.NEGATIVE_INFINITY;
   /** The samples of other programs in the last snapshot. */
   let savedSamples = 0;
+  let isFilingBehind = false;
   let sweepTimer = null as Timer | null;
 
   const raft = ports.raft({
@@ -111,6 +112,7 @@ export function createShard(ports: ShardPorts): Shard {
     series: () => series,
     seriesLimits: ports.seriesLimits,
     mayLogSamples: ports.mayLogSamples,
+    isFilingBehind: () => isFilingBehind,
     intern: ports.schemas.intern,
     schemas,
     hosts: hosts.records,
@@ -206,11 +208,12 @@ export function createShard(ports: ShardPorts): Shard {
       rowsApplied++;
       samplesApplied += record.values.length;
     }
+    for (const record of decoded.imported ?? []) series.noteImported(record);
     meter.add(samplesApplied - samplesBefore, decoded.stampMs);
     hostStates.stored(decoded.rows);
     hostStates.storedSamples(decoded.samples);
     for (const part of [figures, jobs]) part.stored(decoded.samples);
-    if (decoded.samples.length > 0) dropper.wake();
+    if (decoded.samples.length > 0 || decoded.imported !== undefined) dropper.wake();
     if (entry.index % limits.shard.forgetEvery === 0) {
       const { firstIndex } = raft.status;
       schemas.forgetUnused(entry.index, firstIndex);
@@ -344,9 +347,8 @@ export function createShard(ports: ShardPorts): Shard {
       });
     },
     findSchema: (hash) => schemas.find(hash),
-    release(through, beforeMs) {
-      released = Math.max(released, through);
-      storedBefore = beforeMs;
+    release(through, beforeMs, isBehind = false) {
+      [released, storedBefore, isFilingBehind] = [Math.max(released, through), beforeMs, isBehind];
       // A full log gets no new entries, so nothing else would make room in it.
       if (log.full) raft.compact();
     },

@@ -29,7 +29,7 @@ import { EntryDraft } from './shard-entry.ts';
 import type { Tick } from './tick.ts';
 
 /** Like a RowProposal, but the leader may add other changes of a host. */
-export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples' | 'mayWait'> {
+export interface LeaderProposal extends Pick<RowProposal, 'rows' | 'samples' | 'mayWait' | 'isImport'> {
   readonly hosts: readonly HostUpdate[];
 }
 
@@ -51,6 +51,8 @@ export interface ProposerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly window: WritableWindow;
   /** False until all brokers can read records of samples. */
   readonly mayLogSamples: () => boolean;
+  /** True while the files are behind the log. An import then has to wait, or it would fill the log, and live rows would be refused. */
+  readonly isFilingBehind: () => boolean;
   readonly schemas: SchemaTable;
   readonly hosts: ReadonlyMap<HostId, HostRecord>;
   readonly clock: Clock;
@@ -145,8 +147,8 @@ export function createProposer(ports: ProposerPorts): Proposer {
     }
     let taken = 0;
     for (const { proposal, bytes, done } of waiting) {
-      if (taken > 0 && draft.bytes >= batchBytes) break;
-      if (!draft.empty && draft.bytes + bytes + headBytes(proposal) > ENTRY_BYTES) break;
+      if ((taken > 0 && draft.bytes >= batchBytes) || !draft.takes(proposal.isImport === true)) break;
+      if (!draft.empty && draft.bytes + bytes + headBytes(proposal, isLogged) > ENTRY_BYTES) break;
       taken++;
       waitingBytes -= bytes;
       const { waitsFor, refused } = addProposal(proposal, entry, draft);
@@ -159,16 +161,6 @@ export function createProposer(ports: ProposerPorts): Proposer {
     else launch(entry, draft);
     isUrgent = waiting.length + announcements.size > 0;
     if (isUrgent) schedule();
-  }
-
-  /** The most that the schemas and hosts of a proposal with samples add to an entry. With rows alone it always fits (`checkLimits`). */
-  function headBytes({ rows, samples = [], hosts }: LeaderProposal): number {
-    if (samples.length === 0) return 0;
-    let bytes = 0;
-    for (const schema of schemasOf({ rows, samples })) if (!isLogged(schema)) bytes += seriesBytes(schema.series);
-    for (const { host } of [...rows, ...samples]) bytes += HOST_BYTES + host.length;
-    for (const { host, labels = {} } of hosts) bytes += HOST_BYTES + host.length + labelBytes(labels);
-    return bytes;
   }
 
   /** Adds the new rows to the entry. */
@@ -197,6 +189,13 @@ export function createProposer(ports: ProposerPorts): Proposer {
     for (const proposed of proposal.samples ?? []) {
       if (seriesBytes(proposed.schema.series) > limits.series.definitionBytesMax) {
         refused = addRefused(refused, tooLarge(proposed));
+        continue;
+      }
+      if (proposal.isImport === true) {
+        // The files drop the samples that they have already. Live samples tell later whether the source is a machine.
+        dependOnHost({ host: proposed.host, ...(!ports.hosts.has(proposed.host) && { kind: 'target' }) });
+        draft.addImported(proposed, isLogged(proposed.schema));
+        waitsFor.add(entry);
         continue;
       }
       const { record, ...filtered } = sampleFilter.take(proposed, entry);
@@ -283,15 +282,12 @@ export function createProposer(ports: ProposerPorts): Proposer {
   return {
     propose(proposal, done) {
       const { serving, leader } = raft.status;
-      if (stopped || !serving) {
-        clock.defer(() => done(notLeading(leader)));
+      const refusal = stopped || !serving ? notLeading(leader) : refusalOf(proposal, ports);
+      if (refusal !== null) {
+        clock.defer(() => done(refusal));
         return;
       }
       const { rows, samples = [] } = proposal;
-      if (samples.length > 0 && !ports.mayLogSamples()) {
-        clock.defer(() => done(notDone('UNAVAILABLE', 'the new formats are not on yet', leader)));
-        return;
-      }
       const bytes = recordsBytes({ rows, samples });
       if (waitingBytes + bytes > waitingBytesMax) {
         const message = `more than ${sizeText(waitingBytesMax)} of rows are waiting for ${raft.id}`;
@@ -331,6 +327,26 @@ export function createProposer(ports: ProposerPorts): Proposer {
       refuseAll();
     },
   };
+}
+
+/** The most that the schemas and hosts of a proposal with samples add to an entry. With rows alone it always fits (`checkLimits`). */
+function headBytes({ rows, samples = [], hosts }: LeaderProposal, isLogged: (schema: Schema) => boolean): number {
+  if (samples.length === 0) return 0;
+  let bytes = 0;
+  for (const schema of schemasOf({ rows, samples })) if (!isLogged(schema)) bytes += seriesBytes(schema.series);
+  for (const { host } of [...rows, ...samples]) bytes += HOST_BYTES + host.length;
+  for (const { host, labels = {} } of hosts) bytes += HOST_BYTES + host.length + labelBytes(labels);
+  return bytes;
+}
+
+/** Returns the reason why the leader cannot take a proposal now; null if it can. */
+function refusalOf({ samples = [], isImport }: LeaderProposal, ports: ProposerPorts): NotDone | null {
+  const { id, status } = ports.raft;
+  if (samples.length > 0 && !ports.mayLogSamples())
+    return notDone('UNAVAILABLE', 'the new formats are not on yet', status.leader);
+  if (isImport === true && ports.isFilingBehind())
+    return notDone('RESOURCE_EXHAUSTED', `the history files of ${id} are behind its log`, status.leader);
+  return null;
 }
 
 /** A schema of this size has a single series, because ingest/batch-split.ts divides large ones. */

@@ -20,6 +20,8 @@ export interface RowProposal {
   readonly hosts: readonly HostHint[];
   /** True if the leader may keep it until its next tick (tick.ts). */
   readonly mayWait?: boolean;
+  /** True if its samples go only into files. Only once the feature `imports` is on. */
+  readonly isImport?: boolean;
 }
 
 /** Samples that a shard's leader refused because of a limit. It stored the others of the proposal. */
@@ -51,6 +53,7 @@ export function encodeProposal(
     ),
     hosts: hosts.map(({ host, labels }) => ({ hostId: host, labels: { ...labels } })),
     ...(proposal.mayWait === true && { mayWait: true }),
+    ...(proposal.isImport === true && { isImport: true }),
   }).finish();
   return encodeRecords(head, { rows, samples });
 }
@@ -62,7 +65,7 @@ export const addRefused = (a: RefusedSamples | null, b: RefusedSamples | null): 
 /** @throws UnknownSchema if the sender must include the series, Error if the bytes are not a valid proposal. */
 export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'find' | 'intern'>): RowProposal {
   const { head, rowsOffset } = decodeHead(bytes);
-  const { schemas: includedSchemas, hosts, mayWait } = vedette.v1.ShardProposal.decode(head);
+  const { schemas: includedSchemas, hosts, mayWait, isImport } = vedette.v1.ShardProposal.decode(head);
   const included = new Map<string, Schema>();
   const find = (hash: string) => included.get(hash) ?? schemas.find(hash);
   for (const given of includedSchemas) {
@@ -73,5 +76,6 @@ export function decodeProposal(bytes: Uint8Array, schemas: Pick<SchemaCache, 'fi
     ...decodeRecords(bytes, rowsOffset, find),
     hosts: hosts.map(({ hostId, labels }) => ({ host: (hostId ?? '') as HostId, labels: labels ?? {} })),
     ...(mayWait && { mayWait }),
+    ...(isImport && { isImport }),
   };
 }

@@ -50,7 +50,7 @@ export function createChangeRecorder({ window, series, hosts: records }: Recorde
   const silentFrom = (host: HostId): Millis => Math.max(newestRow(host), newestSample(host));
 
   return {
-    noteEntry({ hosts, rows, samples }) {
+    noteEntry({ hosts, rows, samples, imported = [] }) {
       if (recentMs === EVERYTHING) return;
       for (const change of hosts) {
         const before = records.get(change.host);
@@ -59,7 +59,7 @@ export function createChangeRecorder({ window, series, hosts: records }: Recorde
       }
       // The first row or record of a host changes everything, because it decides how the series in files end (reader/read-series.ts).
       for (const { host, timestamps } of rows) note(Math.min(timestamps[0] ?? NOTHING, newestRow(host)));
-      for (const { host, times } of samples) note(Math.min(times[0] ?? NOTHING, newestSample(host)));
+      for (const { host, times } of [...samples, ...imported]) note(Math.min(times[0] ?? NOTHING, newestSample(host)));
     },
     noteClock(latestMs) {
       if (recentMs === EVERYTHING) return;

@@ -15,6 +15,8 @@ const FORMAT = 2;
 const FORMAT_WITH_SAMPLES = 3;
 /** Likewise for entries with a schema as a change, which release 0.2.0 cannot read. They may have samples, too. */
 const FORMAT_WITH_CHANGES = 4;
+/** Likewise for imported samples. */
+const FORMAT_OF_IMPORT = 5;
 
 /** An entry that the leader is building. */
 export class EntryDraft {
@@ -25,6 +27,7 @@ export class EntryDraft {
   readonly #isLogged: (schema: Pick<Schema, 'hash'>) => boolean;
   #bytes = 0;
   #hasChanges = false;
+  #isImport = false;
 
   /** @param isLogged true if every replica knows this schema, so that it can be the base of a change. */
   constructor(isLogged: (schema: Pick<Schema, 'hash'>) => boolean = () => false) {
@@ -54,6 +57,17 @@ export class EntryDraft {
     this.#bytes += sampleRecordBytes(record);
   }
 
+  /** Like `addSamples`. Only for an entry that `takes` them. */
+  addImported(record: SampleRecord, isKnown: boolean): void {
+    this.#isImport = true;
+    this.addSamples(record, isKnown);
+  }
+
+  /** Imported and live samples never share an entry. */
+  takes(isImport: boolean): boolean {
+    return isImport === this.#isImport || this.#rows.length + this.#samples.length === 0;
+  }
+
   #addSchema(schema: Schema): void {
     if (this.#schemas.has(schema.hash)) return;
     const change = usableChange(schema, (hash) => this.#schemas.has(hash) || this.#isLogged({ hash }));
@@ -76,7 +90,8 @@ export class EntryDraft {
       hosts: [...this.#hosts.values()],
     }).finish();
     const entry = encodeRecords(head, { rows: this.#rows, samples: this.#samples }, 1);
-    if (this.#hasChanges) entry[0] = FORMAT_WITH_CHANGES;
+    if (this.#isImport) entry[0] = FORMAT_OF_IMPORT;
+    else if (this.#hasChanges) entry[0] = FORMAT_WITH_CHANGES;
     else entry[0] = this.#samples.length === 0 ? FORMAT : FORMAT_WITH_SAMPLES;
     return entry;
   }
@@ -92,9 +107,10 @@ export function decodeEntry(
   schemas: SchemaTable,
   intern: InternSchema,
 ): AppliedEntry {
+  const format = payload[0] ?? 0;
   assert(
-    payload[0] === FORMAT || payload[0] === FORMAT_WITH_SAMPLES || payload[0] === FORMAT_WITH_CHANGES,
-    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} to ${FORMAT_WITH_CHANGES}`,
+    format >= FORMAT && format <= FORMAT_OF_IMPORT,
+    () => `entry ${index} has format ${payload[0]}; this version supports ${FORMAT} to ${FORMAT_OF_IMPORT}`,
   );
   const { head, rowsOffset } = decodeHead(payload, 1);
   const { stampMs, schemas: included, hosts } = vedette.v1.ShardEntry.decode(head);
@@ -112,5 +128,6 @@ export function decodeEntry(
     last = schema;
   }
   for (const { schema } of samples) schemas.noteUse(schema, index);
-  return { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto) };
+  const entry = { index, stampMs, rows, samples, hosts: hosts.map(hostFromProto) };
+  return format === FORMAT_OF_IMPORT ? { ...entry, samples: [], imported: samples } : entry;
 }

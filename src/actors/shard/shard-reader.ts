@@ -33,7 +33,7 @@ export type ReadFrom = { readonly after: LogIndex; readonly coveredMs: Millis } 
 export interface ReaderPorts {
   readonly tail: Tail;
   readonly from: ReadFrom;
-  /** Also returns the entries that change the replicas of the shard. */
+  /** Also returns the entries that change the replicas of the shard, and those with imported samples. */
   readonly showsMoves?: boolean;
   readonly clock: Clock;
   /** Called when entries were read from the log. */
@@ -188,10 +188,11 @@ export class ShardReader {
     return this.isBehind ? null : this.#ports.tail.after(position);
   }
 
-  #isShown({ stampMs, rows, samples, hosts, isMove }: AppliedEntry): boolean {
+  #isShown({ stampMs, rows, samples, hosts, isMove, imported }: AppliedEntry): boolean {
     if (stampMs < this.#skipBefore) return false;
     if (stampMs > 0) this.#stopSkipping();
-    return rows.length + samples.length + hosts.length > 0 || (isMove === true && this.#ports.showsMoves === true);
+    const isForHistory = isMove === true || imported !== undefined;
+    return rows.length + samples.length + hosts.length > 0 || (isForHistory && this.#ports.showsMoves === true);
   }
 
   #stopSkipping(): void {

@@ -98,8 +98,11 @@ export interface Shard {
   ): void;
   /** A schema that the log refers to. */
   findSchema(hash: string): Schema | undefined;
-  /** Allows the log to remove entries up to this one, and snapshots to leave out rows before `beforeMs`: they are stored elsewhere. */
-  release(through: LogIndex, beforeMs: Millis): void;
+  /**
+   * Allows the log to remove entries up to this one, and snapshots to leave out rows before `beforeMs`: they are stored elsewhere.
+   * @param isBehind true if so much waits to be stored that imports must pause.
+   */
+  release(through: LogIndex, beforeMs: Millis, isBehind?: boolean): void;
   /** Drops known rows and proposes the others. Works only on the leader; otherwise the outcome is `notDone` and names the leader. */
   propose(proposal: RowProposal, done: (outcome: ProposalOutcome) => void): void;
   /** On the leader, adds an entry that changes nothing, so that the log shows the current time. This may fail. */

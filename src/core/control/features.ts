@@ -10,6 +10,7 @@ import { VedetteError } from '../errors.ts';
  * `schema-changes`: schemas as changes of others, in proposals, log entries and snapshots (shard/schema-codec.ts).
  * `targets`: entries that drop the record of a target, or keep that of a deleted host. Release 0.2.0 reads files only for hosts with a record.
  * `jobs`: the jobs in the records of hosts, and the alerts about them. Release 0.2.0 would drop the first, and end the second.
+ * `imports`: entries with imported samples, which end parts by their own rule; and names of history files with two ranges of time.
  */
 export const FEATURES = [
   'samples',
@@ -20,6 +21,7 @@ export const FEATURES = [
   'schema-changes',
   'targets',
   'jobs',
+  'imports',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

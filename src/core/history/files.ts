@@ -3,8 +3,13 @@
 //   1-8123.20261217T060000Z-20261217T070002Z.9f8e7d6c.parquet
 //   └ entries  └ oldest and newest sample      └ CRC-32C of the contents
 //
+// A file with both imported and live samples has two ranges of time, so that queries of the time between them need not read it:
+//
+//   8124-8190.20261120T060000Z-20261120T080000Z.20261217T070002Z-20261217T070009Z.1a2b3c4d.parquet
+//
 // Invariant: a file whose entries are all in another file of the same directory is left over from a merge, and is never read.
 import type { LogIndex, Millis } from '../ids.ts';
+import { HOUR_MS } from '../units.ts';
 
 /** A run of log entries, both ends included. */
 export interface Part {
@@ -12,30 +17,61 @@ export interface Part {
   readonly last: LogIndex;
 }
 
-export interface HistoryFile extends Part {
-  readonly name: string;
+/** There are no samples between these times. */
+export interface TimeGap {
+  readonly afterMs: Millis;
+  readonly beforeMs: Millis;
+}
+
+export interface FileTimes {
   /** Whole seconds: at or before the oldest sample, and at or after the newest. */
   readonly fromMs: Millis;
   readonly toMs: Millis;
+  readonly gap?: TimeGap | undefined;
+}
+
+export interface HistoryFile extends Part, FileTimes {
+  readonly name: string;
   readonly checksum: number;
 }
 
-const NAME = /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.parquet$/;
+const NAME = /^(\d+)-(\d+)\.(\d{8}T\d{6}Z)-(?:(\d{8}T\d{6}Z)\.(\d{8}T\d{6}Z)-)?(\d{8}T\d{6}Z)\.([0-9a-f]{8})\.parquet$/;
 
 const timeText = (ms: Millis): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
 const timeOf = (text: string): Millis =>
   Date.parse(text.replace(/^(....)(..)(..)T(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'));
 
-export function historyFile({ first, last, fromMs, toMs, checksum }: Omit<HistoryFile, 'name'>): HistoryFile {
-  const [from, to] = [Math.floor(fromMs / 1000) * 1000, Math.ceil(toMs / 1000) * 1000];
+const secondBefore = (ms: Millis): Millis => Math.floor(ms / 1000) * 1000;
+const secondAfter = (ms: Millis): Millis => Math.ceil(ms / 1000) * 1000;
+
+/** Keeps the gap only if it is long, and has samples on both sides. */
+export function historyFile({ first, last, fromMs, toMs, gap, checksum }: Omit<HistoryFile, 'name'>): HistoryFile {
+  const [from, to] = [secondBefore(fromMs), secondAfter(toMs)];
+  const [afterMs, beforeMs] = [secondAfter(gap?.afterMs ?? 0), secondBefore(gap?.beforeMs ?? 0)];
+  const hasGap = afterMs >= from && beforeMs <= to && beforeMs - afterMs > HOUR_MS;
+  const middle = hasGap ? `${timeText(afterMs)}.${timeText(beforeMs)}-` : '';
   const sum = (checksum >>> 0).toString(16).padStart(8, '0');
-  const name = `${first}-${last}.${timeText(from)}-${timeText(to)}.${sum}.parquet`;
-  return { name, first, last, fromMs: from, toMs: to, checksum: checksum >>> 0 };
+  const name = `${first}-${last}.${timeText(from)}-${middle}${timeText(to)}.${sum}.parquet`;
+  return {
+    name,
+    first,
+    last,
+    fromMs: from,
+    toMs: to,
+    ...(hasGap && { gap: { afterMs, beforeMs } }),
+    checksum: checksum >>> 0,
+  };
 }
+
+/** True if the file may have samples from `fromMs` to before `beforeMs`. */
+export const mayHave = (file: FileTimes, fromMs: Millis, beforeMs: Millis): boolean =>
+  file.toMs >= fromMs &&
+  file.fromMs < beforeMs &&
+  (file.gap === undefined || fromMs <= file.gap.afterMs || beforeMs > file.gap.beforeMs);
 
 /** Returns null if the name is not that of a history file. */
 export function parseHistoryFile(name: string): HistoryFile | null {
-  const [, first = '', last = '', from = '', to = '', sum = ''] = NAME.exec(name) ?? [];
+  const [, first = '', last = '', from = '', after, before = '', to = '', sum = ''] = NAME.exec(name) ?? [];
   if (first === '') return null;
   return {
     name,
@@ -43,6 +79,7 @@ export function parseHistoryFile(name: string): HistoryFile | null {
     last: Number(last),
     fromMs: timeOf(from),
     toMs: timeOf(to),
+    ...(after !== undefined && { gap: { afterMs: timeOf(after), beforeMs: timeOf(before) } }),
     checksum: Number.parseInt(sum, 16),
   };
 }

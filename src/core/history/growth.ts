@@ -22,9 +22,11 @@ const bytesOf = (files: readonly SizedFile[]): number => files.reduce((sum, { by
 
 /** Returns a function for the size of the files after some time. Call it with ascending times. */
 function sizeAfter(files: readonly SizedFile[], keptMs: Millis, now: Millis): (ms: Millis) => number {
-  const perMs = bytesPerMs(files, now);
+  // Nearly all of a file with a gap is imported, which says nothing about the growth to come.
+  const timed = files.map((file) => (file.gap === undefined ? file : { ...file, toMs: file.gap.afterMs }));
+  const perMs = bytesPerMs(timed, now);
   // A file stays until its newest row has expired.
-  const longestMs = files.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0);
+  const longestMs = timed.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0);
   const staysMs = keptMs + Math.min(longestMs, keptMs / 4);
   const left = files.toSorted((a, b) => b.toMs - a.toMs);
   let bytes = bytesOf(files);

@@ -2,7 +2,8 @@
 //
 // Invariant: the plan follows from the files alone, so replicas with equal files merge them alike.
 import type { Millis } from '../ids.ts';
-import type { HistoryFile } from './files.ts';
+import { DAY_MS } from '../units.ts';
+import type { FileTimes, HistoryFile, TimeGap } from './files.ts';
 
 export interface SizedFile extends HistoryFile {
   readonly bytes: number;
@@ -27,10 +28,38 @@ export function planMerge<File extends SizedFile>(files: readonly File[], spanMs
     for (const file of files) {
       // A file that was merged across a gap would seem to have the rows of the gap.
       const isNext = file.first === (run.at(-1)?.last ?? 0) + 1;
-      const isNear = file.toMs - (run[0]?.fromMs ?? file.toMs) <= spanMs;
-      run = file.bytes >= bytesMax ? [] : isNext && isNear ? [...run, file] : [file];
+      run = file.bytes >= bytesMax ? [] : isNext && isNear(run, file, spanMs) ? [...run, file] : [file];
       if (run.length === WIDTH) return run;
     }
   }
   return null;
+}
+
+function isNear(run: readonly FileTimes[], file: FileTimes, spanMs: Millis): boolean {
+  const { fromMs, toMs, gap } = mergedTimes([...run, file]);
+  if (gap !== undefined) return gap.afterMs - fromMs <= spanMs && toMs - gap.beforeMs <= spanMs;
+  // Late rows may be a day older than those before them. An import must not join the live files before it.
+  return file.toMs - (run[0]?.fromMs ?? file.toMs) <= spanMs && toMs - file.fromMs <= spanMs + 2 * DAY_MS;
+}
+
+/** The times of a merged file. It gets the longest gap, but only if one of the files has a gap: release 0.2.0 cannot read such names. */
+export function mergedTimes(files: readonly FileTimes[]): FileTimes {
+  const ranges = files
+    .flatMap(({ fromMs, toMs, gap }) =>
+      gap === undefined
+        ? [{ fromMs, toMs }]
+        : [
+            { fromMs, toMs: gap.afterMs },
+            { fromMs: gap.beforeMs, toMs },
+          ],
+    )
+    .sort((a, b) => a.fromMs - b.fromMs);
+  const fromMs = ranges[0]?.fromMs ?? 0;
+  let toMs = fromMs;
+  let gap: TimeGap = { afterMs: 0, beforeMs: 0 };
+  for (const range of ranges) {
+    if (range.fromMs - toMs > gap.beforeMs - gap.afterMs) gap = { afterMs: toMs, beforeMs: range.fromMs };
+    toMs = Math.max(toMs, range.toMs);
+  }
+  return ranges.length > files.length && gap.beforeMs > 0 ? { fromMs, toMs, gap } : { fromMs, toMs };
 }

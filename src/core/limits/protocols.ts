@@ -87,3 +87,24 @@ export const remoteWrite = {
   /** How often a shard saves the position of the last rows it sent. After a failover, the rows after that position are sent again. */
   savePositionMs: 5_000,
 } as const;
+
+/** `vedette prometheus import` and `compare`. */
+export const imports = {
+  /** The range that is read with one request, as long as a new block of Prometheus. After a stop, at most this much is copied again. */
+  sliceMs: 2 * 60 * 60_000,
+  /** The size of a request to the brokers, and the requests on their way. Live samples wait behind at most this much. */
+  requestBytes: 512 * KIB,
+  requestsAtOnce: 2,
+  /** The import ends if the brokers take no samples for this time. Behind slow files, they pause for some minutes. */
+  storeMs: 15 * 60_000,
+  /** The time for an answer of Prometheus, and the attempts to read a range. */
+  answerMs: 5 * 60_000,
+  readAttempts: 4,
+  /** The size of a frame of remote read. Prometheus ends one after 1 MiB by default. */
+  frameBytesMax: 64 * MIB,
+  /** The size of an answer of Prometheus's HTTP API. */
+  answerBytesMax: 256 * MIB,
+  /** `compare` divides the old data into so many ranges, and compares about so many samples of each. */
+  comparedRanges: 24,
+  comparedSamples: 100_000,
+} as const;

@@ -4,7 +4,7 @@ import { createReadStream, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { cached } from '../../../core/cached.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
-import { type HistoryFile, parseHistoryFile } from '../../../core/history/files.ts';
+import { type HistoryFile, mayHave, parseHistoryFile } from '../../../core/history/files.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { crc32c } from '../../stores/native-functions.ts';
@@ -43,7 +43,7 @@ export async function checksumOf(path: string): Promise<number> {
 export const filesBetween = (paths: readonly string[], fromMs: Millis, beforeMs: Millis): string[] =>
   paths.filter((path) => {
     const file = fileAt(path);
-    return fromMs < beforeMs && file !== null && file.toMs >= fromMs && file.fromMs < beforeMs;
+    return fromMs < beforeMs && file !== null && mayHave(file, fromMs, beforeMs);
   });
 
 /**

@@ -58,7 +58,8 @@ export function createHostTable(forgotten: (host: HostId) => void): HostTable {
     hideDeleted(entry) {
       if (entry.index >= lastForgotten) return entry;
       const isShown = ({ host }: { readonly host: HostId }) => entry.index >= (records.get(host)?.forgottenIndex ?? 0);
-      const { rows, samples } = entry;
+      const { rows, samples, imported } = entry;
+      if (imported !== undefined) return { ...entry, imported: imported.filter(isShown) };
       if (rows.every(isShown) && samples.every(isShown)) return entry;
       return { ...entry, rows: rows.filter(isShown), samples: samples.filter(isShown) };
     },

@@ -107,6 +107,11 @@ export class SeriesStore {
       this.addSample(seriesAt(columns[at] ?? 0), timeAt(record, at), values[at] ?? Number.NaN);
   }
 
+  /** Imported samples count as evicted at once, so queries look for them in the files and the log. */
+  noteImported({ host, times }: SampleRecord): void {
+    raiseFloor(this.hostOf(host), times[times.length - 1] ?? 0);
+  }
+
   /** Returns a function that gives the series of a column, and adds it if it is new. */
   bind(id: HostId, schema: Schema): (column: number) => StoredSeries {
     const host = this.hostOf(id);

@@ -124,6 +124,7 @@ export class Tail {
   }
 }
 
-function sizeOf(entry: AppliedEntry): number {
-  return recordsBytes(entry) + ENTRY_BYTES * (1 + entry.hosts.length + entry.rows.length + entry.samples.length);
+function sizeOf({ hosts, rows, samples: live, imported }: AppliedEntry): number {
+  const samples = imported ?? live;
+  return recordsBytes({ rows, samples }) + ENTRY_BYTES * (1 + hosts.length + rows.length + samples.length);
 }

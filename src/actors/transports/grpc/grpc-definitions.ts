@@ -52,6 +52,7 @@ export const monitorDefinition = {
     response: true,
   }),
   Write: method(monitor('Write'), v1.WriteRequest, v1.WriteResponse),
+  Import: method(monitor('Import'), v1.WriteRequest, v1.WriteResponse),
   GetMetrics: method(monitor('GetMetrics'), v1.MetricsRequest, v1.MetricsResponse),
   StreamMetrics: method(monitor('StreamMetrics'), v1.MetricsRequest, v1.MetricsResponse, { response: true }),
   BatchGetMetrics: method(monitor('BatchGetMetrics'), v1.BatchMetricsRequest, v1.BatchMetricsResponse),

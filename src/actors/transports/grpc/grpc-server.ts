@@ -284,6 +284,9 @@ function monitorHandlers(service: MonitorService): UntypedServiceImplementation 
     ReportMetrics: (stream: ServerDuplexStream<vedette.v1.ReportRequest, vedette.v1.IReportResponse>) =>
       reportMetrics(service, stream),
     Write: unary((request: vedette.v1.WriteRequest, context) => service.write(request, context)),
+    Import: unary((request: vedette.v1.WriteRequest, context) =>
+      service.write(request, { ...context, isImport: true }),
+    ),
     GetMetrics: unary((request: vedette.v1.MetricsRequest, context) => service.getMetrics(request, context)),
     ListHosts: unary((request: vedette.v1.ListHostsRequest, context) => service.listHosts(request, context)),
     ListBrokers: unary((_request: vedette.v1.ListBrokersRequest, context) => service.listBrokers(context)),

@@ -1,0 +1,37 @@
+// The times and the number of the samples in some entries of a shard's log.
+import type { AppliedEntry } from '../frame.ts';
+import type { Millis } from '../ids.ts';
+import { timesOf, valueCountOf } from './blocks.ts';
+import type { TimeGap } from './files.ts';
+
+export interface PartTimes {
+  readonly values: number;
+  readonly oldestMs: Millis;
+  /** From the newest imported sample to the oldest live one. An end is infinite if there is no such sample. */
+  readonly gap: TimeGap;
+}
+
+export const NO_TIMES: PartTimes = {
+  values: 0,
+  oldestMs: Number.POSITIVE_INFINITY,
+  gap: { afterMs: Number.NEGATIVE_INFINITY, beforeMs: Number.POSITIVE_INFINITY },
+};
+
+export function timesOfEntry({ rows, samples, imported }: AppliedEntry): PartTimes {
+  let [values, oldestMs, newestMs] = [0, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+  for (const blocks of [rows, imported ?? samples])
+    for (const block of blocks) {
+      const times = timesOf(block);
+      values += valueCountOf(block);
+      oldestMs = Math.min(oldestMs, times[0] ?? oldestMs);
+      newestMs = Math.max(newestMs, times[times.length - 1] ?? newestMs);
+    }
+  const gap = { ...NO_TIMES.gap, ...(imported === undefined ? { beforeMs: oldestMs } : { afterMs: newestMs }) };
+  return { values, oldestMs, gap };
+}
+
+export const joinTimes = (a: PartTimes, b: PartTimes): PartTimes => ({
+  values: a.values + b.values,
+  oldestMs: Math.min(a.oldestMs, b.oldestMs),
+  gap: { afterMs: Math.max(a.gap.afterMs, b.gap.afterMs), beforeMs: Math.min(a.gap.beforeMs, b.gap.beforeMs) },
+});

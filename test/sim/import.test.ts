@@ -1,0 +1,131 @@
+// level: full
+// Old samples that an admin imports beside live ones: whole brokers on virtual time, with a history.
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
+import { describeError, unavailable } from '../../src/core/errors.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { prometheus } from '../../src/core/proto.ts';
+import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { door, firing, promql, write } from '../support/exporters.ts';
+import { allReady, answerOf, listHosts } from '../support/scenes.ts';
+
+const test = suite('import');
+
+async function started(options: Partial<WorldOptions> = {}, change: StartChange = {}): Promise<World> {
+  const world = createWorld({
+    brokers: 3,
+    shards: 1,
+    replicas: 3,
+    seed: 1,
+    history: true,
+    heartbeatMs: 500,
+    ...options,
+  });
+  for (const id of world.ids) world.start(id, change);
+  await world.until('all are ready', allReady(world));
+  await world.advance(5_000);
+  return world;
+}
+
+function importUp(world: World, instance: string, times: readonly number[], at = 0) {
+  const labels = Object.entries({ __name__: 'up', instance, job: 'node' }).map(([name, value]) => ({ name, value }));
+  const samples = times.map((timestamp) => ({ timestamp, value: 1 }));
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+  const call = { forwarded: false, remoteAddress: '', isImport: true } as const;
+  return answerOf(world, 'the import', world.broker(door(world, at)).service.write({ body }, call));
+}
+
+const count = (world: World, instance: string) => promql(world, `count_over_time(up{instance="${instance}"}[30d])`);
+
+test('imported days are found at once, count once, get files of their own, and survive a restart', async () => {
+  const world = await started();
+  const today = Math.floor(world.clock.now() / DAY_MS) * DAY_MS;
+  await write(world, 'web-1', world.clock.now(), [['up', 1]]);
+  for (const run of [1, 2]) {
+    for (let day = 5; day > 1; day--) {
+      const times = [1, 2, 3].map((hour) => today - day * DAY_MS + hour * HOUR_MS);
+      assert.is((await importUp(world, 'web-1', times, day)).stored, 3);
+    }
+    assert.equal(await count(world, 'web-1'), [13], `run ${run}`);
+    await world.advance(130_000);
+  }
+  for (const id of world.ids) {
+    const days = world
+      .parts(id)
+      .map(({ samples }) => [
+        ...new Set(samples.flatMap(({ times }) => [...times].map((time) => Math.floor((time - today) / DAY_MS)))),
+      ]);
+    assert.equal(days.slice(0, 5), [[0], [-5], [-4], [-3], [-2]], id);
+  }
+  await answerOf(world, 'a snapshot', world.broker(door(world, 0)).admin.snapshot('shard-0'));
+  for (const id of world.ids) world.crash(id);
+  for (const id of world.ids) world.start(id);
+  await world.until('all are back', allReady(world));
+  await world.advance(5_000);
+  assert.equal(await count(world, 'web-1'), [13]);
+});
+
+test('even its newest samples bring no host online, raise no alert, and take no room from live series', async () => {
+  const world = await started();
+  for (const round of [0, 1, 2]) {
+    await importUp(world, 'gone', [world.clock.now() - DAY_MS, world.clock.now()], round);
+    await world.advance(15_000);
+  }
+  const states = (await listHosts(world, door(world, 0))).map(({ hostId, state }) => `${hostId} ${state}`);
+  assert.equal(states, ['gone unseen']);
+  assert.is(world.broker(door(world, 0)).shards.get(0)?.series.index.size, 0);
+  for (let minute = 0; minute < 8; minute++) {
+    await world.advance(60_000);
+    assert.equal(firing(world), []);
+  }
+  assert.equal(await count(world, 'gone'), [6]);
+});
+
+test('its age limit is the retention, and it needs its format', async () => {
+  const retention = { rawMs: 10 * DAY_MS, minuteMs: 400 * DAY_MS, bytesMax: Number.POSITIVE_INFINITY };
+  const one: Partial<WorldOptions> = { brokers: 1, replicas: 1, aroundHistory: (store) => ({ ...store, retention }) };
+  const world = await started(one);
+  const { stored, rejected, reason } = await importUp(
+    world,
+    'old',
+    [12, 9].map((days) => world.clock.now() - days * DAY_MS),
+  );
+  assert.equal([stored, rejected], [1, 1]);
+  assert.match(reason ?? '', '--retention');
+  const old = await started(one, { readsFormats: FEATURES.filter((name) => name !== 'imports') });
+  assert.match(
+    await importUp(old, 'old', [old.clock.now()]).then(String, describeError),
+    'the format "imports" is off',
+  );
+});
+
+test('it waits while files cannot be written, and live samples do not', async () => {
+  let isBroken = true;
+  const world = await started({
+    ...{ brokers: 1, replicas: 1, shards: 128 },
+    aroundHistory: (store) => ({
+      ...store,
+      store: (...all) => (isBroken ? Promise.reject(unavailable('broken')) : store.store(...all)),
+    }),
+  });
+  const startMs = world.clock.now() - 3 * DAY_MS;
+  const send = (round: number) =>
+    importUp(
+      world,
+      'big',
+      Array.from({ length: 50_000 }, (_, at) => startMs + 50_000 * round + at),
+    );
+  let round = 0;
+  while (round < 20 && (await send(round).then(Boolean, () => false))) round++;
+  assert.ok(round > 2 && round < 20, `it has stopped in round ${round}`);
+  await write(world, 'big', world.clock.now(), [['up', 1]]);
+  isBroken = false;
+  await world.until('the files are written', () => world.parts(world.ids[0] as BrokerId).length >= 2, 120_000);
+  assert.is((await send(round)).stored, 50_000);
+});
+
+test.run();
