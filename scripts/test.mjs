@@ -36,6 +36,11 @@ const NEEDS = {
     debian: 'prometheus-blackbox-exporter',
     variable: 'VEDETTE_BLACKBOX_EXPORTER',
   },
+  'node-exporter': {
+    programs: ['prometheus-node-exporter', 'node_exporter'],
+    debian: 'prometheus-node-exporter',
+    variable: 'VEDETTE_NODE_EXPORTER',
+  },
   'victoria-metrics': {
     programs: ['victoria-metrics'],
     debian: 'victoria-metrics',

@@ -18,6 +18,7 @@ const BENCHES: Readonly<Record<string, string>> = {
   'ingest-history': 'the same while history files are written, merged and read',
   exporters: 'a fleet of node_exporters by remote write, and the queries of a dashboard',
   scrape: 'one agent that scrapes 300 targets with 1,000 series each',
+  import: 'a day of node_exporters from Prometheus, beside live samples',
   query: 'aggregates and the top k',
   explain: 'the series that changed: speed, and the rank of real faults',
   promql: 'every PromQL function at its limits, while rows are acknowledged',
@@ -38,7 +39,7 @@ const V8: Readonly<Record<string, readonly string[]>> = { sim: SIMULATOR_V8 };
 const CLUSTER_FLAGS = {
   hosts: {
     value: 'N',
-    help: 'ingest, ingest-history, query, push, history, exporters, scrape, explain: hosts (default 1000; push 100; exporters 30; scrape 300; explain 20)',
+    help: 'ingest, ingest-history, query, push, history, exporters, scrape, import, explain: hosts (default 1000; push 100; exporters and import 30; scrape 300; explain 20)',
   },
   metrics: {
     value: 'N',
@@ -46,12 +47,12 @@ const CLUSTER_FLAGS = {
   },
   shards: {
     value: 'N',
-    help: 'agents, overload, ingest, query, push, history, exporters: shards of the cluster (default 16)',
+    help: 'agents, overload, ingest, query, push, history, exporters, import: shards of the cluster (default 16)',
   },
 } satisfies Flags;
 const AGENT_FLAGS = {
   agents: { value: 'N', help: 'agents, overload: agents (default 300; overload 500)' },
-  brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents: brokers (default 3)' },
+  brokers: { value: 'N', variable: 'VEDETTE_BROKER_COUNT', help: 'agents, import: brokers (default 3; import 1)' },
   phase: { value: 'in|out', help: 'agents: whether all hosts sample at the full second (default in)' },
   warm: { value: 'S', help: 'agents: duration of the warm-up (default 20)' },
 } satisfies Flags;
@@ -65,14 +66,14 @@ const INGEST_FLAGS: Flags = {
 const PUSH_FLAGS: Flags = {
   viewers: { value: 'N', help: 'push: browsers (default: 100, then 1000)' },
 };
-const EXPORTER_FLAGS: Flags = {
+const EXPORTER_FLAGS = {
   minutes: { value: 'N', help: 'exporters: length of the past that is sent (default 120; 0 leaves that part out)' },
-  hours: { value: 'N', help: 'exporters: length of the day (default 24; 0 leaves it out)' },
-  port: { value: 'N', help: 'exporters: the first of the ports that it uses (default 19400)' },
+  hours: { value: 'N', help: 'exporters, import: length of the day (default 24; 0 leaves it out)' },
+  port: { value: 'N', help: 'exporters, import: the first of the ports that it uses (default 19400)' },
   churn: { value: 'PERCENT', help: 'exporters: series that get a new label every ten minutes (default 0)' },
-};
+} satisfies Flags;
 const DAY_FLAGS: Flags = {
-  keep: { value: 'DIR', help: 'exporters: saves the day there; if it is there already, loads nothing' },
+  keep: { value: 'DIR', help: 'exporters, import: saves the day there; if it is there already, loads nothing' },
 };
 const EXPLAIN_FLAGS: Flags = {
   faults: { value: 'DIR', help: 'explain: the Sock Shop data set; see docs/benchmarks.md' },
@@ -89,6 +90,10 @@ const OWN_FLAGS: Readonly<Record<string, Flags>> = {
   'ingest-history': CLUSTER_FLAGS,
   exporters: { hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, ...EXPORTER_FLAGS, ...DAY_FLAGS },
   scrape: { hosts: CLUSTER_FLAGS.hosts },
+  import: {
+    ...{ hosts: CLUSTER_FLAGS.hosts, shards: CLUSTER_FLAGS.shards, brokers: AGENT_FLAGS.brokers },
+    ...{ hours: EXPORTER_FLAGS.hours, port: EXPORTER_FLAGS.port, ...DAY_FLAGS },
+  },
   culprits: CULPRIT_FLAGS,
   query: CLUSTER_FLAGS,
   explain: { hosts: CLUSTER_FLAGS.hosts, metrics: CLUSTER_FLAGS.metrics, ...EXPLAIN_FLAGS },

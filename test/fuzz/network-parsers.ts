@@ -51,6 +51,7 @@ import { Scrape } from '../../src/core/protocols/scrape/scrape.ts';
 import { reportFromOtlp } from '../../src/core/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../src/core/protocols/otlp-request.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
+import { readFrames, visitSamples } from '../../src/core/protocols/remote-read.ts';
 import { expandSnappy, uncompressSnappy } from '../../src/core/protocols/snappy.ts';
 import { describeError, invalidArgument } from '../../src/core/errors.ts';
 import { MalformedMessage } from '../../src/core/protocols/wire-reader.ts';
@@ -227,6 +228,27 @@ function readWrite(bytes: Uint8Array, version: 1 | 2): void {
   }
 }
 
+/** One frame, with a series of `up` whose chunk has three samples. Its checksum is 0. */
+const readFrame = Buffer.from(
+  '2f00000000' +
+    '0a2d0a0e0a085f5f6e616d655f5f12027570121b18012217' +
+    '0003' +
+    '80a0abfef962' +
+    '3ff0000000000000' +
+    '9875' +
+    'c457fe0000',
+  'hex',
+);
+
+function readRemoteRead(bytes: Uint8Array): void {
+  try {
+    for (const { chunks } of readFrames(bytes, () => 0).series)
+      for (const chunk of chunks) visitSamples(chunk, () => {});
+  } catch (error) {
+    throw error instanceof MalformedMessage ? invalidArgument('body', error.message) : error;
+  }
+}
+
 export const networkParsers: readonly Parser[] = [
   ofMessages(
     'frames of agents',
@@ -389,6 +411,7 @@ export const networkParsers: readonly Parser[] = [
   ),
   ofBytes('remote write', variantsOf(prometheus.WriteRequest, [remoteWriteRequest]), (bytes) => readWrite(bytes, 1)),
   ofBytes('remote write 2.0', variantsOf(prometheus.v2.Request, [remoteWrite2Request]), (bytes) => readWrite(bytes, 2)),
+  ofBytes('remote read', [readFrame], readRemoteRead),
   ofBytes('compressed remote write', [SnappyJS.compress(remoteWriteRequest)], (bytes) => {
     const [native, portable] = [nativeExpandSnappy, expandSnappy].map((expand) => {
       try {

@@ -1,4 +1,4 @@
-// The flags that say how to reach the servers of --scrape and --remote-write.
+// The flags that say how to reach the servers of --scrape, --remote-write and `vedette prometheus`.
 import { createSecureContext } from 'node:tls';
 import type { HttpOptions } from '../../actors/transports/outgoing/http-client.ts';
 import { isProxyUrl } from '../../core/http-url.ts';
@@ -7,26 +7,27 @@ import { ESCAPE_LOGIN, hasUnescapedLogin } from '../../core/url-login.ts';
 import type { Flags, Values } from './flags.ts';
 import { readTextFile } from './read-file.ts';
 
-type Purpose = 'scrape' | 'remote-write';
+type Purpose = 'scrape' | 'remote-write' | 'prometheus';
 
-const flagsOf = (purpose: Purpose): Flags => ({
+const flagsOf = (purpose: Purpose, server = `--${purpose}`): Flags => ({
   [`${purpose}-ca`]: {
     value: 'FILE',
-    help: `certificates to trust for --${purpose}, instead of the host's authorities`,
+    help: `certificates to trust for ${server}, instead of the host's authorities`,
   },
-  [`${purpose}-proxy`]: { value: 'URL', help: `HTTP proxy for --${purpose}; HTTP_PROXY and HTTPS_PROXY do not apply` },
-  [`${purpose}-cert`]: { value: 'FILE', help: `client certificate for --${purpose}` },
+  [`${purpose}-proxy`]: { value: 'URL', help: `HTTP proxy for ${server}; HTTP_PROXY and HTTPS_PROXY do not apply` },
+  [`${purpose}-cert`]: { value: 'FILE', help: `client certificate for ${server}` },
   [`${purpose}-key`]: { value: 'FILE', help: 'key of this certificate, if it is in another file' },
-  [`${purpose}-token-file`]: { value: 'FILE', help: `file with a bearer token for --${purpose}` },
+  [`${purpose}-token-file`]: { value: 'FILE', help: `file with a bearer token for ${server}` },
   [`${purpose}-header`]: {
     value: 'NAME=VALUE',
     repeats: true,
-    help: `header for --${purpose}, such as X-Scope-OrgID=ops; can be repeated`,
+    help: `header for ${server}, such as X-Scope-OrgID=ops; can be repeated`,
   },
 });
 
 export const scrapeHttpFlags: Flags = flagsOf('scrape');
 export const remoteWriteHttpFlags: Flags = flagsOf('remote-write');
+export const prometheusHttpFlags: Flags = flagsOf('prometheus', 'Prometheus');
 
 function fileOf(values: Values, flag: string, expected: RegExp, what: string): string | undefined {
   const path = values.optional(flag);
@@ -67,7 +68,7 @@ function headerOf(text: string, flag: string): [name: string, value: string] {
 /** @throws VedetteError INVALID_ARGUMENT */
 export function httpOptionsOf(values: Values, purpose: Purpose): Partial<HttpOptions> {
   const given = Object.keys(flagsOf(purpose)).find((flag) => values.optional(flag) !== undefined);
-  if (given !== undefined && values.optional(purpose) === undefined)
+  if (purpose !== 'prometheus' && given !== undefined && values.optional(purpose) === undefined)
     throw invalidArgument(given, `--${given} has no effect without --${purpose}`);
   const headers = values.optional(`${purpose}-header`)?.split(/,(?=\s*[\w-]+\s*[=:])/) ?? [];
   return {

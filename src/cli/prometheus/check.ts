@@ -80,11 +80,11 @@ function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: 
   );
   return [
     `vedette agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
+    'vedette prometheus import http://localhost:9090',
     ...(ruleFiles.length > 0 ? [`vedette alerts apply ${ruleFiles.map(word).join(' ')}`] : []),
     ...(receivers.length > 0
       ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | vedette alerts apply -`]
       : []),
-    'vedette prometheus import http://localhost:9090',
     'vedette prometheus compare http://localhost:9090',
   ];
 }

@@ -10,6 +10,8 @@ import { SUMMARIES } from '../summaries.ts';
  */
 const SUBCOMMANDS: Readonly<Record<string, () => Promise<Command>>> = {
   check: async () => (await import('./check.ts')).checkCommand,
+  import: async () => (await import('./import.ts')).importCommand,
+  compare: async () => (await import('./compare/compare.ts')).compareCommand,
 };
 
 /** @param word the first argument. */

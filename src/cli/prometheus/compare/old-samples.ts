@@ -1,0 +1,126 @@
+// Compares the old data: `up` of each job over the whole time, and every sample of some ranges.
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import { countText, MINUTE_MS } from '../../../core/units.ts';
+import type { Range } from '../import-checks.ts';
+import { isWithin, LOOKBACK_MS, ownScrapes, targetOf } from '../own-scrapes.ts';
+import { countSamples, type ResultSeries, samplesOf } from '../systems.ts';
+import {
+  anyOf,
+  askBoth,
+  type Findings,
+  isAlertSeries,
+  isSameValue,
+  keyAmong,
+  keyOf,
+  noFindings,
+  type Systems,
+} from './comparison.ts';
+
+const { comparedRanges, comparedSamples } = limits.imports;
+const STEPS_MAX = 1_000;
+const NAMED_MAX = 200;
+
+const timeText = (ms: Millis): string => new Date(ms).toISOString();
+
+/** Finds the times for which vedette lacks scrapes. A step has at least 20 of each target, so one more or less does not matter. */
+async function compareScrapes(systems: Systems, findings: Findings, { fromMs, toMs }: Range): Promise<void> {
+  const longestMs = Math.max(15_000, ...systems.intervals.values());
+  const step = Math.ceil(Math.max(20 * longestMs, (toMs - fromMs) / STEPS_MAX) / 1000);
+  const [start, end] = [Math.ceil(fromMs / 1000) + step, Math.floor(toMs / 1000)];
+  if (start > end) return;
+  const others = [...systems.itself].map((target) => ` unless count_over_time(up${target}[${step}s])`);
+  const query = `sum by (job) (count_over_time(up{job!=""}[${step}s])${others.join('')})`;
+  const [theirs, ours] = await askBoth(systems, noFindings(), (api) =>
+    api<{ result: ResultSeries[] }>('query_range', { query, start: `${start}`, end: `${end}`, step: `${step}` }),
+  );
+  for (const { metric, values = [] } of theirs.data.result) {
+    const counts = new Map(ours.data.result.find((other) => other.metric['job'] === metric['job'])?.values);
+    const lacking = values.filter(([time, count]) => Number(counts.get(time) ?? 0) < 0.9 * Number(count) - 1);
+    const [first, last] = [lacking[0]?.[0], lacking.at(-1)?.[0]];
+    if (first === undefined || last === undefined) continue;
+    const text = `vedette lacks scrapes between ${timeText(1000 * (first - step))} and ${timeText(1000 * last)}`;
+    findings.differences.push({ subject: `job ${metric['job']}`, text });
+  }
+}
+
+/** Returns as much of a range as has few enough samples. If a minute has too many, one instance stands for all. */
+async function partOf(systems: Systems, { fromMs, toMs }: Range, turn: number) {
+  for (let lengthMs = toMs - fromMs; ; lengthMs = Math.max(MINUTE_MS, Math.floor(lengthMs / 4))) {
+    const startMs = fromMs + Math.floor((toMs - fromMs - lengthMs) / 2);
+    const part = { fromMs: startMs, toMs: startMs + lengthMs };
+    const count = await countSamples(systems.from, part.fromMs, part.toMs, 2 * comparedSamples);
+    if (count === 0) return { ...part, selector: null };
+    const isSmall = count < 2 * comparedSamples;
+    if (!isSmall && lengthMs > MINUTE_MS) continue;
+    const range = { start: `${part.fromMs / 1000}`, end: `${part.toMs / 1000}` };
+    const { data: all } = await systems.prometheus<string[]>('label/instance/values', range);
+    const chosen = Math.floor((turn * all.length) / comparedRanges);
+    // The instances are named, because vedette's own hosts may have far more samples.
+    const instances = isSmall || all.length === 0 ? ['', ...all] : all.slice(chosen, chosen + 1);
+    const named = instances.length <= NAMED_MAX ? `, instance=~${anyOf(instances)}` : '';
+    return { ...part, selector: `{__name__=~".+", __name__!="ALERTS"${named}}` };
+  }
+}
+
+/** @param reported the series that differ in an earlier range. */
+async function compareSamples(
+  systems: Systems,
+  findings: Findings,
+  selector: string,
+  { fromMs, toMs }: Range,
+  reported: Set<string>,
+) {
+  const [theirs, ours] = await askBoth(systems, findings, (api) => samplesOf(api, selector, fromMs, toMs));
+  const own = await ownScrapes(systems, fromMs, toMs);
+  const known = new Set(theirs.series.map(({ labels }) => keyOf(labels)));
+  const stored = new Map<string, Map<Millis, string>>();
+  for (const { labels, samples } of ours.series) {
+    const key = keyAmong(known, labels, systems);
+    stored.set(key, new Map([...(stored.get(key) ?? []), ...samples]));
+  }
+  const wanted = theirs.series.filter(({ labels }) => !isAlertSeries(labels) && !systems.itself.has(targetOf(labels)));
+  for (const { labels, samples } of wanted) {
+    const [subject, spans] = [keyOf(labels), own.get(targetOf(labels))];
+    const found = stored.get(subject);
+    // The results of vedette's own recording rules have other times.
+    const otherTimes = [...(found?.keys() ?? [])].filter((time) => !samples.has(time));
+    const isCovered = (time: Millis) =>
+      isWithin(spans, time) || otherTimes.some((other) => Math.abs(other - time) <= LOOKBACK_MS);
+    findings.compared += samples.size;
+    const wrong = [...samples].find(([time, value]) =>
+      found?.has(time) ? !isSameValue(value, found.get(time)) && !isWithin(spans, time) : !isCovered(time),
+    );
+    if (wrong === undefined || reported.has(subject)) continue;
+    const [time, value] = wrong;
+    reported.add(subject);
+    const text = `at ${timeText(time)} it is ${value} in Prometheus, and ${found?.get(time) ?? 'missing'} in vedette`;
+    findings.differences.push({ subject, text });
+  }
+}
+
+export async function compareOldSamples(systems: Systems, range: Range): Promise<Findings> {
+  const findings = noFindings();
+  if (range.toMs <= range.fromMs) return findings;
+  await compareScrapes(systems, findings, range);
+  const ranges = Math.min(comparedRanges, Math.ceil((range.toMs - range.fromMs) / LOOKBACK_MS));
+  // The start of a range does not belong to it.
+  const boundOf = (at: number) => range.fromMs - 1 + Math.ceil((at * (range.toMs - range.fromMs)) / ranges);
+  const reported = new Set<string>();
+  let shortened = 0;
+  for (let turn = 0; turn < ranges; turn++) {
+    const whole = { fromMs: boundOf(turn), toMs: boundOf(turn + 1) };
+    const { selector, ...part } = await partOf(systems, whole, turn);
+    if (part.toMs !== whole.toMs) shortened++;
+    if (selector !== null) await compareSamples(systems, findings, selector, part, reported);
+  }
+  if (shortened > 0)
+    findings.notes.push(
+      `Of the old data, the scrapes of each job were counted throughout, and samples were compared in ${countText(ranges, 'short range')}.`,
+    );
+  if (findings.differences.length > 0)
+    findings.notes.push(
+      'vedette prometheus import copies old samples. If you have imported only a part, give compare the same --since.',
+    );
+  return findings;
+}

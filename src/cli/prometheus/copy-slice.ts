@@ -1,0 +1,170 @@
+// Copies one slice of time from Prometheus to the brokers.
+//
+//   remote read ─▶ chunks ─▶ the samples that are wanted ─▶ bodies of remote write ─▶ Import, a few at a time
+//                                  └─▶ the figures of hosts ─────────────────▲
+import SnappyJS from 'snappyjs';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { prometheus, type vedette } from '../../core/proto.ts';
+import { type Chunk, visitSamples } from '../../core/protocols/remote-read.ts';
+import { ImportFigures } from './import-figures.ts';
+import { isWithin, type Span, targetOf } from './own-scrapes.ts';
+import type { Labels, Prometheus } from './systems.ts';
+
+/** What an import has done. A resumed one goes on with the counts of the earlier run. */
+export interface Tally {
+  samples: number;
+  /** Samples of times in which vedette has scraped their target itself. */
+  scrapedByVedette: number;
+  /** By the reason. `examples` are names of metrics, or the brokers' messages. */
+  readonly leftOut: Record<string, { samples: number; readonly examples: string[] }>;
+}
+
+/** Prometheus adds its external labels to each series of a remote read. A pass reads the series from which the same ones are removed. */
+export interface Pass {
+  readonly patterns: Labels;
+  readonly removed: Labels;
+}
+
+export interface SliceCopy {
+  readonly from: Prometheus;
+  readonly passes: readonly Pass[];
+  readonly own: ReadonlyMap<string, readonly Span[]>;
+  readonly store: (body: Uint8Array) => Promise<vedette.v1.WriteResponse>;
+  readonly tally: Tally;
+}
+
+const { requestBytes, requestsAtOnce } = limits.imports;
+const EXAMPLES_MAX = 100;
+
+/** Where series have an external label themselves, with the same value, only a read of their own tells them from the others. */
+export async function passesWithout(external: Labels, { api }: Prometheus): Promise<Pass[]> {
+  let passes: Pass[] = [{ patterns: {}, removed: {} }];
+  for (const [name, value] of Object.entries(external)) {
+    const { data } = await api<string[]>(`label/${encodeURIComponent(name)}/values`);
+    passes = passes.flatMap(({ patterns, removed }) => {
+      const without = { ...removed, [name]: value };
+      if (!data.includes(value)) return { patterns, removed: without };
+      return [
+        { patterns: { ...patterns, [name]: '' }, removed: without },
+        { patterns: { ...patterns, [name]: '(?s:.+)' }, removed },
+      ];
+    });
+  }
+  return passes;
+}
+
+function leaveOut({ leftOut }: Tally, reason: string, samples: number, example: string): void {
+  const entry = (leftOut[reason] ??= { samples: 0, examples: [] });
+  entry.samples += samples;
+  if (entry.examples.length < EXAMPLES_MAX && !entry.examples.includes(example)) entry.examples.push(example);
+}
+
+/** Both ends are inclusive. When it resolves, a quorum has all samples on disk. */
+export async function copySlice({ from, passes, own, store, tally }: SliceCopy, startMs: Millis, endMs: Millis) {
+  const sending: Promise<void>[] = [];
+  const figures = new ImportFigures();
+  let body = new Body();
+  async function send(waitingMax: number): Promise<void> {
+    if (body.length > 0) {
+      const sent = store(body.finish()).then(({ stored, rejected, reason }) => {
+        tally.samples += stored;
+        if (rejected > 0) leaveOut(tally, 'the brokers refused them', rejected, reason);
+      });
+      // Its failure is thrown when its turn comes.
+      sent.catch(() => {});
+      sending.push(sent);
+      body = new Body();
+    }
+    while (sending.length > waitingMax) await sending.shift();
+  }
+
+  try {
+    for (const { patterns, removed } of passes)
+      for await (const series of from.read(startMs, endMs, patterns)) {
+        const all = prometheus.TimeSeries.decode(series.labels).labels;
+        const kept = all.filter(({ name, value }) => removed[name ?? ''] !== value);
+        const encoded =
+          kept.length === all.length ? series.labels : prometheus.TimeSeries.encode({ labels: kept }).finish();
+        const labels: Labels = Object.fromEntries(kept.map(({ name, value }) => [name ?? '', value ?? '']));
+        const spans = own.get(targetOf(labels));
+        const input = figures.inputOf(labels);
+        const take = (time: Millis, value: number) => {
+          if (time < startMs || time > endMs) return false;
+          const isOwn = isWithin(spans, time);
+          if (isOwn) tally.scrapedByVedette++;
+          else input?.(time, value);
+          return !isOwn;
+        };
+        for (const chunk of series.chunks) {
+          const reason = chunk.isHistogram ? 'they are native histograms' : 'their chunks have an unknown encoding';
+          if (chunk.isXor) body.add(encoded, chunk, take);
+          else leaveOut(tally, reason, chunk.samples, labels['__name__'] ?? '');
+          if (body.length >= requestBytes) await send(requestsAtOnce - 1);
+        }
+      }
+    await send(0);
+    for (const derived of figures.bodies()) await store(SnappyJS.compress(derived));
+  } finally {
+    await Promise.allSettled(sending);
+  }
+}
+
+/** A sample is | tag | length | tag | value (8) | tag | time (6) |. Six bytes hold any time up to the year 2109. */
+const SAMPLE_BYTES = 18;
+const [LENGTH_BYTES, TIME_BYTES] = [4, 6];
+/** | length (4) | the tag of a long literal | its length - 1 (4) | */
+const SNAPPY_BYTES = 9;
+
+/** A WriteRequest in Snappy's format, as one literal. Compressing it would take longer than sending it through a local network. */
+class Body {
+  #bytes = Buffer.allocUnsafe(requestBytes + 64 * 1024);
+  #at = SNAPPY_BYTES;
+
+  get length(): number {
+    return this.#at - SNAPPY_BYTES;
+  }
+
+  /** Each chunk becomes a TimeSeries of its own. @param take returns false for a sample that is left out. */
+  add(labels: Uint8Array, chunk: Chunk, take: (time: Millis, value: number) => boolean): void {
+    const start = this.#at + 1 + LENGTH_BYTES;
+    const endMax = start + labels.length + chunk.samples * SAMPLE_BYTES;
+    if (endMax > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], endMax);
+    const bytes = this.#bytes;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    let at = start + labels.length;
+    visitSamples(chunk, (time, high, low) => {
+      bytes[at] = 0x12;
+      bytes[at + 1] = SAMPLE_BYTES - 2;
+      bytes[at + 2] = 0x09;
+      view.setUint32(at + 3, low, true);
+      view.setUint32(at + 7, high, true);
+      if (!take(time, view.getFloat64(at + 3, true))) return;
+      bytes[at + 11] = 0x10;
+      writeVarint(bytes, at + 12, time, TIME_BYTES);
+      at += SAMPLE_BYTES;
+    });
+    if (at === start + labels.length) return;
+    bytes[this.#at] = 0x0a;
+    writeVarint(bytes, this.#at + 1, at - start, LENGTH_BYTES);
+    bytes.set(labels, start);
+    this.#at = at;
+  }
+
+  finish(): Uint8Array {
+    writeVarint(this.#bytes, 0, this.length, LENGTH_BYTES);
+    this.#bytes[LENGTH_BYTES] = 63 << 2;
+    this.#bytes.writeUInt32LE(this.length - 1, LENGTH_BYTES + 1);
+    return this.#bytes.subarray(0, this.#at);
+  }
+}
+
+/** Pads the number to a fixed length, which both protobuf and Snappy allow. */
+function writeVarint(bytes: Uint8Array, at: number, number: number, length: number): void {
+  let left = number;
+  for (let byte = 0; byte < length; byte++) {
+    const next = Math.floor(left / 128);
+    bytes[at + byte] = (left - 128 * next) | (byte < length - 1 ? 0x80 : 0);
+    left = next;
+  }
+}

@@ -1,0 +1,149 @@
+// `vedette prometheus import`: copies the old samples of a Prometheus, oldest first, so that files are cut by their times.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { AdminClient } from '../../actors/transports/grpc/admin-client.ts';
+import { adminDefinition, monitorDefinition } from '../../actors/transports/grpc/grpc-definitions.ts';
+import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { ageText, MINUTE_MS, shortList } from '../../core/units.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import { adminClientOf } from '../common/connect.ts';
+import type { Command, Values } from '../common/flags.ts';
+import { jsonLine } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { copySlice, passesWithout, type SliceCopy, type Tally } from './copy-slice.ts';
+import { checkCluster, type Range } from './import-checks.ts';
+import { openStateFile, type StateFile } from './import-state.ts';
+import { LOOKBACK_MS, ownScrapes } from './own-scrapes.ts';
+import { openPrometheus, settingsOf, startOfData, systemFlags, vedetteApi } from './systems.ts';
+
+export const importCommand: Command = {
+  name: 'prometheus import',
+  summary: 'copy the old samples of a Prometheus into the history',
+  words: 'URL',
+  details:
+    'It needs the role of an admin. If it is stopped, the same command continues it. Running it twice does no harm.',
+  flags: {
+    ...systemFlags,
+    'keep-external-labels': { help: "add Prometheus's external labels to each series, as its remote write does" },
+  },
+  async run(values) {
+    const client = adminClientOf(values);
+    try {
+      const result = await runImport(values, client);
+      process.stdout.write(values.switch('json') ? jsonLine(result) : resultText(result));
+      return 0;
+    } finally {
+      client.close();
+    }
+  },
+};
+
+const { sliceMs, storeMs, readAttempts } = limits.imports;
+const PROGRESS_MS = 5_000;
+
+const timeText = (ms: Millis): string => `${new Date(ms).toISOString().slice(0, 16)}Z`;
+const numberText = (number: number): string => Math.round(number).toLocaleString('en-US');
+
+type Result = Awaited<ReturnType<typeof runImport>>;
+
+async function runImport(values: Values, client: AdminClient) {
+  const now = Date.now();
+  const from = openPrometheus(values);
+  const status = await client.ask(adminDefinition.GetStatus, {});
+  const isKept = values.switch('keep-external-labels');
+  const passes = await passesWithout(isKept ? {} : (await settingsOf(from)).external, from);
+  const fromMs = (await startOfData(from, values, now)) ?? now;
+  await checkCluster(values, status, from, { fromMs, toMs: now });
+  const store = (body: Uint8Array) =>
+    client.ask(monitorDefinition.Import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
+  // An empty request shows at once whether the caller may import.
+  await store(Uint8Array.of(0));
+  const { rules } = await (await findBrokers(values))('GET /api/v1/alerts/rules');
+  const isWatched = rules.some(({ builtIn }) => !builtIn);
+  if (isWatched)
+    hint('The last 5 minutes are left out, because your alert rules would take their samples for current ones.');
+  const toMs = Math.max(fromMs, isWatched ? now - LOOKBACK_MS : now);
+
+  const file = openStateFile([from.name, status.clusterId, isKept]);
+  const saved = file.read();
+  // The search for the oldest sample ends within a minute of it, but not always at the same time.
+  const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
+  if (earlier !== null) hint(`An earlier import has come up to ${timeText(earlier.nextMs)}. This one continues it.`);
+  const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
+  const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
+  const samplesBefore = tally.samples;
+  await copyAll({ from, passes, store, tally, client, file }, range, earlier?.nextMs ?? fromMs);
+  file.remove();
+  const seconds = (Date.now() - now) / 1000;
+  return {
+    ...{ ...range, resumedAtMs: earlier?.nextMs ?? null, samples: tally.samples },
+    scrapedByVedette: tally.scrapedByVedette,
+    leftOut: Object.entries(tally.leftOut).map(([reason, counted]) => ({ reason, ...counted })),
+    ...{ seconds, samplesPerSecond: Math.round((tally.samples - samplesBefore) / seconds) },
+  };
+}
+
+interface Copy extends Omit<SliceCopy, 'own'> {
+  readonly client: AdminClient;
+  readonly file: StateFile;
+}
+
+async function copyAll(copy: Copy, { fromMs, toMs }: Range, firstMs: Millis): Promise<void> {
+  const { tally, file } = copy;
+  const began = { at: Date.now(), samples: tally.samples };
+  let nextMs = firstMs;
+  hint(`Importing the samples of ${copy.from.name} from ${timeText(firstMs)} to ${timeText(toMs)}.`);
+  const progress = setInterval(() => {
+    const tookMs = Date.now() - began.at;
+    const rate = numberText((1000 * (tally.samples - began.samples)) / tookMs);
+    const left = nextMs === firstMs ? '' : `, about ${ageText((tookMs * (toMs - nextMs)) / (nextMs - firstMs))} left`;
+    const percent = Math.floor((100 * (nextMs - fromMs)) / (toMs - fromMs));
+    hint(`${percent} %, up to ${timeText(nextMs)}: ${numberText(tally.samples)} samples, ${rate} a second${left}`);
+  }, PROGRESS_MS);
+  try {
+    while (nextMs < toMs) {
+      const endMs = Math.min(toMs, (Math.floor(nextMs / sliceMs) + 1) * sliceMs);
+      await copyWithRetries(copy, nextMs, endMs - 1);
+      nextMs = endMs;
+      file.save({ fromMs, nextMs, tally });
+    }
+  } catch (error) {
+    if (!(error instanceof VedetteError)) throw error;
+    throw unavailable(`the import has stopped at ${timeText(nextMs)}; run it again to continue. ${error.message}`);
+  } finally {
+    clearInterval(progress);
+  }
+}
+
+async function copyWithRetries(copy: Copy, startMs: Millis, endMs: Millis): Promise<void> {
+  const before = JSON.stringify(copy.tally);
+  const systems = { prometheus: copy.from.api, vedette: vedetteApi(copy.client) };
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await copySlice({ ...copy, own: await ownScrapes(systems, startMs, endMs) }, startMs, endMs);
+    } catch (error) {
+      if (attempt === readAttempts || !(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
+      hint(`warning: ${describeError(error)}. Trying again from ${timeText(startMs)}`);
+      Object.assign(copy.tally, JSON.parse(before));
+      await sleep(1_000 * attempt ** 2);
+    }
+  }
+}
+
+function resultText({ fromMs, toMs, samples, scrapedByVedette, leftOut, seconds, samplesPerSecond }: Result): string {
+  const took = `in ${ageText(1000 * seconds)}, ${numberText(samplesPerSecond)} a second`;
+  const lines = [
+    `Imported ${numberText(samples)} samples from ${timeText(fromMs)} to ${timeText(toMs)} ${took}.`,
+    ...(scrapedByVedette === 0
+      ? []
+      : [
+          `${numberText(scrapedByVedette)} samples were not needed: vedette has scraped their targets itself at that time.`,
+        ]),
+    ...leftOut.map(
+      (some) =>
+        `${numberText(some.samples)} samples were not imported, because ${some.reason}: ${shortList(some.examples, 10)}`,
+    ),
+  ];
+  return `${lines.join('\n')}\n`;
+}
