@@ -45,6 +45,7 @@ export default ({ production = false }) => ({
     'taskset',
     'journalctl',
     'mkfifo',
+    'prometheus',
     'nsenter',
     'unshare',
     'systemd-analyze',

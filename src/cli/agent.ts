@@ -115,7 +115,8 @@ async function runAgent(values: Values): Promise<number> {
     protectData(directory);
     makeDataDirectory(disk, directory);
     const { clock, warn } = ports;
-    repeat(clock, COLLECT_EVERY_MS, collectGarbage);
+    // With many targets, the heap is large and V8 collects it by itself. A forced collection would pause the agent for seconds.
+    if (watchConfig === null) repeat(clock, COLLECT_EVERY_MS, collectGarbage);
     const waitingDisk = () => createWaitingDisk({ disk, clock, warn, failed: fail, waitsFor: isSystemError });
     const queueIn = (path: string, warnOf = warn, on = waitingDisk()) =>
       openQueue({ disk: on, directory: path, clock, crc32c, warn: warnOf, limits: limits.agent });

@@ -216,7 +216,10 @@ write('prometheus.yml', {
 
 const prometheus = await startPrometheus(undefined, FILE);
 const cluster = await startCluster(['--brokers', '1', '--replicas', '1', '--shards', '1', '--scrape-config', FILE]);
-test.after(async () => void (await Promise.all([cluster.stop(), prometheus.process.kill()])));
+test.after(async () => {
+  prometheus.process.kill();
+  await cluster.stop();
+});
 
 type Labels = Readonly<Record<string, string>>;
 const textOf = (labels: Labels) => JSON.stringify(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));

@@ -55,8 +55,9 @@ export async function scrapeConfigOf(values: Values): Promise<Watch | null> {
   const { fetchPage } = await import('../../actors/transports/fetch-page.ts');
   const { resolveDns } = await import('../../actors/transports/scrape-world.ts');
   return (ports, changed) => {
-    // bin/vedette starts an agent without optimized code, which is too slow for hundreds of targets.
-    setFlagsFromString('--opt');
+    // bin/vedette starts an agent without optimized code, which is too slow for hundreds of targets. And V8 would collect the whole heap
+    // each time it has grown by a tenth, although nearly all of it is known series.
+    setFlagsFromString('--opt --heap-growing-percent=100');
     return watchConfig({ ...ports, ...file, fetchPage, resolveDns }, changed);
   };
 }

@@ -101,7 +101,7 @@ async function examine(file: ConfigFile) {
     const problem =
       typeof paths === 'string' ? paths : paths.length === 0 ? `no file on this host matches ${path}` : '';
     if (problem !== '') remarks.push({ kind: 'note', ...place, message: problem });
-    else if (config.ruleFiles.includes(path)) ruleFiles.push(...paths);
+    else if (Array.isArray(paths) && config.ruleFiles.includes(path)) ruleFiles.push(...paths);
   }
   const rules = readRuleFiles(ruleFiles);
   remarks.push(...rules.problems.map((text) => ruleRemark('unsupported', text, file.path)));

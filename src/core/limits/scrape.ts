@@ -22,6 +22,8 @@ export const scrape = {
   redirectsMax: 20,
   /** The shortest `scrape_interval` and `refresh_interval` of --scrape-config. */
   intervalMinMs: 100,
+  /** The connection to a target of --scrape-config stays open for two intervals after a scrape, but at most this long. */
+  idleMaxMs: 5 * 60_000,
   /** The targets of one job, after relabelling. The later ones are left out, with an alert. */
   jobTargetsMax: 10_000,
   /** The dropped targets of one job that are shown, unless `keep_dropped_targets` is lower. */

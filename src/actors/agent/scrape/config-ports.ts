@@ -25,6 +25,7 @@ export interface PageOptions {
   readonly proxy?: string;
   readonly connectHeaders?: Readonly<Record<string, string>>;
   readonly socketPath?: string | undefined;
+  readonly pool?: { readonly idleMs: Millis };
   /** The body of a POST. */
   readonly form?: string;
 }

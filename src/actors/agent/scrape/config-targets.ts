@@ -74,10 +74,12 @@ function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarge
     'accept-encoding': job.acceptsGzip ? 'gzip' : 'identity',
     'x-prometheus-scrape-timeout-seconds': String(timeoutMs / 1000),
   };
+  // A new connection for each scrape would cost more than its page, most of all with TLS.
+  const pool = { idleMs: Math.min(2 * target.intervalMs, limits.scrape.idleMaxMs) };
   const limit = job.limits['target_limit'] || Infinity;
   function read(_: unknown, signal: AbortSignal): AsyncIterable<string> {
     if (count > limit) throw new Error(`target_limit exceeded: ${count} is more than ${limit}`);
-    return access(secretUrl, signal, { timeoutMs, headers });
+    return access(secretUrl, signal, { timeoutMs, headers, pool });
   }
   return { ...target, rules: job.rules, read };
 }

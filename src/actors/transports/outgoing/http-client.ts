@@ -23,6 +23,8 @@ export interface HttpOptions extends ConnectionOptions {
   readonly redirectsMax?: number | undefined;
   /** Requests with this same object share connections. If the server has just closed one, the request is sent again. */
   readonly keepAlive?: boolean;
+  /** Like `keepAlive`, for requests whose options are new each time. An unused connection stays for `idleMs`. */
+  readonly pool?: { readonly idleMs: Millis };
 }
 
 export interface HttpRequest {
@@ -48,11 +50,11 @@ interface Answered extends Pick<Exchange, 'response'> {
 }
 
 /** For each origin, functions that take an unused connection out of the set. */
-const unused = new WeakMap<HttpOptions, Map<string, Set<() => Socket>>>();
+const unused = new WeakMap<object, Map<string, Set<() => Socket>>>();
 
-function keep(socket: Socket, others: Set<() => Socket>): void {
+function keep(socket: Socket, others: Set<() => Socket>, idleMs: Millis): void {
   const discard = () => take().destroy();
-  const timer = setTimeout(discard, limits.http.idleMs).unref();
+  const timer = setTimeout(discard, idleMs).unref();
   function take(): Socket {
     others.delete(take);
     clearTimeout(timer);
@@ -62,11 +64,13 @@ function keep(socket: Socket, others: Set<() => Socket>): void {
   socket.on('data', discard).on('end', discard).on('close', discard).resume().unref();
 }
 
+const keepsAlive = ({ keepAlive, pool }: HttpOptions): boolean => keepAlive === true || pool !== undefined;
+
 function headersFor({ url: text, body }: HttpRequest, options: HttpOptions): Readonly<Record<string, string>> {
   const { url, headers: login } = splitCredentials(text);
   const { basicAuth, bearerToken = '', proxy = '' } = options;
   return lowerCaseNames({
-    ...{ host: url.host, 'user-agent': 'vedette', connection: options.keepAlive === true ? 'keep-alive' : 'close' },
+    ...{ host: url.host, 'user-agent': 'vedette', connection: keepsAlive(options) ? 'keep-alive' : 'close' },
     ...login,
     ...(basicAuth !== undefined && { authorization: basicAuthorization(basicAuth.username, basicAuth.password) }),
     ...(bearerToken !== '' && { authorization: `Bearer ${bearerToken}` }),
@@ -78,8 +82,8 @@ function headersFor({ url: text, body }: HttpRequest, options: HttpOptions): Rea
 
 async function send(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
   const url = new URL(request.url);
-  const origins = cached(unused, options, () => new Map());
-  const others = options.keepAlive === true ? cached(origins, url.origin, () => new Set()) : null;
+  const origins = cached(unused, options.pool ?? options, () => new Map());
+  const others = keepsAlive(options) ? cached(origins, url.origin, () => new Set()) : null;
   const [take] = others ?? [];
   const socket = take?.() ?? (await openHttp(url, options, signal));
   const stopListening = whenAborted(signal, () => socket.destroy());
@@ -91,7 +95,7 @@ async function send(request: HttpRequest, options: HttpOptions, signal: AbortSig
     });
     function close(): void {
       stopListening();
-      if (release() && others !== null) keep(socket, others);
+      if (release() && others !== null) keep(socket, others, options.pool?.idleMs ?? limits.http.idleMs);
       else socket.destroy();
     }
     return { response, close };

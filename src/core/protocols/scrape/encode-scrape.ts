@@ -52,33 +52,37 @@ export function* compactOrder(samples: readonly Series[]): Work<number[]> {
 /** Collects samples. A full request is encoded, and given to `send`. */
 export class ScrapeEncoder {
   readonly #send: (request: Uint8Array) => void;
-  #draft = new Draft();
+  #draft: Draft | null = null;
 
+  /** @param send must copy the bytes that it keeps. */
   constructor(send: (request: Uint8Array) => void) {
     this.#send = send;
   }
 
   /** @param value `STALE` for a stale marker. */
   add(series: Series, time: Millis, value: number): void {
-    const { samples, size } = this.#draft;
-    if (samples === requestSeries || size + series.size > requestLabelsSize) this.flush();
-    this.#draft.add(series, time, value);
+    const draft = this.#draft;
+    if (draft !== null && (draft.samples === requestSeries || draft.size + series.size > requestLabelsSize))
+      this.flush();
+    (this.#draft ??= new Draft()).add(series, time, value);
   }
 
   flush(): void {
-    if (this.#draft.samples === 0) return;
-    this.#send(this.#draft.finish());
-    this.#draft = new Draft();
+    this.#draft?.finish(this.#send);
+    this.#draft = null;
   }
 }
+
+/** The writers of the last request. New buffers for each request would make V8 collect the whole heap more often. */
+let spare: Writer[] = [];
 
 class Draft {
   samples = 0;
   size = 0;
   /** Words refer to this and not to the draft, so that they do not keep its bytes alive. */
   readonly #id = {};
-  readonly #symbols = new Writer();
-  readonly #series = new Writer();
+  readonly #symbols = spare.pop()?.emptied() ?? new Writer();
+  readonly #series = spare.pop()?.emptied() ?? new Writer();
   #symbolCount = 1;
 
   constructor() {
@@ -117,9 +121,10 @@ class Draft {
     this.#symbols.text(SYMBOL, word.text);
   }
 
-  finish(): Uint8Array {
+  finish(send: (request: Uint8Array) => void): void {
     this.#symbols.append(this.#series.bytes);
-    return this.#symbols.bytes;
+    send(this.#symbols.bytes);
+    spare = [this.#series, this.#symbols];
   }
 }
 
@@ -131,6 +136,11 @@ class Writer {
 
   get bytes(): Uint8Array {
     return this.#buffer.subarray(0, this.#at);
+  }
+
+  emptied(): this {
+    this.#at = 0;
+    return this;
   }
 
   reserve(bytes: number): void {

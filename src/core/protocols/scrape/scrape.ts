@@ -244,6 +244,7 @@ export class Scrape {
   }
 
   #readComment(line: string): void {
+    if (line.startsWith('# HELP')) return;
     // The series of a family follow its type, so the earlier types can go if there are too many.
     if (this.#types.size >= this.#options.limits.samplesMax || this.#typesSize > limits.scrape.typesSizeMax) {
       this.#types.clear();
