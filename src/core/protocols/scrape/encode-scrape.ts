@@ -75,12 +75,13 @@ export class ScrapeEncoder {
 
 /** The writers of the last request. New buffers for each request would make V8 collect the whole heap more often. */
 let spare: Writer[] = [];
+let drafts = 0;
 
 class Draft {
   samples = 0;
   size = 0;
-  /** Words refer to this and not to the draft, so that they do not keep its bytes alive. */
-  readonly #id = {};
+  /** Words refer to this number. With an object, each minor collection would have to visit them. */
+  readonly #id = (drafts = (drafts % 2 ** 30) + 1);
   readonly #symbols = spare.pop()?.emptied() ?? new Writer();
   readonly #series = spare.pop()?.emptied() ?? new Writer();
   #symbolCount = 1;

@@ -11,7 +11,7 @@ export interface Word {
   /** The number of places in series that have it. */
   uses: number;
   /** The last request that had it, and its position there (encode-scrape.ts). */
-  request: object | null;
+  request: number;
   position: number;
 }
 
@@ -212,7 +212,7 @@ export class KnownSeries {
   #word(text: string): Word {
     let word = this.#words.get(text);
     if (word === undefined) {
-      word = { id: this.#nextWord++, text: copyOf(text), uses: 0, request: null, position: 0 };
+      word = { id: this.#nextWord++, text: copyOf(text), uses: 0, request: 0, position: 0 };
       this.#words.set(word.text, word);
     }
     return word;

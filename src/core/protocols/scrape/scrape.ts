@@ -89,6 +89,8 @@ export class Scrape {
   #surplus = 0;
   #dropped = 0;
   #added = 0;
+  /** The last series since the last comment with a type. The next one usually has its name, and so its type. */
+  #previous: Series | null = null;
   #size = 0;
   #typesSize = 0;
   /** The beginning of a line that continues in the next piece. */
@@ -245,6 +247,7 @@ export class Scrape {
 
   #readComment(line: string): void {
     if (line.startsWith('# HELP')) return;
+    this.#previous = null;
     // The series of a family follow its type, so the earlier types can go if there are too many.
     if (this.#types.size >= this.#options.limits.samplesMax || this.#typesSize > limits.scrape.typesSizeMax) {
       this.#types.clear();
@@ -272,7 +275,9 @@ export class Scrape {
     if (series.scrape === 0) this.#added++;
     series.scrape = number;
     series.readAt = time ?? at;
-    series.type = this.#types.get(series.name) ?? 'unknown';
+    const previous = this.#previous;
+    series.type = previous?.name === series.name ? previous.type : (this.#types.get(series.name) ?? 'unknown');
+    this.#previous = series;
     this.#series.push(series);
     this.#times.push(time);
     this.#values.push(value);
