@@ -13,6 +13,7 @@ import { watchConfig } from '../../src/actors/agent/scrape/config-targets.ts';
 import type { ScrapedTarget } from '../../src/actors/agent/scrape/running-target.ts';
 import { fetchPage } from '../../src/actors/transports/fetch-page.ts';
 import { nodeConfigFiles, resolveDns } from '../../src/actors/transports/scrape-world.ts';
+import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { createRealClock } from '../../src/streams/real-clock.ts';
 import { closedPort, issue, startDns } from '../support/probe-servers.ts';
@@ -225,7 +226,11 @@ scrape_configs:
   );
   assert.deepEqual([await passed.closed, await failed.closed, requests], [0, 1, 0], passed.output());
   assert.ok(passed.output().includes(`vedette alerts apply ${directory}/my.rules\n`), passed.output());
-  assert.ok(passed.output().includes(`"http://${server}/api/v2/alerts"`));
+  const { receivers, problems } = parseRuleFile(
+    /echo '(.*)' \| vedette alerts apply -/.exec(passed.output())?.[1] ?? '',
+    '-',
+  );
+  assert.deepEqual([problems, [...receivers.values()]], [[], [{ url: `http://${server}/api/v2/alerts` }]]);
   const { jobs, unsupported } = JSON.parse(failed.output()) as {
     jobs: { targets: number }[];
     unsupported: { line: number }[];

@@ -76,7 +76,7 @@ const word = (text: string): string =>
 
 function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: readonly string[]): string[] {
   const receivers = config.alertmanagers.map(
-    (url, at) => `alertmanager${at === 0 ? '' : `-${at + 1}`}: ${JSON.stringify(`${url}/api/v2/alerts`)}`,
+    (url, at) => `alertmanager${at === 0 ? '' : `-${at + 1}`}: { url: ${JSON.stringify(`${url}/api/v2/alerts`)} }`,
   );
   return [
     `vedette agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
