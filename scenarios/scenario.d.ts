@@ -215,6 +215,12 @@ export type Expectation =
       readonly 'redis-complete': true;
     }
   | {
+      /** The longest time between two samples of a shared target */
+      readonly 'scraped-within': Duration;
+      /** The largest share of the samples that two agents have scraped */
+      readonly twice?: number;
+    }
+  | {
       readonly 'leader-within': Duration;
       /** The name of a step. The time is measured from its beginning */
       readonly after?: string;
@@ -349,6 +355,8 @@ export interface Scenario {
     readonly hosts?: number;
     /** Exporters whose samples come by remote write */
     readonly exporters?: number;
+    /** Targets that the agents share as one group, and scrape */
+    readonly scraped?: number;
     /** Series of each host, and pods of each exporter */
     readonly metrics?: number;
     /** Between two samples */

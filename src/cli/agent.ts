@@ -24,7 +24,7 @@ import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
-import { scrapeConfigFlags, scrapeConfigOf } from './common/scrape-config.ts';
+import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
@@ -102,7 +102,7 @@ async function runAgent(values: Values): Promise<number> {
   if (textfile !== undefined && values.switch('check')) checkTextfiles(textfile);
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
-  const watchConfig = await scrapeConfigOf(values);
+  const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
@@ -138,21 +138,19 @@ async function runAgent(values: Values): Promise<number> {
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite: () => !ownDisk.isWaiting(), warn }),
       }),
       ...(scraping && {
-        startScraper(broker) {
-          const scraper = scraping.startScraper({
-            ...ports,
-            hostId,
-            broker,
-            targets,
-            ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
-            intervalMs: scrapeMs,
-            fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),
-            queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
-            ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),
-          });
-          if (watchConfig !== null) reloadOnHangUp(() => scraper.reload());
-          return scraper;
-        },
+        startScraper: (broker) =>
+          scraping.withTargetSync({ ...ports, hostId, broker, group }, (sharing) => {
+            const scraper = scraping.startScraper({
+              ...{ ...ports, ...sharing, hostId, broker, targets },
+              ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
+              intervalMs: scrapeMs,
+              fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),
+              queue: queueIn(scrapes, (message) => warn(`scrapes: ${message}`)),
+              ...(watchConfig && { watchConfig: (changed) => watchConfig(ports, changed) }),
+            });
+            if (watchConfig !== null) reloadOnHangUp(() => scraper.reload());
+            return scraper;
+          }),
       }),
       ...(checks && {
         startChecks: (broker) =>
@@ -201,7 +199,8 @@ async function loadChecks() {
 async function loadScraping() {
   const { startScraper } = await import('../actors/agent/scrape/scraper.ts');
   const { fetchPage } = await import('../actors/transports/fetch-page.ts');
-  return { startScraper, fetchPage };
+  const { withTargetSync } = await import('../actors/agent/scrape/target-sync.ts');
+  return { startScraper, fetchPage, withTargetSync };
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */

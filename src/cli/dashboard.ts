@@ -85,6 +85,7 @@ const PAGES = [
   /^\/explore$/,
   /^\/alerts$/,
   /^\/checks$/,
+  /^\/targets$/,
   /^\/dashboards(?:\/[^/]+)?$/,
   /^\/cluster$/,
   /^\/inspector$/,

@@ -14,6 +14,7 @@ import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
 import { figures, jobs, series } from './limits/series.ts';
+import { targets } from './limits/targets.ts';
 import { KIB, MIB } from './limits/units.ts';
 
 export const limits = {
@@ -23,6 +24,7 @@ export const limits = {
   frames,
   schemas,
   scrape,
+  targets,
   series,
   figures,
   jobs,
@@ -63,7 +65,7 @@ export const limits = {
     /** The delay of the answer to a wrong token, and the number of such answers that can wait at the same time. More are refused at once. */
     wrongTokenDelayMs: 1_000,
     wrongTokensMax: 200,
-    /** If the hosts of one token fill the active series, the alerts or the agents for checks, other hosts get this share on top of the limit. */
+    /** If the hosts of one token fill the active series, the alerts, the agents for checks or the list of targets, other hosts get this share on top of the limit. */
     spareShare: 0.1,
     /** While such a limit is reached, the use of each token is counted at this interval. */
     countSharesEveryMs: 5_000,

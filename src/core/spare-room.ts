@@ -1,5 +1,5 @@
-// A cluster has one room for series, one for alerts, and one for agents that run checks. A token for some hosts can fill each, because it can
-// make up hosts. So a full room has spare places. They are for the hosts that another token has crowded out.
+// A cluster has one room for series, one for alerts, one for agents that run checks, and one for targets. A token for some hosts can fill each,
+// because it can make up hosts. So a full room has spare places. They are for the hosts that another token has crowded out.
 import { cached } from './cached.ts';
 import type { Millis } from './ids.ts';
 import { limits } from './limits.ts';

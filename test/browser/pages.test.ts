@@ -4,6 +4,7 @@
 /// <reference lib="dom" />
 // The pages in a real browser, with a cluster that is empty at first, and agents that start and stop.
 import type { ChildProcess } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -672,6 +673,42 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   await page.locator('[data-check="backup"][data-state="up"]').waitFor();
 });
 
+test('the page Targets shows what an agent scrapes and drops, and the other sources keep their address', async (context) => {
+  const { page, url, report } = context;
+  await page.goto(`${url}/targets`);
+  await page.getByText('No agent scrapes a target').waitFor();
+  const [closed, file] = [(await freePortBase(1)) + 1, `${tempDirectory('scrape')}/prometheus.yml`];
+  const job = {
+    ...{ job_name: 'shop', scrape_interval: '1s', params: { token: ['hunter22'] } },
+    static_configs: [{ targets: [`127.0.0.1:${closed}`, 'old.test:1'], labels: { __meta_team: '<b>pay</b>' } }],
+    relabel_configs: [{ source_labels: ['__address__'], regex: 'old.*', action: 'drop' }],
+  };
+  writeFileSync(file, JSON.stringify({ scrape_configs: [job] }));
+  const agent = report(
+    'scraper',
+    '--scrape-config',
+    file,
+    '--scrape',
+    `self=${url}/metrics`,
+    '--scrape-interval',
+    '1s',
+  );
+  const down = page.locator('[data-job="shop"] [data-health="down"]');
+  await down.getByText(/refused/i).waitFor();
+  await page.locator('[data-job="self"] [data-health="up"]').getByRole('link', { name: 'scraper' }).waitFor();
+  await down.getByRole('button').click();
+  await down.getByText('<b>pay</b>').waitFor();
+  assert.not.match(await page.content(), 'hunter22');
+  await page.getByLabel('Search targets').fill('job=self');
+  await down.waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Dropped' }).click();
+  await page.locator('[data-health="dropped"]').getByText('old.test:1').waitFor();
+  await page.goto(`${url}/?kind=target&q=job=shop`);
+  await page.locator(`[data-target="127.0.0.1:${closed}"]`).waitFor();
+  assert.is(await page.locator('nav [aria-current]').innerText(), 'Targets');
+  agent.kill('SIGKILL');
+});
+
 test('all pages fit on the screen of a phone, in both themes', async ({ page, url }) => {
   await page.setViewportSize({ width: 420, height: 860 });
   for (const path of [
@@ -682,6 +719,7 @@ test('all pages fit on the screen of a phone, in both themes', async ({ page, ur
     '/hosts/nobody',
     '/alerts',
     '/checks',
+    '/targets',
     '/cluster',
   ]) {
     await page.goto(`${url}${path}`);

@@ -47,6 +47,7 @@ const service: MonitorService = {
   readHistory: nobody,
   syncChecks: nobody,
   readVotes: nobody,
+  syncTargets: nobody,
   write: nobody,
   listHosts: nobody,
   listBrokers: nobody,

@@ -246,4 +246,20 @@ test('told: a receiver gets another alert than the expected one', async () => {
   assert.match(evidenceOf(report, 'told'), /^ops never got cpu-high\/host-1; got always\/host-1 after/);
 });
 
+test('targets are not scraped in time if their only agent dies, and twice if an agent is cut off', async () => {
+  const lonely = await run({
+    workload: { hosts: 1, metrics: 1, scraped: 2 },
+    steps: [{ at: '2s', fault: 'crash', target: 'agent:host-1', for: '8s' }],
+    expect: [{ 'scraped-within': '5s' }],
+  });
+  assert.match(evidenceOf(lonely, 'scraped-within'), /^target-1:9100 had no sample for [\d.]+ s$/);
+  const cut = await run({
+    for: '25s',
+    workload: { hosts: 2, metrics: 1, scraped: 8 },
+    steps: [{ at: '2s', fault: 'partition', groups: [['agent:host-1'], ALL], for: '18s' }],
+    expect: [{ 'scraped-within': '12s', twice: 0.1 }],
+  });
+  assert.match(evidenceOf(cut, 'scraped-within'), /^200 samples, at most 1 s apart; \d+ scrapes added none$/);
+});
+
 test.run();

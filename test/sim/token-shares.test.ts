@@ -10,6 +10,7 @@ import { limits } from '../../src/core/limits.ts';
 Object.assign(limits.alerts, { activeMax: 40 });
 Object.assign(limits.alerts.prometheus, { activeMax: 20 });
 Object.assign(limits.checks, { runnersMax: 20 });
+Object.assign(limits.targets, { listSizeMax: 50_000 });
 const { vedette } = await import('../../src/core/proto.ts');
 const { sampleRecord } = await import('../support/rows.ts');
 const { answerOf, started } = await import('../support/scenes.ts');
@@ -96,6 +97,18 @@ test('when the agents of one token have all places for checks, another agent sti
   for (const at of many(20)) await call(`web-${at}`);
   await call('db-1');
   assert.match(await call('web-20').then(() => '', String), /agents have --run-checks/);
+});
+
+test('when the agents of one token fill the list of targets, another agent still lists its own', async () => {
+  const { world, broker } = await clusterWithTokens();
+  const call = (hostId: string, count: number) => {
+    const added = many(count).map((id) => ({ id, key: `${id}`, labels: { instance: hostId } }));
+    const request = vedette.v1.SyncTargetsRequest.create({ hostId, agentId: hostId, sequence: 1, added });
+    return answerOf(world, 'the call', broker.service.syncTargets(request, { forwarded: false, remoteAddress: '' }));
+  };
+  assert.ok((await call('web-1', 200)).refused?.length);
+  assert.equal((await call('db-1', 3)).refused, []);
+  assert.match(await call('web-2', 0).then(() => '', String), /the targets of all agents fill/);
 });
 
 test.run();

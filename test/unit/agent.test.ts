@@ -73,6 +73,7 @@ function start({
     readHistory: unexpectedCall,
     syncChecks: unexpectedCall,
     readVotes: unexpectedCall,
+    syncTargets: unexpectedCall,
     write: unexpectedCall,
     listHosts: unexpectedCall,
     listBrokers: () => Promise.resolve(vedette.v1.ListBrokersResponse.create({})),

@@ -50,6 +50,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     readHistory: never,
     syncChecks: never,
     readVotes: never,
+    syncTargets: never,
     write: never,
     listHosts: never,
     async listBrokers() {

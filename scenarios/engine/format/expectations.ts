@@ -63,6 +63,10 @@ const shapes = {
   'redis-complete': record({
     isExpected: field('redis-complete', yes, undefined, 'Redis holds every acknowledged sample at the end'),
   }),
+  'scraped-within': record({
+    withinMs: field('scraped-within', duration, undefined, 'The longest time between two samples of a shared target'),
+    twice: field('twice', chance, 1, 'The largest share of the samples that two agents have scraped'),
+  }),
   'leader-within': record({ withinMs: field('leader-within', duration), after }),
   'recovered-within': record({
     withinMs: field('recovered-within', duration, undefined, 'All running brokers are ready again'),
@@ -165,7 +169,7 @@ export const stepNameOf = (item: Expectation): string =>
   'after' in item ? item.after : 'during' in item ? item.during : '';
 
 const names = Object.keys(shapes) as ExpectationName[];
-const others = ['machine', 'after', 'during', 'within', 'of', 'times', 'not-before'];
+const others = ['machine', 'after', 'during', 'within', 'of', 'times', 'not-before', 'twice'];
 
 export const expectation: Codec<Expectation> = {
   get schema() {

@@ -161,12 +161,14 @@ function checkKind(step: Step, brokers: number, path: readonly (string | number)
 function unmetRequirement(
   expectation: Expectation,
   named: Step | undefined,
-  { cluster, steps, receivers }: Scenario,
+  { cluster, workload, steps, receivers }: Scenario,
 ): string | null {
   const isLoad = (kind: string) => named?.fault === 'load' && named.kind === kind;
   switch (expectation.expect) {
     case 'redis-complete':
       return cluster.storage === 'redis' ? null : '`cluster: { storage: redis }`';
+    case 'scraped-within':
+      return workload.scraped > 0 ? null : '`workload: { scraped: 10 }`';
     case 'told':
       return Object.hasOwn(receivers, expectation.receiver) ? null : `\`receivers: { ${expectation.receiver}: {} }\``;
     case 'viewers-served-within':

@@ -11,6 +11,7 @@ export type Quirk = (typeof QUIRKS)[number];
 export const workload = record({
   hosts: field('hosts', whole(1, 1000), 10, 'Agents that report'),
   exporters: field('exporters', whole(0, 1000), 0, 'Exporters whose samples come by remote write'),
+  scraped: field('scraped', whole(0, 1000), 0, 'Targets that the agents share as one group, and scrape'),
   metrics: field('metrics', whole(1, 1000), 5, 'Series of each host, and pods of each exporter'),
   everyMs: field('every', duration, 1_000, 'Between two samples'),
   pastMs: field('past', duration, 0, 'Each sender begins with the samples of this much time before the run'),

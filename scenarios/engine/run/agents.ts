@@ -1,13 +1,13 @@
 // The hosts of a scenario: real agents, which sample made-up values. They record the sampled and the acknowledged rows, to compare them
 // with the answers of the brokers.
-import { createAgent } from '../../../src/actors/agent/agent.ts';
+import { type AgentPorts, createAgent } from '../../../src/actors/agent/agent.ts';
 import type { Sample } from '../../../src/actors/agent/collector.ts';
 import { addToQueue } from '../../../src/actors/agent/recorder.ts';
 import { openSchemaTable } from '../../../src/actors/agent/schema-table.ts';
 import { startCheckRunner } from '../../../src/actors/checks/runner.ts';
+import type { Disk } from '../../../src/actors/stores/disk.ts';
 import { openQueue, type SampleQueue } from '../../../src/actors/stores/queue.ts';
 import { cached } from '../../../src/core/cached.ts';
-import type { Probe } from '../../../src/core/checks/probe.ts';
 import { crc32c } from '../../../src/core/crc32c.ts';
 import type { SeriesDefinition, SeriesKind } from '../../../src/core/frame.ts';
 import type { AgentId, HostId, Millis } from '../../../src/core/ids.ts';
@@ -21,6 +21,7 @@ import type { Workload } from '../format/workload.ts';
 import type { Labels } from '../model/model.ts';
 import { createMemoryDisk } from '../world/memory-disk.ts';
 import { createReadings, pastTimes, type Reading } from './readings.ts';
+import { startGroupScraper } from './scraped.ts';
 import type { Services } from './services.ts';
 import type { Effect, MachineChange, Stage } from './stage.ts';
 import { followInspector } from './timeline.ts';
@@ -38,6 +39,8 @@ export interface ScenarioHost {
   /** In the order of sampling. */
   readonly rows: Row[];
   readonly warnings: readonly { readonly at: Millis; readonly text: string }[];
+  /** The times at which it has asked a shared target, by the stage's monotonic clock. */
+  readonly scrapes: readonly Millis[];
   /** Null while it is crashed. */
   readonly clock: ClockView | null;
   /** True if the agent is running and all its rows are acknowledged. */
@@ -86,6 +89,32 @@ const untidySeries = (labels: Labels): Record<Reading['name'], SeriesDefinition>
   queue: { metric: 'scenario.queue', labels, unit: '', kind: 'gauge' },
 });
 
+/** Starts the runner of checks and the scraper, if the scenario has any. @param noteScrape is called for each page. */
+function scrapersOf(
+  ports: Omit<AgentPorts, 'clients' | 'options'> & { readonly clients: ReturnType<Stage['clientsOf']> },
+  disk: Disk,
+  workload: Workload,
+  probeOf: Services['probeOf'],
+  noteScrape: () => void,
+): Pick<AgentPorts, 'startChecks' | 'startScraper'> {
+  const { hostId, clock, warn } = ports;
+  const queueIn = (directory: string) => openQueue({ disk, directory, clock, crc32c, warn, limits: limits.agent });
+  async function* fetchPage(): AsyncIterable<string> {
+    noteScrape();
+    yield await Promise.resolve(`scenario_seconds_total ${clock.now() / 1000}\n`);
+  }
+  return {
+    ...(probeOf && {
+      startChecks: (broker) =>
+        startCheckRunner({ ...ports, broker, probe: probeOf(hostId, clock), queue: queueIn('/checks') }),
+    }),
+    ...(workload.scraped > 0 && {
+      startScraper: (broker) =>
+        startGroupScraper({ ...ports, broker, queue: queueIn('/scrapes') }, workload, fetchPage),
+    }),
+  };
+}
+
 /** @param changed called when the statechart of the agent changes its state. @param probeOf null if it runs no checks. */
 export function createHost(
   stage: Stage,
@@ -101,6 +130,7 @@ export function createHost(
   const seriesOfPods = new WeakMap<Labels, ReturnType<typeof untidySeries>>();
   const rows: Row[] = [];
   const warnings: { at: Millis; text: string }[] = [];
+  const scrapes: Millis[] = [];
   /** The rows by their number in the queue. */
   const bySequence = new Map<number, Row>();
   let disk = createMemoryDisk(stage.clock);
@@ -207,12 +237,10 @@ export function createHost(
       say: () => {},
       warn,
     };
-    const startChecks = (broker: () => string | null, probe: Probe) =>
-      startCheckRunner({
-        ...{ ...ports, broker, probe },
-        queue: openQueue({ disk, directory: '/checks', clock, crc32c, warn, limits: limits.agent }),
-      });
-    createAgent({ ...ports, ...(probeOf && { startChecks: (broker) => startChecks(broker, probeOf(name, clock)) }) });
+    createAgent({
+      ...ports,
+      ...scrapersOf(ports, disk, workload, probeOf, () => scrapes.push(stage.clock.monotonic())),
+    });
     running = { clock };
   }
 
@@ -220,6 +248,7 @@ export function createHost(
     name,
     rows,
     warnings,
+    scrapes,
     get clock() {
       return running?.clock ?? null;
     },

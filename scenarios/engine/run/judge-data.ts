@@ -24,7 +24,7 @@ const isAcked = ({ ackedAt }: Row): boolean => ackedAt !== null;
 const timeText = ({ sampledAt }: Row, from: Millis): string => `${(Math.max(0, sampledAt - from) / 1000).toFixed(1)} s`;
 
 /** Asks one broker after another until one answers completely. */
-async function ask<T>(
+export async function ask<T>(
   stage: Stage,
   what: (client: ReturnType<ReturnType<Stage['clientsOf']>>) => Promise<T>,
 ): Promise<T> {

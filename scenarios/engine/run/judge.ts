@@ -14,6 +14,7 @@ import {
   oneLeaderPerTerm,
   recoveredWithin,
 } from './judge-machines.ts';
+import { scrapedWithin } from './judge-scrapes.ts';
 
 function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding> {
   switch (expectation.expect) {
@@ -31,6 +32,8 @@ function find(facts: Facts, expectation: Expectation): Finding | Promise<Finding
       return matchesModel(facts);
     case 'redis-complete':
       return redisComplete(facts);
+    case 'scraped-within':
+      return scrapedWithin(facts, expectation);
     case 'leader-within':
       return leaderWithin(facts, expectation);
     case 'recovered-within':

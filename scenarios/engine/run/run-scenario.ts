@@ -137,7 +137,7 @@ async function play(scenario: Scenario, given: Stage, options: RunOptions, runni
     createHost(
       stage,
       hosts.findIndex(({ name }) => name === host.name),
-      { ...workload, pastMs: 0 },
+      { ...workload, pastMs: 0, scraped: 0 },
       random.fork('clone'),
     );
   const ports = {

@@ -168,6 +168,13 @@ export function createMemoryClient(
       ),
     readVotes: (request) =>
       call(async (service) => copy(v1.VotesResponse, await service.readVotes(copy(v1.VotesRequest, request)))),
+    syncTargets: (request, options) =>
+      call(async (service) =>
+        copy(
+          v1.SyncTargetsResponse,
+          await service.syncTargets(copy(v1.SyncTargetsRequest, request), context(options?.forwarded)),
+        ),
+      ),
     listHosts: (request, options) =>
       call(async (service) =>
         copy(

@@ -87,15 +87,20 @@ export const hostsOf = ({ role, hosts }: Pick<Token, 'role' | 'hosts'>): readonl
   role === 'agent' && hosts.length === 0 ? ALL_HOSTS : hosts;
 
 /**
- * Returns a function that throws VedetteError PERMISSION_DENIED if an agent may not report for a host.
+ * Returns a function that tells whether an agent may report for a host.
  * @param hosts the names and globs that the agent's token allows. Empty: all.
  */
+export function hostAllowed(hosts: readonly string[]): (host: string) => boolean {
+  const matches = matchHosts(hosts);
+  // A token may name a host as its sender does, or as release 0.1.0 did.
+  return (host) => hosts.length === 0 || matches(host) || matches(instanceName(host)) || matches(formerHostId(host));
+}
+
+/** Like `hostAllowed`, but the function throws VedetteError PERMISSION_DENIED. */
 export function hostCheck(hosts: readonly string[]): (host: string) => void {
-  const isAllowed = matchHosts(hosts);
+  const isAllowed = hostAllowed(hosts);
   return (host) => {
-    if (hosts.length === 0 || isAllowed(host)) return;
-    // A token may name a host as its sender does, or as release 0.1.0 did.
-    if (isAllowed(instanceName(host)) || isAllowed(formerHostId(host))) return;
+    if (isAllowed(host)) return;
     throw new VedetteError('PERMISSION_DENIED', `this token reports for ${hosts.join(', ')}, not for ${host}`);
   };
 }

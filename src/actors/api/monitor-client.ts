@@ -33,6 +33,8 @@ export interface MonitorClient {
   /** See checks.proto. A broker of release 0.1.0 fails with UNIMPLEMENTED. */
   syncChecks(request: vedette.v1.ISyncChecksRequest, options?: CallOptions): Promise<vedette.v1.SyncChecksResponse>;
   readVotes(request: vedette.v1.IVotesRequest, options?: CallOptions): Promise<vedette.v1.VotesResponse>;
+  /** See targets.proto. A broker before release 0.3.0 fails with UNIMPLEMENTED. */
+  syncTargets(request: vedette.v1.ISyncTargetsRequest, options?: CallOptions): Promise<vedette.v1.SyncTargetsResponse>;
   listHosts(request: vedette.v1.IListHostsRequest, options?: CallOptions): Promise<vedette.v1.ListHostsResponse>;
   listBrokers(options?: CallOptions): Promise<vedette.v1.ListBrokersResponse>;
   /** Starts the call. `close` cancels it. */

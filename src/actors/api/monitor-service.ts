@@ -61,6 +61,8 @@ export interface MonitorService {
   /** See checks.proto. */
   syncChecks(request: vedette.v1.SyncChecksRequest, context: CallContext): Promise<vedette.v1.ISyncChecksResponse>;
   readVotes(request: vedette.v1.VotesRequest): Promise<vedette.v1.IVotesResponse>;
+  /** See targets.proto. */
+  syncTargets(request: vedette.v1.SyncTargetsRequest, context: CallContext): Promise<vedette.v1.ISyncTargetsResponse>;
   listHosts(request: vedette.v1.ListHostsRequest, context: CallContext): Promise<vedette.v1.IListHostsResponse>;
   listBrokers(context: CallContext): Promise<vedette.v1.IListBrokersResponse>;
   subscribe(

@@ -28,6 +28,7 @@ import type { SchemaCache } from '../shard/schemas.ts';
 import { createShardReaders } from '../shard/shard-readers.ts';
 import type { WindowBudget } from '../shard/window/window-budget.ts';
 import { createSubscriptions } from '../subscriptions/subscriptions.ts';
+import { type Targets, TARGETS_PATH } from '../targets/targets.ts';
 import type { BrokerPorts } from './broker.ts';
 import type { Directory } from '../shard/directory.ts';
 import type { MemoryGuard } from './memory-guard.ts';
@@ -51,7 +52,11 @@ export interface BrokerServicePorts {
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
-  readonly checks: () => Pick<MonitorService, 'syncChecks' | 'readVotes'>;
+  /** The parts that hear from agents at the leader of the control group. */
+  readonly rosters: () => {
+    readonly checks: Pick<MonitorService, 'syncChecks' | 'readVotes'>;
+    readonly targets: Targets;
+  };
   readonly alerts: PromqlPorts['alerts'];
   /** The leader of the control group, as far as this broker knows. */
   readonly controlLeader: () => BrokerId | null;
@@ -141,6 +146,9 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     return client.prometheus(request, options).catch(() => prometheus(request, signal));
   }
 
+  const answererOf = (path: string) =>
+    path === TSDB_PATH ? tsdbStatus : path === TARGETS_PATH ? ports.rosters().targets.list : askPrometheus;
+
   async function unlessRefused<T>(ask: () => Promise<T>): Promise<T> {
     const error = refusal();
     if (error !== null) throw error;
@@ -164,8 +172,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     aggregate: (request, signal) => unlessRefused(() => aggregates.aggregate(request, signal)),
     topK: (request, signal) => unlessRefused(() => aggregates.topK(request, signal)),
     explain: (request, signal) => unlessRefused(() => explain.explain(request, signal)),
-    prometheus: (request, context) =>
-      unlessRefused(() => (request.path === TSDB_PATH ? tsdbStatus : askPrometheus)(request, context)),
+    prometheus: (request, context) => unlessRefused(() => answererOf(request.path)(request, context)),
     reduce: (request, signal) => unlessRefused(() => aggregates.reduce(request, signal)),
     select: (request, signal) => unlessRefused(() => promql.answer(request, signal)),
     compare: (request, signal) => unlessRefused(() => explain.compare(request, signal)),
@@ -174,8 +181,9 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
         if (history === null) throw unavailable(`${id} keeps no history`);
         return history.answer(request);
       }),
-    syncChecks: (request, context) => unlessRefused(() => ports.checks().syncChecks(request, context)),
-    readVotes: (request) => unlessRefused(() => ports.checks().readVotes(request)),
+    syncChecks: (request, context) => unlessRefused(() => ports.rosters().checks.syncChecks(request, context)),
+    readVotes: (request) => unlessRefused(() => ports.rosters().checks.readVotes(request)),
+    syncTargets: (request, context) => unlessRefused(() => ports.rosters().targets.syncTargets(request, context)),
     listHosts: (request, context) => unlessRefused(() => queries.listHosts(request, context)),
     listBrokers: (context) => unlessRefused(() => queries.listBrokers(context)),
     subscribe(request, sink, context) {

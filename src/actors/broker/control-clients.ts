@@ -1,5 +1,7 @@
 // The features that keep their settings or their progress in the state of the control group: alerts, checks, recording rules, access and remote write.
+import { merge } from 'rxjs';
 import type { TokenHosts } from '../../core/spare-room.ts';
+import { consume } from '../../streams/channel.ts';
 import type { Stops } from '../../streams/stops.ts';
 import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
@@ -13,6 +15,7 @@ import type { Peers } from '../peers/peers.ts';
 import { createRecordingRules } from '../promql/recording-rules.ts';
 import { createRuleErrors, type RunsByKind } from '../promql/rule-errors.ts';
 import { createRemoteWrite } from '../protocols/remote-writers.ts';
+import { createTargets } from '../targets/targets.ts';
 import type { BrokerService } from './broker-service.ts';
 import type { Directory } from '../shard/directory.ts';
 
@@ -82,6 +85,8 @@ export function createControlClients({
     samples: parts.samples,
   });
   stops.add(checks);
+  const targets = createTargets({ ...documents, isLeading, leader, tokenHosts });
+  stops.add(consume(merge(control.raft.statusChanges, control.changes), () => targets.noteLeader()));
   const alerts = createAlerts({
     self: id,
     control,
@@ -116,5 +121,5 @@ export function createControlClients({
     newSecret: broker.newSecret,
   });
 
-  return { remoteWrite, recordingRules, checks, alerts, access, documents, tokenHosts };
+  return { remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
 }

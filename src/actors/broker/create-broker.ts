@@ -266,7 +266,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     takesImports: () => control.features.has('imports'),
     isPlanned: (shard) => layouts.current.replicas[shard]?.includes(id) === true,
     rules: () => clients,
-    checks: () => clients.checks,
+    rosters: () => clients,
     alerts: () => control.state.alerts,
     controlLeader: () => control.raft.status.leader,
   });

@@ -182,7 +182,10 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
   return (request, signal) => respond(request.parameters, (parameters) => call(request.path, parameters, signal));
 }
 
-async function respond(text: string, call: (parameters: Parameters) => Promise<Uint8Array>): ReturnType<PrometheusApi> {
+export async function respond(
+  text: string,
+  call: (parameters: Parameters) => Promise<Uint8Array>,
+): ReturnType<PrometheusApi> {
   let parameters: Parameters | undefined;
   try {
     const { parametersLengthMax } = limits.promql;
@@ -204,7 +207,7 @@ async function respond(text: string, call: (parameters: Parameters) => Promise<U
 
 const EVERYTHING: readonly Matcher[] = [{ label: '__name__', op: '!=', value: '' }];
 
-function* success(data: unknown, warnings: readonly string[] = []): Work<Uint8Array> {
+export function* success(data: unknown, warnings: readonly string[] = []): Work<Uint8Array> {
   const bytes = yield* jsonBytes({ status: 'success', data, ...(warnings.length === 0 ? {} : { warnings }) });
   checkAnswerBytes(bytes.length);
   return bytes;

@@ -5,6 +5,7 @@ import type { ConfigFile, ConfigPorts } from '../../actors/agent/scrape/config-p
 import type { ConfigTargets } from '../../actors/agent/scrape/config-targets.ts';
 import type { ScrapedTarget } from '../../actors/agent/scrape/running-target.ts';
 import { invalidArgument } from '../../core/errors.ts';
+import { checkGroupName } from '../../core/scrape-targets/owner.ts';
 import type { Flag, Flags, Values } from './flags.ts';
 
 export const prometheusVersionFlag: Flag = {
@@ -17,6 +18,10 @@ export const scrapeConfigFlags: Flags = {
   'scrape-config': {
     value: 'FILE',
     help: 'scrape the targets of this prometheus.yml; it is read again when it changes',
+  },
+  'scrape-group': {
+    value: 'NAME',
+    help: 'share these targets with the other agents of this group, and take over those of one that dies',
   },
   'prometheus-version': prometheusVersionFlag,
 };
@@ -42,6 +47,15 @@ async function checkedFile(values: Values): Promise<ConfigFile | null> {
   throw invalidArgument('scrape-config', `--scrape-config: ${errors.slice(0, 10).map(findingText).join('\n')}`);
 }
 
+/** '' without the flag. @throws VedetteError INVALID_ARGUMENT */
+export function scrapeGroupOf(values: Values): string {
+  const group = values.optional('scrape-group');
+  if (group === undefined) return '';
+  checkGroupName(group, 'scrape-group', '--scrape-group');
+  if (values.optional('scrape-config') !== undefined) return group;
+  throw invalidArgument('scrape-group', '--scrape-group shares the targets of --scrape-config; give that flag, too');
+}
+
 type Watch = (
   ports: Pick<ConfigPorts, 'clock' | 'say' | 'warn'>,
   changed: (targets: readonly ScrapedTarget[]) => void,
@@ -64,8 +78,9 @@ export async function scrapeConfigOf(values: Values): Promise<Watch | null> {
 
 /** Checks the flags, and passes them to the agent of `vedette up`. */
 export async function passScrapeConfig(values: Values): Promise<void> {
-  const file = await checkedFile(values);
+  const [group, file] = [scrapeGroupOf(values), await checkedFile(values)];
   if (file === null) return;
+  if (group !== '') process.env['VEDETTE_SCRAPE_GROUP'] = group;
   process.env['VEDETTE_SCRAPE_CONFIG'] = file.path;
   process.env['VEDETTE_PROMETHEUS_VERSION'] = String(file.version);
 }

@@ -25,7 +25,7 @@ const PARAM = '__param_';
 const UNITS = Object.entries({ y: 31_536e6, w: 6_048e5, d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 });
 
 /** `1m30s`. Prometheus uses years and weeks only if nothing remains. */
-function durationLabel(whole: Millis): string {
+export function durationLabel(whole: Millis): string {
   let [text, left] = ['', whole];
   for (const [unit, size] of UNITS) {
     if (left < size || (size > 864e5 && left % size !== 0)) continue;

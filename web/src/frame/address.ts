@@ -48,8 +48,8 @@ export function setQuery(changes: Readonly<Record<string, string | null>>, entry
   read();
 }
 
-export function go(to: string): void {
-  history.pushState(null, '', link(to));
+export function go(to: string, entry: 'push' | 'replace' = 'push'): void {
+  history[`${entry}State`](null, '', link(to));
   read();
   scrollTo(0, 0);
 }

@@ -1,6 +1,7 @@
 // The pages in the navigation bar. `g` followed by `key` opens a page.
 export const sections = [
   { label: 'Hosts', href: '/', key: 'h' },
+  { label: 'Targets', href: '/targets', key: 's' },
   { label: 'Top', href: '/top', key: 't' },
   { label: 'Explore', href: '/explore', key: 'e' },
   { label: 'Checks', href: '/checks', key: 'k' },

@@ -8,11 +8,13 @@ import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import type { Page } from './page.ts';
+import { targetsPage } from './targets/targets-page.tsx';
 import { topPage } from './top/top-page.tsx';
 
 export const pages: readonly Page[] = [
   hostsPage,
   hostPage,
+  targetsPage,
   comparePage,
   topPage,
   explorePage,

@@ -48,6 +48,25 @@ const ruleGroup = z.object({
   ...evaluation,
 });
 
+const discovered = z.object({
+  discoveredLabels: labels.describe('The labels before relabelling. Secrets are replaced by `…`.'),
+  scrapePool: text,
+  agent: text.describe('The host whose agent has the target.'),
+});
+const activeTarget = discovered.extend({
+  labels,
+  scrapeUrl: text,
+  globalUrl: text,
+  lastError: text,
+  lastScrape: text,
+  lastScrapeDuration: z.number(),
+  lastScrapeSamples: count,
+  health: z.enum(['up', 'down', 'unknown']),
+  scrapeInterval: text,
+  scrapeTimeout: text,
+  scrapeGroup: text.describe('The group whose agents share the target; empty if it cannot move.'),
+});
+
 export const protocolSchemas = {
   PrometheusResult: success(z.union([vector, matrix, single])).extend({ omitted, infos }),
   PrometheusMatrix: success(matrix).extend({ omitted, infos }),
@@ -78,6 +97,14 @@ export const protocolSchemas = {
   PrometheusAlert,
   PrometheusRules: success(z.object({ groups: z.array(ruleGroup) })),
   PrometheusAlerts: success(z.object({ alerts: z.array(PrometheusAlert) })),
+  PrometheusTargets: success(
+    z.object({
+      activeTargets: z.array(activeTarget),
+      droppedTargets: z.array(discovered),
+      droppedTargetCounts: z.record(text, count),
+      problems: z.array(z.object({ agent: text, text })).describe('What is wrong in the files of --scrape-config.'),
+    }),
+  ),
   PrometheusFailure: z.object({
     status: z.literal('error'),
     errorType: text,

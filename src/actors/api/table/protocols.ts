@@ -115,6 +115,14 @@ export const protocols = {
     'PrometheusRules',
   ),
   'GET /prometheus/api/v1/alerts': get('Lists the active alerts.', {}, 'PrometheusAlerts'),
+  'GET /prometheus/api/v1/targets': get(
+    'Lists the targets that agents scrape. `warnings` says when the list may be incomplete.',
+    {
+      state: { about: 'Selects the targets that relabelling keeps, or drops.', choices: ['active', 'dropped', 'any'] },
+      scrapePool: { about: 'Selects one job by its `job_name`.' },
+    },
+    'PrometheusTargets',
+  ),
   'GET /prometheus/federate': federate,
   'GET /federate': federate,
 

@@ -17,6 +17,7 @@ import {
   historyDefinition,
   type Method,
   monitorDefinition,
+  targetDefinition,
 } from './grpc-definitions.ts';
 import { fromStatus } from './grpc-status.ts';
 
@@ -138,6 +139,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
     prometheus: (request, options) => unary(monitorDefinition.Prometheus, request, options),
     syncChecks: (request, options) => unary(checkDefinition.SyncChecks, request, options),
     readVotes: (request, options) => unary(checkDefinition.ReadVotes, request, options),
+    syncTargets: (request, options) => unary(targetDefinition.SyncTargets, request, options),
     listHosts: (request, options) => unary(monitorDefinition.ListHosts, request, options),
     listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),
     subscribe(request, options = {}) {

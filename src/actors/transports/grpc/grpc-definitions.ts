@@ -70,6 +70,10 @@ export const checkDefinition = {
   ReadVotes: method('/vedette.v1.CheckService/ReadVotes', v1.VotesRequest, v1.VotesResponse),
 };
 
+export const targetDefinition = {
+  SyncTargets: method('/vedette.v1.TargetService/SyncTargets', v1.SyncTargetsRequest, v1.SyncTargetsResponse),
+};
+
 /** For messages that are encoded elsewhere: in core/compute/codec.ts, core/promql/codec.ts and history/file-exchange.ts. */
 const bytes: Codec<Uint8Array, Uint8Array> = {
   encode: (message) => ({ finish: () => message }),

@@ -43,6 +43,7 @@ import {
   monitorDefinition,
   otlpDefinition,
   raftDefinition,
+  targetDefinition,
 } from './grpc-definitions.ts';
 import { createHealthService } from './grpc-health.ts';
 import type { GrpcPeers, PeerServerStream } from './grpc-peers.ts';
@@ -113,6 +114,9 @@ export async function startGrpcServer({
   server.addService(checkDefinition, {
     SyncChecks: unary((request: vedette.v1.SyncChecksRequest, context) => service.syncChecks(request, context)),
     ReadVotes: unary((request: vedette.v1.VotesRequest) => service.readVotes(request)),
+  });
+  server.addService(targetDefinition, {
+    SyncTargets: unary((request: vedette.v1.SyncTargetsRequest, context) => service.syncTargets(request, context)),
   });
   server.addService(otlpDefinition, {
     Export: unary(async (body: Uint8Array, context) =>

@@ -1,7 +1,7 @@
 // The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
-import { createMemo, For, Match, Show, Switch } from 'solid-js';
+import { createMemo, For, Match, onMount, Show, Switch } from 'solid-js';
 import './hosts.css';
-import { link, query, setQuery } from '../../frame/address.ts';
+import { go, link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { StateMark } from '../../parts/host-state.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
@@ -11,6 +11,7 @@ import { searchHosts } from '../../store/host-search.ts';
 import { moment } from '../../store/moment.ts';
 import { useTargetLabels } from '../../store/target-labels.ts';
 import type { Page } from '../page.ts';
+import { TargetViews } from '../targets/target-views.tsx';
 import { AddHostButton, AddHostSteps } from './add-host.tsx';
 import { commonLabels, type SortKey, sortHosts } from './choose-hosts.ts';
 import { createLiveFleet, WITH_ALERTS } from './fleet-view.tsx';
@@ -36,24 +37,27 @@ const FIRST_SORT: SortKey = 'cpu';
 const kind = (): Host['kind'] => (query('kind') === 'target' ? 'target' : 'host');
 const ofKind = (all: readonly Host[], wanted: Host['kind']): Host[] => all.filter((host) => host.kind === wanted);
 
-/** Links from the hosts to the targets, and back. It keeps the search, and counts what that finds there. */
-function OtherKind(props: { all: readonly Host[]; found: readonly Host[] }) {
-  const other = () => (kind() === 'host' ? 'target' : 'host');
-  const address = () =>
-    new URLSearchParams({
-      ...(other() === 'target' && { kind: 'target' }),
-      ...(query('q') && { q: query('q') ?? '' }),
-    });
+/** Links from the hosts to the other sources of samples. It keeps the search, and counts what that finds there. */
+function TargetsLink(props: { all: readonly Host[]; found: readonly Host[] }) {
+  const address = () => new URLSearchParams({ kind: 'target', ...(query('q') && { q: query('q') ?? '' }) });
   return (
-    <Show when={kind() === 'target' || ofKind(props.all, 'target').length > 0}>
-      <a class="other-kind" href={link(`/?${address()}`)}>
-        {count(ofKind(props.found, other()).length, other(), `${other()}s`)}
+    <Show when={kind() === 'host' && ofKind(props.all, 'target').length > 0}>
+      <a class="other-kind" href={link(`/targets?${address()}`)}>
+        {count(ofKind(props.found, 'target').length, 'target')}
       </a>
     </Show>
   );
 }
 
-function Hosts() {
+const Title = () => (
+  <Show when={kind() === 'target'} fallback={<h1>Hosts</h1>}>
+    <h1>Targets</h1>
+    <TargetViews />
+  </Show>
+);
+
+/** With `kind=target`, it is the view "All sources" of the page "Targets". */
+export function Hosts() {
   const at = createMemo(moment);
   const fleet = createMemo(() => {
     const time = at();
@@ -88,7 +92,7 @@ function Hosts() {
   return (
     <>
       <div class="head">
-        <h1>{kind() === 'target' ? 'Targets' : 'Hosts'}</h1>
+        <Title />
         <div class="filters">
           <For each={fleet().states.filter((name) => inState(name) > 0 || state() === name)}>
             {(name) => (
@@ -105,7 +109,7 @@ function Hosts() {
             )}
           </For>
         </div>
-        <OtherKind all={fleet().hosts()} found={searchHosts(fleet().hosts(), search()).hosts} />
+        <TargetsLink all={fleet().hosts()} found={searchHosts(fleet().hosts(), search()).hosts} />
         <Show when={hosts().length > 0 || at() !== null}>
           <div class="controls">
             <input
@@ -212,10 +216,19 @@ function Hosts() {
   );
 }
 
+function ToTargets() {
+  onMount(() => go(`/targets${location.search}`, 'replace'));
+  return null;
+}
+
 export const hostsPage: Page = {
   path: /^\/(?:hosts)?$/,
   section: 'Hosts',
   title: () => 'Hosts',
   keys: [['/', 'search'], ...MOMENT_KEYS],
-  view: Hosts,
+  view: () => (
+    <Show when={kind() === 'host'} fallback={<ToTargets />}>
+      <Hosts />
+    </Show>
+  ),
 };

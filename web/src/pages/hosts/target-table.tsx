@@ -27,7 +27,8 @@ export function TargetTable(props: { fleet: FleetView; targets: readonly Host[] 
     <div class="card targets">
       <table>
         <caption class="muted small">
-          A target sends samples, but is no machine. It is listed while it reports, and for an hour or two afterwards.
+          Every source of samples that is no machine, whether an agent scrapes it or another program sends them. It is
+          listed while it reports, and for an hour or two afterwards.
         </caption>
         <tbody>
           <For each={sorted().slice(0, ROWS_MAX)}>{(target) => <Row fleet={props.fleet} target={target} />}</For>

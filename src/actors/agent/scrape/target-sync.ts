@@ -1,0 +1,162 @@
+// Tells the leader of the control group this agent's targets, and decides which of them it leaves to the others of its --scrape-group.
+//
+//   leader ◀── changes of targets, last scrapes ── this agent
+//      └────── live peers, and the targets that each lacks ─▶ ranks (core/scrape-targets/owner.ts) ─▶ `owns` of the scraper
+//
+// Invariants
+//   1. The agent scrapes every target, unless the leader has named a live peer that has it and ranks higher. So in doubt two agents scrape
+//      a target. They write the same timestamps, and the brokers keep one sample.
+//   2. While the brokers cannot be reached, nothing moves. If they refuse the calls, the agent scrapes everything.
+import { describeError, type ErrorCode, VedetteError } from '../../../core/errors.ts';
+import type { Millis } from '../../../core/ids.ts';
+import { limits } from '../../../core/limits.ts';
+import type { vedette } from '../../../core/proto.ts';
+import { outranks } from '../../../core/scrape-targets/owner.ts';
+import { secretsHider } from '../../../core/scrape-targets/shown-target.ts';
+import type { Owns, ScrapeTargets, TargetState } from '../../../core/scrape-targets/target-state.ts';
+import type { Timer } from '../../../streams/clock.ts';
+import type { MonitorClient } from '../../api/monitor-client.ts';
+import type { AgentScraper } from '../agent.ts';
+import { createProblemLog } from '../problem-log.ts';
+import type { ScrapeSenderPorts } from './scrape-sender.ts';
+import { TargetChanges } from './target-changes.ts';
+
+export interface TargetSyncPorts extends Pick<ScrapeSenderPorts, 'hostId' | 'agentId' | 'clock' | 'warn' | 'broker'> {
+  /** '' if the agent shares no targets. */
+  readonly group: string;
+  /** The seed addresses. They are asked if the broker that has the session fails. */
+  readonly brokers: readonly string[];
+  readonly clients: (address: string) => Pick<MonitorClient, 'syncTargets'>;
+}
+
+/** The ports of a scraper that shares its targets. */
+export interface Sharing {
+  readonly owns: Owns;
+  /**
+   * False if a failed scrape must not be recorded. An agent that has lost its network fails all scrapes while a peer makes them. Its `up`
+   * of 0 and its stale markers would arrive later, and replace the peer's samples.
+   * @param beganAt the monotonic time at which the scrape began.
+   */
+  readonly recordsFailure: (target: Pick<TargetState, 'key'>, beganAt: Millis) => boolean;
+}
+
+const { syncMs, aloneSyncMs, syncTimeoutMs, silentIntervals } = limits.targets;
+const SILENT_MS: Millis = silentIntervals * syncMs;
+const RETRY_MS: Millis = 500;
+/** The pause between the calls of a long list. */
+const MORE_MS: Millis = 20;
+/** With other errors a broker has answered, and will not tell this agent when a peer dies. */
+const UNREACHABLE: ReadonlySet<ErrorCode> = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED']);
+
+/** Starts a scraper, and reports its targets until it is stopped. */
+export function withTargetSync(
+  ports: TargetSyncPorts,
+  start: (sharing: Sharing) => AgentScraper & ScrapeTargets,
+): AgentScraper {
+  const { clock, hostId, agentId, group } = ports;
+  const stopping = new AbortController();
+  const changes = new TargetChanges();
+  const shares = createShares(hostId, changes);
+  const report = createProblemLog(
+    group === '' ? 'listing targets' : `sharing the targets of ${group}`,
+    ports,
+    SILENT_MS,
+  );
+  /** The last call that the leader has applied. */
+  let last = { sequence: 0, at: clock.monotonic(), problem: '' };
+  let sequence = 0;
+  /** Counts all failures, so that the agent stays with a broker that works. */
+  let turn = 0;
+  /** Null while calls succeed. */
+  let trouble: { readonly since: Millis; refusal: VedetteError | null } | null = null;
+  let inTouchSince = clock.monotonic();
+  const isInTouch = () => trouble === null && clock.monotonic() - last.at < syncMs + 2 * RETRY_MS;
+  const scraper = start({
+    owns: ({ key }) => !shares.isLeft(key),
+    recordsFailure: ({ key }, beganAt) => !shares.hasPeer(key) || (isInTouch() && beganAt >= inTouchSince),
+  });
+
+  /** Returns the time until the next attempt. */
+  async function sync(): Promise<Millis> {
+    const at = clock.monotonic();
+    const { fields, isNews, hasMore, confirm } = changes.next(scraper, at);
+    const problem = secretsHider('')(scraper.configProblem());
+    const isDue = group !== '' || isNews || hasMore || problem !== last.problem || at - last.at >= aloneSyncMs;
+    if (!isDue) return syncMs;
+    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
+    const client = ports.clients(addresses[turn % addresses.length] ?? '');
+    const call = { ...fields, hostId, agentId, group, problem, sequence: ++sequence, base: last.sequence };
+    const answer = await client.syncTargets(call, { deadlineMs: syncTimeoutMs, signal: stopping.signal });
+    if (!isInTouch()) inTouchSince = clock.monotonic();
+    trouble = null;
+    report('');
+    last = { sequence: answer.needsList ? 0 : call.sequence, at: clock.monotonic(), problem };
+    if (answer.needsList) {
+      changes.restart();
+      return call.base === 0 ? RETRY_MS : MORE_MS;
+    }
+    confirm(answer.refused);
+    shares.update(scraper.targets(), answer, hasMore);
+    return hasMore ? MORE_MS : answer.mayLackPeers ? 2 * RETRY_MS : syncMs;
+  }
+
+  function failed(error: unknown): Millis {
+    if (stopping.signal.aborted) return 0;
+    turn++;
+    trouble ??= { since: clock.monotonic(), refusal: null };
+    if (error instanceof VedetteError && !UNREACHABLE.has(error.code)) trouble.refusal = error;
+    const { since, refusal } = trouble;
+    const isLasting = clock.monotonic() - since >= SILENT_MS;
+    if (isLasting && refusal !== null) shares.clear();
+    const isOld = refusal?.code === 'UNIMPLEMENTED';
+    const reason = isOld ? 'the brokers must be newer than release 0.2.0' : describeError(refusal ?? error);
+    if (group !== '') report(`${reason}; meanwhile this agent scrapes ${shares.text()}`);
+    else if (refusal !== null && !isOld) report(reason);
+    if (group === '') return isLasting && refusal !== null ? aloneSyncMs : syncMs;
+    return isLasting ? syncMs : RETRY_MS;
+  }
+
+  let timer: Timer;
+  function syncAfter(ms: Millis): void {
+    if (!stopping.signal.aborted) timer = clock.after(ms, () => void sync().catch(failed).then(syncAfter));
+  }
+
+  syncAfter(0);
+  return {
+    get counts() {
+      return scraper.counts;
+    },
+    stop() {
+      stopping.abort();
+      timer.cancel();
+      scraper.stop();
+    },
+  };
+}
+
+/** The targets that peers have too, and which of them this agent leaves to a peer. */
+function createShares(hostId: string, changes: TargetChanges) {
+  let shared = new Map<string, 'own' | 'left'>();
+  const isLeft = (key: string) => shared.get(key) === 'left';
+  return {
+    isLeft,
+    hasPeer: (key: string) => shared.has(key),
+    clear: () => shared.clear(),
+    text: () => ([...shared.keys()].some(isLeft) ? 'only the targets that it had' : 'all of its targets'),
+    /** @param hasMore true while the leader is still getting the list. */
+    update(targets: readonly TargetState[], answer: vedette.v1.SyncTargetsResponse, hasMore: boolean): void {
+      const peers = answer.peers.map((peer) => ({ hostId: peer.hostId ?? '', lacks: new Set(peer.lacks) }));
+      const next: typeof shared = new Map();
+      for (const { key, isLoopback } of targets) {
+        const [offered, before] = [changes.get(key), shared.get(key)];
+        if (isLoopback || offered === undefined) continue;
+        const holders = offered.isListed ? peers.filter(({ lacks }) => !lacks.has(offered.id)) : [];
+        const isUnsure = answer.mayLackPeers || (hasMore && !offered.isListed);
+        if (holders.some((peer) => outranks(offered.key, peer.hostId, hostId))) next.set(key, 'left');
+        else if (isUnsure && before !== undefined) next.set(key, before);
+        else if (holders.length > 0) next.set(key, 'own');
+      }
+      shared = next;
+    },
+  };
+}

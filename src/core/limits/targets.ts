@@ -1,0 +1,32 @@
+// Limits of the list of targets, and of the groups of agents that share them.
+import { KIB, MIB } from './units.ts';
+
+export const targets = {
+  /** How often an agent of a group calls the leader of the control group. */
+  syncMs: 2_000,
+  /** The same for an agent without a group, while no target changes its health. */
+  aloneSyncMs: 10_000,
+  /** The timeout of that call. After it, the agent asks another broker. */
+  syncTimeoutMs: 3_000,
+  /** An agent that has not called for this many of its intervals is dead. The others of its group take its targets. */
+  silentIntervals: 3,
+  /** The time that a new leader gives the agents of a group to call. Until then, none takes over the targets of another. */
+  settleMs: 3_000,
+  /** The targets of a dead agent stay in the list for this time, unless another agent has them. */
+  forgetMs: 5 * 60_000,
+  /** The other agents of its group that an agent hears of. In a larger group, some targets are scraped by several agents. */
+  peersMax: 100,
+  /** The characters of the changes in one call. The rest follows in the next calls. */
+  callSizeMax: 256 * KIB,
+  /** The characters of one target with its labels. A larger one is scraped, but neither listed nor shared. */
+  targetSizeMax: 64 * KIB,
+  /** The same for the targets of all agents together. Each target counts 400 more, and each agent 2,000. */
+  listSizeMax: 48 * MIB,
+  /** The agent offers such a target again after this time. */
+  offerAgainMs: 60_000,
+  /** The targets of an agent that relabelling has dropped. Further ones are not listed. */
+  droppedMax: 10_000,
+  /** The characters of the error of a scrape, and of the problem of a file. The rest is cut. */
+  errorMax: 300,
+  problemMax: 1_500,
+} as const;

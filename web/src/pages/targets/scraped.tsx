@@ -1,0 +1,148 @@
+// The targets of agents, with a card for each job. Failing jobs and targets come first, and long lists show only their beginning.
+import { createMemo, createSignal, For, Match, Show, Switch } from 'solid-js';
+import { cached } from '../../../../src/core/cached.ts';
+import { link, query, setQuery } from '../../frame/address.ts';
+import { count } from '../../parts/format.ts';
+import { HealthMark, TargetRow } from './target-row.tsx';
+import { targetView, TargetViews } from './target-views.tsx';
+import { createTargetsData, HEALTHS, searchText, type Target } from './targets-data.ts';
+import './targets.css';
+
+/** Thousands of rows at once would take seconds. */
+const [JOBS_SHOWN, ROWS_SHOWN, ROWS_MORE] = [30, 10, 100];
+
+const rankOf = ({ active }: Target): number => HEALTHS.indexOf(active?.health ?? 'up');
+const withHealth = (targets: readonly Target[], health: string) =>
+  targets.filter(({ active }) => active?.health === health);
+
+function Job(props: { name: string; targets: readonly Target[] }) {
+  const [limit, setLimit] = createSignal(ROWS_SHOWN);
+  // Rows are kept by their ids, so that an open one stays open when the next answer comes.
+  const shown = createMemo(() => new Map(props.targets.slice(0, limit()).map((target) => [target.id, target])));
+  const counts = () =>
+    HEALTHS.map((health) => [health, withHealth(props.targets, health).length] as const).filter(([, all]) => all > 0);
+  return (
+    <section class="card job" data-job={props.name}>
+      <header>
+        <h2>{props.name}</h2>
+        <For each={counts()} fallback={<span class="pill">{props.targets.length} dropped</span>}>
+          {([health, all]) => (
+            <span class="pill" data-tone={health === 'down' ? 'bad' : ''}>
+              {all} {health}
+            </span>
+          )}
+        </For>
+      </header>
+      <For each={[...shown().keys()]}>
+        {(id) => <Show when={shown().get(id)}>{(target) => <TargetRow target={target()} />}</Show>}
+      </For>
+      <Show when={props.targets.length > limit()}>
+        <button type="button" class="plain" onClick={() => setLimit(limit() + ROWS_MORE)}>
+          Show more ({props.targets.length - limit()} left)
+        </button>
+      </Show>
+    </section>
+  );
+}
+
+const Nothing = (props: { isDropped: boolean }) => (
+  <section class="card empty">
+    <Show when={!props.isDropped} fallback={<h2>Relabelling drops no target</h2>}>
+      <h2>No agent scrapes a target</h2>
+      <p class="muted">
+        Targets that send their samples by remote write or OTLP are under{' '}
+        <a href={link('/targets?kind=target')}>All sources</a>. To scrape those of a Prometheus, give an agent its file:
+      </p>
+      <code>vedette agent --scrape-config prometheus.yml</code>
+    </Show>
+  </section>
+);
+
+function List(props: { state: 'active' | 'dropped' }) {
+  const data = createTargetsData(props.state);
+  const [limit, setLimit] = createSignal(JOBS_SHOWN);
+  const search = () => query('q') ?? '';
+  const health = () => HEALTHS.find((name) => name === query('state')) ?? null;
+  const found = createMemo(() => {
+    const words = search().toLowerCase().split(/\s+/).filter(Boolean);
+    return data.targets().filter((target) => words.every((word) => searchText(target).includes(word)));
+  });
+  const jobs = createMemo(() => {
+    const [byJob, wanted] = [new Map<string, Target[]>(), health()];
+    const shown = wanted === null ? found() : withHealth(found(), wanted);
+    for (const target of shown.toSorted((a, b) => rankOf(a) - rankOf(b)))
+      cached(byJob, target.scrapePool, () => []).push(target);
+    return byJob;
+  });
+  return (
+    <>
+      <div class="head">
+        <h1>Targets</h1>
+        <TargetViews />
+        <div class="filters">
+          <For each={HEALTHS.filter((name) => withHealth(found(), name).length > 0 || health() === name)}>
+            {(name) => (
+              <button
+                type="button"
+                aria-pressed={health() === name}
+                onClick={() => setQuery({ state: health() === name ? null : name })}
+              >
+                <HealthMark health={name} />
+                {withHealth(found(), name).length} {name}
+              </button>
+            )}
+          </For>
+        </div>
+        <div class="controls">
+          <input
+            type="search"
+            placeholder="Job, URL or env=prod"
+            aria-label="Search targets"
+            value={search()}
+            onInput={(event) => setQuery({ q: event.currentTarget.value }, 'replace')}
+          />
+        </div>
+      </div>
+      <For each={data.notices()}>
+        {(text) => (
+          <p class="notice" role="status">
+            {text}
+          </p>
+        )}
+      </For>
+      <Switch>
+        <Match when={!data.isLoaded()}>
+          <p class="muted">Asking the brokers …</p>
+        </Match>
+        <Match when={data.targets().length === 0}>
+          <Nothing isDropped={props.state === 'dropped'} />
+        </Match>
+        <Match when={jobs().size === 0}>
+          <section class="card empty">
+            <h2>No target matches</h2>
+            <p class="muted">{count(data.targets().length, 'target is', 'targets are')} hidden.</p>
+            <button type="button" onClick={() => setQuery({ q: null, state: null })}>
+              Show all
+            </button>
+          </section>
+        </Match>
+      </Switch>
+      <div class="jobs" data-old={data.isOld()}>
+        <For each={[...jobs().keys()].slice(0, limit())}>
+          {(name) => <Job name={name} targets={jobs().get(name) ?? []} />}
+        </For>
+        <Show when={jobs().size > limit()}>
+          <button type="button" onClick={() => setLimit(limit() + JOBS_SHOWN)}>
+            Show more jobs ({jobs().size - limit()} left)
+          </button>
+        </Show>
+      </div>
+    </>
+  );
+}
+
+export const Scraped = () => (
+  <Show when={targetView() === 'dropped'} fallback={<List state="active" />}>
+    <List state="dropped" />
+  </Show>
+);

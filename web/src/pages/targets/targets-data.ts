@@ -1,0 +1,84 @@
+// The targets that agents scrape or drop, by job.
+import { createSignal } from 'solid-js';
+import { cached } from '../../../../src/core/cached.ts';
+import { type Json, messageOf, request } from '../../parts/api.ts';
+import { timeOfDay } from '../../parts/format.ts';
+import { createLoader } from '../../parts/loader.ts';
+import { poll } from '../../parts/poll.ts';
+
+type Answer = Json<'PrometheusTargets'>;
+export type Active = Answer['data']['activeTargets'][number];
+
+export interface Target extends Pick<Active, 'scrapePool' | 'discoveredLabels' | 'agent'> {
+  /** Stays the same from one answer to the next. */
+  readonly id: string;
+  readonly name: string;
+  /** Null if relabelling drops the target. */
+  readonly active: Active | null;
+  /** The text that the search looks at. */
+  text?: string;
+}
+
+export const HEALTHS = ['down', 'unknown', 'up'] as const;
+/** The time between two requests, and how much each target adds to it. */
+const [EVERY_MS, PER_TARGET_MS] = [2_000, 2];
+
+const pairs = (labels: Readonly<Record<string, string>> = {}) =>
+  Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+
+export const searchText = (target: Target): string =>
+  (target.text ??= [
+    ...[target.scrapePool, target.name, target.agent, target.active?.lastError ?? ''],
+    ...pairs(target.active?.labels),
+    ...pairs(target.discoveredLabels),
+  ]
+    .join(' ')
+    .toLowerCase());
+
+function targetsOf({ activeTargets, droppedTargets }: Answer['data']): Target[] {
+  const repeats = new Map<string, { count: number }>();
+  const idOf = (text: string) => `${text} ${cached(repeats, text, () => ({ count: 0 })).count++}`;
+  return [
+    ...activeTargets.map((active) => {
+      const id = idOf(`${active.scrapePool} ${active.scrapeUrl} ${active.labels['instance']}`);
+      return { ...active, id, name: active.scrapeUrl, active };
+    }),
+    ...droppedTargets.map((dropped) => {
+      const name = dropped.discoveredLabels['__address__'] ?? 'no address';
+      return { ...dropped, id: idOf(`${dropped.scrapePool} ${name}`), name, active: null };
+    }),
+  ];
+}
+
+export function createTargetsData(state: 'active' | 'dropped') {
+  const [targets, setTargets] = createSignal<readonly Target[]>([]);
+  const [notices, setNotices] = createSignal<readonly string[]>([]);
+  const { load, error, loadedMs } = createLoader(
+    () => request('GET /prometheus/api/v1/targets', { query: { state } }),
+    ({ data, warnings = [] }) => {
+      setTargets(targetsOf(data));
+      // The agents of a group have the same file, and so the same problem.
+      const agents = new Map<string, string[]>();
+      for (const { agent, text } of data.problems) cached(agents, text, () => []).push(agent);
+      const problems = Array.from(agents, ([text, [first, ...others]]) => {
+        return `On ${first}${others.length === 0 ? '' : ` and ${others.length} more`}: ${text}`;
+      });
+      setNotices([...warnings.map((text) => `${text}.`), ...problems.slice(0, 5)]);
+    },
+  );
+
+  function failure(): string[] {
+    if (error() === null) return [];
+    const asOf = loadedMs();
+    const shown = asOf === null ? '' : ` These are their states as of ${timeOfDay(asOf)}.`;
+    return [`The targets cannot be read: ${messageOf(error())}.${shown}`];
+  }
+
+  poll(() => EVERY_MS + PER_TARGET_MS * targets().length, load);
+  return {
+    targets,
+    notices: () => [...failure(), ...notices()],
+    isLoaded: () => loadedMs() !== null,
+    isOld: () => error() !== null,
+  };
+}
