@@ -98,8 +98,8 @@ export function createQueues({
   const random = createRandom('exporters');
   const queues = Array.from({ length: QUEUES }, (): Series[] => []);
   for (let host = 0; host < hosts; host++)
+    // V8 would give objects that are built by spreading many shapes, and sending would take longer than a broker needs.
     for (const template of templates)
-      // V8 would give objects that are built by spreading many shapes, and sending would take longer than a broker needs.
       queues[random.integer(0, QUEUES - 1)]?.push({
         template,
         host,

@@ -93,9 +93,12 @@ const PAGES = [
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 
+/** A release accepted these as a base path, before they were pages. The page is then missing only behind a proxy that removes the path. */
+const NEWER_PAGES = new Set(['targets']);
+
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||
-  PAGES.some((page) => page.test(`/${segment}`)) ||
+  (!NEWER_PAGES.has(segment) && PAGES.some((page) => page.test(`/${segment}`))) ||
   routeKeys.some((key) => splitKey(key)[1].split('/')[1] === segment);
 
 async function runDashboard(values: Values): Promise<number> {

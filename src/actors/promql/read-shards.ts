@@ -43,20 +43,12 @@ export type ReadShards = (
 export function createReadShards(ports: ReadShardsPorts): ReadShards {
   const read = createReadOnce(ports);
   return async (shards, selection, signal) => {
-    const floors = sumOfFloors(shards);
+    const floors = ports.reader.evictionMark(shards);
     const found = await read(shards, selection, signal);
     // Memory evicts a slab at a time, so samples may leave it after the files were asked for less. The files have them, too.
-    const wereEvicted = found.missingThroughMs !== null && sumOfFloors(shards) !== floors;
+    const wereEvicted = found.missingThroughMs !== null && ports.reader.evictionMark(shards) !== floors;
     return wereEvicted && ports.reader.hasAll(shards, rangeOf(selection)) ? read(shards, selection, signal) : found;
   };
-}
-
-/** Changes whenever samples of a host leave memory. */
-function sumOfFloors(shards: readonly ReadableShard[]): number {
-  let sum = 0;
-  for (const { window, series } of shards)
-    for (const hosts of [window.hosts, series.hosts]) hosts.forEach(({ floor }) => (sum += (floor ?? 0) % 2 ** 32));
-  return sum;
 }
 
 function createReadOnce({ clock, reader }: ReadShardsPorts): ReadShards {

@@ -19,7 +19,7 @@ import { isKnown, withGone, withMissing } from './gone-targets.ts';
 import type { ReadableShard, Reader, SampleQuery, SeriesSet, TimeRange } from './reader.ts';
 import { reduceWithFiles } from './reduce-files.ts';
 import { countGroups, onlyGroup } from './series-groups.ts';
-import { evictedThrough, filesOrMemory, type Sources } from './sources.ts';
+import { evictedThrough, evictionMark, filesOrMemory, type Sources } from './sources.ts';
 import { newestRowOf } from './stored-rows.ts';
 
 export interface ReaderPorts extends Pick<Sources, 'budget' | 'pool'>, Partial<Pick<Sources, 'files' | 'admit'>> {
@@ -96,6 +96,7 @@ export function createReader({ redis = null, published = null, ...ports }: Reade
       });
       return shards[0]?.gone?.has(host) ?? missingThroughMs !== null;
     },
+    evictionMark,
     hasAll: (shards, range) =>
       sources.files?.hasAll(
         shards.map(({ id }) => id),

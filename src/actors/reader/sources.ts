@@ -50,6 +50,14 @@ export function evictedThrough(
   return evicted;
 }
 
+/** Changes whenever samples of a host leave memory. */
+export function evictionMark(shards: readonly ReadableShard[]): number {
+  let sum = 0;
+  for (const { window, series } of shards)
+    for (const hosts of [window.hosts, series.hosts]) hosts.forEach(({ floor }) => (sum += (floor ?? 0) % 2 ** 32));
+  return sum;
+}
+
 /** The time up to which samples of other programs for this host may have left memory; null if none have. */
 export function storedFloor({ series, gone }: ReadableShard, host: HostId): Millis | null {
   const stored = series.hosts.get(host);
