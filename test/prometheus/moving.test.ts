@@ -1,0 +1,263 @@
+// level: slow
+// watchdog: 240s
+// needs: prometheus promtool node-exporter blackbox-exporter
+// Moves a real Prometheus by the steps of docs/from-prometheus.md, and then plants differences.
+import { execFile, execFileSync, spawn } from 'node:child_process';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { prometheus } from '../../src/core/proto.ts';
+import { DAY_MS, HOUR_MS } from '../../src/core/units.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { type ClusterProcess, program, startCluster } from '../support/cluster-process.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+import { store } from './reference.ts';
+
+const test = suite('moving from Prometheus');
+const directory = tempDirectory('moving');
+const path = (name: string) => join(directory, name);
+const base = await freePortBase(3);
+const [PROMETHEUS, NODE, BLACKBOX] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`) as [string, string, string];
+const OLD_MS = Math.floor(Date.now() / DAY_MS - 3) * DAY_MS + 7;
+process.env['XDG_STATE_HOME'] = path('state');
+
+const CONFIG = `global: { scrape_interval: 1s, evaluation_interval: 1s, external_labels: { site: lab, env: prod } }
+rule_files: [rules.yml]
+scrape_configs:
+  - { job_name: prometheus, static_configs: [{ targets: ['${PROMETHEUS}'] }] }
+  - job_name: node
+    file_sd_configs: [{ files: [targets.json] }]
+  - job_name: probes
+    metrics_path: /probe
+    params: { module: [tcp] }
+    static_configs: [{ targets: ['${NODE}', '127.0.0.1:1'] }]
+    relabel_configs:
+      - { source_labels: [__address__], target_label: __param_target }
+      - { source_labels: [__param_target], target_label: instance }
+      - { target_label: __address__, replacement: '${BLACKBOX}' }
+`;
+const RULES = `groups:
+  - name: all
+    interval: 5s
+    rules:
+      - { record: 'instance:cpu:rate', expr: 'sum by (instance) (rate(node_cpu_seconds_total[10s]))' }
+      - { record: 'all:up:count', expr: count(up) }
+      - { alert: ProbeFails, expr: probe_success == 0, labels: { severity: page } }
+      - { alert: Load, expr: 'node_load1{job="node", env="prod"} > 1e3', for: 5m }
+`;
+
+/** Two days, with every kind of value and of distance between samples that a chunk can encode. */
+function oldSamples(): string {
+  const random = createRandom('old');
+  const lines: string[] = [];
+  const odd = ['NaN', '+Inf', '-Inf', '0', '1e300', '-2.5e-7', '4294967296'];
+  for (let time = OLD_MS, round = 0; time < OLD_MS + 2 * DAY_MS; round++) {
+    const add = (series: string, value: number | string) =>
+      lines.push(`${series} ${value} ${(time / 1000).toFixed(3)}`);
+    add('up{job="node",instance="dead:9100"}', 1);
+    add('wild{job="node",instance="dead:9100",env="prod"}', odd[round % 40] ?? random.next() * 10 ** (round % 9));
+    add('wild{job="node",instance="dead:9100"}', round % 7);
+    for (const mode of ['idle', 'user'])
+      add(
+        `node_cpu_seconds_total{job="node",instance="dead:9100",cpu="0",mode="${mode}"}`,
+        round * (mode === 'idle' ? 3 : 1),
+      );
+    time += 60_000 + random.integer(0, [0, 0, 5_000, 50_000, 400_000, 900_000][round % 50] ?? 0);
+  }
+  return `${lines.join('\n')}\n# EOF\n`;
+}
+
+function serve(variable: string, name: string, ...flags: string[]): void {
+  const child = spawn(process.env[variable] ?? name, flags, { stdio: 'ignore' });
+  child.unref();
+  process.on('exit', () => child.kill('SIGKILL'));
+}
+
+async function query(
+  url: string,
+  expression: string,
+  timeMs = Date.now(),
+): Promise<{ metric: object; value: [number, string] }[]> {
+  const parameters = new URLSearchParams({ query: expression, time: `${timeMs / 1000}` });
+  const answer = await fetch(`${url}/api/v1/query?${parameters}`).catch(() => null);
+  return answer?.ok ? ((await answer.json()) as { data: { result: [] } }).data.result : [];
+}
+
+const send = (url: string, series: prometheus.ITimeSeries) =>
+  store(
+    `${url}/api/v1/write`,
+    new Uint8Array(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [series] }).finish())),
+  );
+
+let cluster: ClusterProcess;
+let scraper: VedetteProcess | undefined;
+const ask = (expression: string, timeMs?: number) => query(`${cluster.url}/prometheus`, expression, timeMs);
+const brokers = () => ['--brokers', cluster.brokers[0] ?? ''];
+const vedette = (...words: string[]) =>
+  new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) =>
+    execFile(process.execPath, [program, ...words], (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    ),
+  );
+const move = (action: string, ...flags: string[]) =>
+  vedette('prometheus', action, `http://${PROMETHEUS}`, ...brokers(), ...flags);
+
+test.before(async () => {
+  mkdirSync(path('tsdb'));
+  writeFileSync(path('prometheus.yml'), CONFIG);
+  writeFileSync(path('rules.yml'), RULES);
+  writeFileSync(path('targets.json'), JSON.stringify([{ targets: [NODE], labels: { env: 'prod' } }]));
+  writeFileSync(path('blackbox.yml'), 'modules: { tcp: { prober: tcp } }\n');
+  writeFileSync(path('old.txt'), oldSamples());
+  const backfill = [
+    'tsdb',
+    'create-blocks-from',
+    'openmetrics',
+    '--max-block-duration=54h',
+    path('old.txt'),
+    path('tsdb'),
+  ];
+  execFileSync(process.env['VEDETTE_PROMTOOL'] ?? 'promtool', backfill, { stdio: 'ignore' });
+  const collectors = ['disable-defaults', 'cpu', 'meminfo', 'loadavg', 'filesystem'].map(
+    (name) => `--collector.${name}`,
+  );
+  serve('VEDETTE_NODE_EXPORTER', 'prometheus-node-exporter', `--web.listen-address=${NODE}`, ...collectors);
+  serve(
+    'VEDETTE_BLACKBOX_EXPORTER',
+    'prometheus-blackbox-exporter',
+    `--web.listen-address=${BLACKBOX}`,
+    `--config.file=${path('blackbox.yml')}`,
+  );
+  serve(
+    ...(['VEDETTE_PROMETHEUS', 'prometheus', `--web.listen-address=${PROMETHEUS}`] as const),
+    ...[`--config.file=${path('prometheus.yml')}`, `--storage.tsdb.path=${path('tsdb')}`],
+    ...['--web.enable-remote-write-receiver', '--enable-feature=native-histograms'],
+  );
+  process.env['VEDETTE_RETENTION'] = '2d';
+  cluster = await startCluster(['--brokers', '1', '--shards', '2']);
+  await until(
+    'Prometheus has an alert',
+    async () => (await query(`http://${PROMETHEUS}`, 'ALERTS')).length > 0,
+    60_000,
+  );
+  const labels = [{ name: '__name__', value: 'native_seconds' }];
+  const histograms = [{ countInt: 1, zeroCountInt: 1, timestamp: Date.now() }];
+  await send(`http://${PROMETHEUS}`, { labels, histograms });
+});
+test.after(async () => {
+  scraper?.child.kill('SIGKILL');
+  await cluster.stop();
+});
+
+test('the import does not begin if retention would delete its samples', async () => {
+  const { code, stderr } = await move('import');
+  assert.is(code, 2, stderr);
+  assert.match(stderr, /retention would delete .* --retention 4d .* --since 2d/);
+  assert.equal(await ask('count_over_time(wild[9d])'), []);
+  await cluster.stop();
+  process.env['VEDETTE_RETENTION'] = '4d';
+  cluster = await startCluster(['--brokers', '1', '--shards', '2', '--data', cluster.data]);
+});
+
+test('an import that was killed continues, and a further one changes nothing', async () => {
+  const first = startVedette('prometheus', 'import', `http://${PROMETHEUS}`, ...brokers());
+  mkdirSync(path('state/vedette'), { recursive: true });
+  const isSaved = () => readdirSync(path('state/vedette')).some((name) => name.endsWith('.json'));
+  while (!isSaved() && first.child.exitCode === null) await new Promise(setImmediate);
+  first.child.kill('SIGKILL');
+  await first.closed;
+  for (const isResumed of [true, false]) {
+    const { code, stdout, stderr } = await move('import', '--json');
+    assert.is(code, 0, stderr);
+    const { resumedAtMs, leftOut } = JSON.parse(stdout) as { resumedAtMs: number | null; leftOut: [] };
+    assert.equal(
+      [resumedAtMs !== null, leftOut],
+      [isResumed, [{ reason: 'they are native histograms', samples: 1, examples: ['native_seconds'] }]],
+      first.output(),
+    );
+    const [theirs, ours] = await Promise.all([
+      query(`http://${PROMETHEUS}`, 'count_over_time(wild[9d])'),
+      ask('count_over_time(wild[9d])'),
+    ]);
+    const rows = (all: typeof ours) => all.map(({ metric, value }) => `${JSON.stringify(metric)} ${value[1]}`).sort();
+    assert.is(ours.length, 2);
+    assert.equal(rows(ours), rows(theirs), 'external labels are not added, and equal labels of a series stay');
+  }
+  const busy = await ask(
+    'avg_over_time(system_cpu_utilization_ratio{instance="dead:9100", vedette_derived_from!=""}[9d])',
+  );
+  assert.equal(
+    busy.map(({ value }) => value[1]),
+    ['0.25'],
+  );
+  const page = `/api/v1/hosts/dead:9100/metrics?metrics=system.cpu.utilization&start=${OLD_MS}&end=${OLD_MS + HOUR_MS}`;
+  assert.match(JSON.stringify(await cluster.json(page)), '0.25');
+  const { alerts } = (await cluster.json('/api/v1/alerts')) as { alerts: { hostId: string }[] };
+  assert.equal(
+    alerts.filter(({ hostId }) => hostId.includes(':')),
+    [],
+  );
+});
+
+const compare = async () => {
+  const { code, stdout, stderr } = await move('compare', '--json');
+  assert.ok(code === 0 || code === 1, stderr);
+  const result = JSON.parse(stdout) as { compared: Record<string, number>; differences: Record<string, string>[] };
+  return {
+    code,
+    ...result,
+    lines: result.differences.map(({ area, subject, text }) => `${area} ${subject}: ${text}`).join('\n'),
+  };
+};
+
+test('after the steps of the guide, nothing differs', async () => {
+  assert.is((await vedette('prometheus', 'check', path('prometheus.yml'))).code, 0);
+  // The agent gets a copy, so that a difference can be planted in it.
+  writeFileSync(path('agent.yml'), CONFIG);
+  const agent = ['--host-id', 'scraper', '--data', path('agent'), '--scrape-config', path('agent.yml')];
+  scraper = startVedette('agent', ...brokers(), ...agent);
+  const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
+  await until('the agent scrapes', async () => (await ask(scraped)).length === 3, 30_000);
+  assert.match((await move('import', '--since', '1h')).stdout, 'were not needed');
+  assert.is((await vedette('alerts', 'apply', path('rules.yml'), ...brokers())).code, 0);
+  const { code, lines, compared } = await compare();
+  assert.is(code, 0, lines);
+  assert.equal([compared['targets'], compared['rules'], compared['alerts']], [3, 4, 1]);
+  assert.ok((compared['series'] ?? 0) > 100 && (compared['samples'] ?? 0) > 5_000, JSON.stringify(compared));
+});
+
+test('compare finds a missing target, a dropped series, a changed rule, a lost alert and a changed old sample', async () => {
+  const drop = 'metric_relabel_configs: [{ source_labels: [__name__], regex: node_load5, action: drop }]';
+  writeFileSync(
+    path('agent.yml'),
+    CONFIG.replace(", '127.0.0.1:1'", '').replace('job_name: node', `job_name: node\n    ${drop}`),
+  );
+  writeFileSync(path('rules.yml'), RULES.replace('1e3', '2e3'));
+  assert.is((await vedette('alerts', 'apply', path('rules.yml'), ...brokers())).code, 0);
+  await until(
+    'the alert has ended',
+    async () => !JSON.stringify(await cluster.json('/prometheus/api/v1/alerts')).includes('ProbeFails'),
+    40_000,
+  );
+  const set = await vedette('cluster', 'config', 'set', `frames.pastMaxMs=${9 * DAY_MS}`, ...brokers());
+  assert.is(set.code, 0, set.stderr);
+  const labels = Object.entries({ __name__: 'wild', instance: 'dead:9100', job: 'node' }).map(([name, value]) => ({
+    name,
+    value,
+  }));
+  await send(`${cluster.url}/prometheus`, { labels, samples: [{ timestamp: OLD_MS, value: 42 }] });
+  const { code, lines } = await compare();
+  assert.is(code, 1);
+  assert.match(lines, /targets .*"127.0.0.1:1".*: only Prometheus scrapes it/);
+  assert.match(lines, /series node_load5.*: only Prometheus has it/);
+  assert.match(lines, /rules alert Load: its query is .*1000 in Prometheus, and .*2e3 in vedette/);
+  assert.match(lines, /alerts .*ProbeFails.*: it fires only in Prometheus/);
+  assert.match(lines, /samples wild.*: at .* it is 0 in Prometheus, and 42 in vedette/);
+});
+
+test.run();
