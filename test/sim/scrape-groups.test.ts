@@ -142,41 +142,51 @@ test('without brokers nothing moves, and an agent that starts then scrapes all; 
   assert.equal(a.warnings.at(-1), 'sharing the targets of main works again');
 });
 
-test('an agent that has lost its network does not replace the samples of its peer when it returns', async () => {
-  const cluster = await started(8, 1, 1);
-  const failing = new Set<string>();
-  for (const name of ['a', 'b']) {
-    const [clock, warn] = [createClockView(cluster.clock), () => {}];
-    const ports = {
-      ...{ hostId: name as HostId, agentId: name as AgentId, version: 'test', clock, warn, random: createRandom(name) },
-      ...{ brokers: cluster.addresses, broker: () => cluster.addresses[0] ?? null },
-      clients: cluster.clientsOf({ name, clock }),
-      queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
-    };
-    startGroupScraper(ports, { scraped: 8, everyMs: 5_000 }, async function* () {
-      if (!failing.has(name)) return yield 'orders 1\n';
-      await sleep(clock, 4_000);
-      throw new Error('timeout');
-    });
-  }
-  async function valueOf(query: string): Promise<string | undefined> {
-    const call = cluster.client(cluster.addresses[0] ?? '').prometheus({ path: 'query', parameters: `query=${query}` });
-    const { body } = await answerOf(cluster, query, call);
-    return /"value":\[[\d.]+,"(.*?)"/.exec(new TextDecoder().decode(body))?.[1];
-  }
-  await cluster.advance(20_000);
-  const cut = cluster.links.inject('a', '*', { cut: true });
-  failing.add('a');
-  await cluster.advance(60_000);
-  cut.lift();
-  failing.clear();
-  await cluster.advance(30_000);
-  assert.equal(await valueOf('min(min_over_time(up[5m]))'), '1');
-  assert.equal(await valueOf('min(count_over_time(orders[100s:1s]))'), '100');
-  failing.add('a').add('b');
-  await cluster.advance(10_000);
-  assert.equal(await valueOf('max(up)'), '0', 'with brokers, a failure is recorded');
-});
+for (const workedMs of [20_000, 0])
+  test(`an agent that loses its network after ${workedMs} ms does not replace the samples of its peer when it returns`, async () => {
+    const cluster = await started(8, 1, 1);
+    const failing = new Set<string>();
+    for (const name of ['a', 'b']) {
+      const [clock, warn] = [createClockView(cluster.clock), () => {}];
+      const ports = {
+        ...{
+          hostId: name as HostId,
+          agentId: name as AgentId,
+          version: 'test',
+          clock,
+          warn,
+          random: createRandom(name),
+        },
+        ...{ brokers: cluster.addresses, broker: () => cluster.addresses[0] ?? null },
+        clients: cluster.clientsOf({ name, clock }),
+        queue: openQueue({ disk: createMemoryDisk(clock), directory: '/q', clock, crc32c, warn, limits: limits.agent }),
+      };
+      startGroupScraper(ports, { scraped: 8, everyMs: 5_000 }, async function* () {
+        if (!failing.has(name)) return yield 'orders 1\n';
+        await sleep(clock, 4_000);
+        throw new Error('timeout');
+      });
+    }
+    async function valueOf(query: string): Promise<string | undefined> {
+      const call = cluster
+        .client(cluster.addresses[0] ?? '')
+        .prometheus({ path: 'query', parameters: `query=${query}` });
+      const { body } = await answerOf(cluster, query, call);
+      return /"value":\[[\d.]+,"(.*?)"/.exec(new TextDecoder().decode(body))?.[1];
+    }
+    if (workedMs > 0) await cluster.advance(workedMs);
+    const cut = cluster.links.inject('a', '*', { cut: true });
+    failing.add('a');
+    await cluster.advance(60_000);
+    cut.lift();
+    failing.clear();
+    await cluster.advance(30_000);
+    assert.equal(await valueOf('min(min_over_time(up[5m]))'), '1');
+    assert.equal(await valueOf('min(count_over_time(orders[80s:1s]))'), '80');
+    failing.add('a').add('b');
+    await cluster.advance(10_000);
+    assert.equal(await valueOf('max(up)'), '0', 'with brokers, a failure is recorded');
+  });
 
 test('if the brokers do not know the call, an agent of a group scrapes all and says so', async () => {
   const cluster = await started(4, 1, 1);

@@ -121,7 +121,13 @@ export function createShardHistory(ports: ShardHistoryPorts): ShardHistory {
       const { index, stampMs, isMove = false, imported } = next.entry;
       const times = timesOfEntry(next.entry);
       const { values, oldestMs } = times;
-      const ended = cutter.take({ index, stampMs, values, isMove, importedMs: imported && oldestMs });
+      const ended = cutter.take({
+        index,
+        stampMs,
+        values,
+        isMove,
+        importedMs: imported && values > 0 ? oldestMs : undefined,
+      });
       if (ended !== null) {
         parts.push({ ...ended, ...open, rowsFrom });
         open = NO_TIMES;

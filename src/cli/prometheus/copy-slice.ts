@@ -8,7 +8,7 @@ import { limits } from '../../core/limits.ts';
 import { prometheus, type vedette } from '../../core/proto.ts';
 import { type Chunk, visitSamples } from '../../core/protocols/remote-read.ts';
 import { ImportFigures } from './import-figures.ts';
-import { isWithin, type Span, targetOf } from './own-scrapes.ts';
+import { isWithin, type OwnScrapes } from './own-scrapes.ts';
 import type { Labels, Prometheus } from './systems.ts';
 
 /** What an import has done. A resumed one goes on with the counts of the earlier run. */
@@ -29,7 +29,7 @@ export interface Pass {
 export interface SliceCopy {
   readonly from: Prometheus;
   readonly passes: readonly Pass[];
-  readonly own: ReadonlyMap<string, readonly Span[]>;
+  readonly own: OwnScrapes;
   readonly store: (body: Uint8Array) => Promise<vedette.v1.WriteResponse>;
   readonly tally: Tally;
 }
@@ -87,7 +87,7 @@ export async function copySlice({ from, passes, own, store, tally }: SliceCopy, 
         const encoded =
           kept.length === all.length ? series.labels : prometheus.TimeSeries.encode({ labels: kept }).finish();
         const labels: Labels = Object.fromEntries(kept.map(({ name, value }) => [name ?? '', value ?? '']));
-        const spans = own.get(targetOf(labels));
+        const spans = own(labels);
         const input = figures.inputOf(labels);
         const take = (time: Millis, value: number) => {
           if (time < startMs || time > endMs) return false;

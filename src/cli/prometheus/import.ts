@@ -69,7 +69,7 @@ async function runImport(values: Values, client: AdminClient) {
   const saved = file.read();
   // The search for the oldest sample ends within a minute of it, but not always at the same time.
   const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
-  if (earlier !== null) hint(`An earlier import has come up to ${timeText(earlier.nextMs)}. This one continues it.`);
+  if (earlier !== null) hint(`An earlier import stopped at ${timeText(earlier.nextMs)}. This one continues it.`);
   const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };
   const samplesBefore = tally.samples;

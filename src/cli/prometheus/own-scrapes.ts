@@ -1,11 +1,12 @@
 // Finds the times in which vedette has scraped a target itself. Prometheus's samples of these times would double those of vedette.
 import { cached } from '../../core/cached.ts';
 import type { Millis } from '../../core/ids.ts';
+import { labelsText } from '../../core/promql/samples.ts';
 import { MINUTE_MS } from '../../core/units.ts';
 import { type Api, type Labels, samplesOf } from './systems.ts';
 
 /** Both ends are inclusive. */
-export type Span = [fromMs: Millis, toMs: Millis];
+type Span = [fromMs: Millis, toMs: Millis];
 
 /** Scrapes that are closer belong to one span. PromQL looks back as far. */
 export const LOOKBACK_MS = 5 * MINUTE_MS;
@@ -16,29 +17,36 @@ export const targetOf = ({ job = '', instance = '' }: Labels): string =>
 export const isWithin = (spans: readonly Span[] | undefined, time: Millis): boolean =>
   spans !== undefined && spans.some(([fromMs, toMs]) => time >= fromMs && time <= toMs);
 
-/** Returns the spans by `targetOf`. A scrape is vedette's own if Prometheus has no `up` at its time. */
+/** Gives the spans in which vedette has scraped a series itself. */
+export type OwnScrapes = (labels: Labels) => readonly Span[] | undefined;
+
+/** A scrape is vedette's own if it has succeeded, and Prometheus has an `up` with the same labels, but not at its time. */
 export async function ownScrapes(
   { prometheus, vedette }: { readonly prometheus: Api; readonly vedette: Api },
   startMs: Millis,
   endMs: Millis,
-): Promise<ReadonlyMap<string, readonly Span[]>> {
+): Promise<OwnScrapes> {
   const ups = (api: Api) => samplesOf(api, 'up{job!=""}', startMs - LOOKBACK_MS, endMs + LOOKBACK_MS);
-  const spans = new Map<string, Span[]>();
   const ours = await ups(vedette);
   // An estimate has other times than the samples. Doubled samples do less harm than missing ones.
-  if (ours.series.length === 0 || ours.warnings.length > 0) return spans;
-  const theirs = new Map<string, Set<Millis>>();
-  for (const { labels, samples } of (await ups(prometheus)).series)
-    for (const time of samples.keys()) cached(theirs, targetOf(labels), () => new Set()).add(time);
+  if (ours.series.length === 0 || ours.warnings.length > 0) return () => undefined;
+  const theirs = new Map((await ups(prometheus)).series.map(({ labels, samples }) => [labelsText(labels), samples]));
+  const spans = new Map<string, Span[]>();
   for (const { labels, samples } of ours.series) {
-    const target = targetOf(labels);
+    // Another site may have a target with the same job and instance.
+    const times = theirs.get(labelsText(labels));
+    if (times === undefined) continue;
     let last: Span | undefined;
-    for (const time of samples.keys()) {
-      if (theirs.get(target)?.has(time) === true) continue;
-      if (last !== undefined && time - last[1] <= LOOKBACK_MS) last[1] = time;
-      else cached(spans, target, () => []).push((last = [time, time]));
+    for (const [time, value] of samples) {
+      if (times.has(time)) continue;
+      if (value !== '1') last = undefined;
+      else if (last !== undefined && time - last[1] <= LOOKBACK_MS) last[1] = time;
+      else cached(spans, targetOf(labels), () => []).push((last = [time, time]));
     }
     if (last !== undefined && Date.now() - last[1] <= LOOKBACK_MS) last[1] = Number.POSITIVE_INFINITY;
   }
-  return spans;
+  const { groups } = (await prometheus<{ groups: { rules: { name: string }[] }[] }>('rules', { type: 'record' })).data;
+  // The result of a rule may keep the job and the instance, but it is not scraped.
+  const recorded = new Set(groups.flatMap(({ rules }) => rules.map(({ name }) => name)));
+  return (labels) => (recorded.has(labels['__name__'] ?? '') ? undefined : spans.get(targetOf(labels)));
 }

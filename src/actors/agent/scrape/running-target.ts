@@ -28,7 +28,7 @@ export interface RunningTargetPorts {
   readonly warn: (message: string) => void;
   readonly owns?: Owns | undefined;
   /** Returns false if a page that could not be fetched must leave no `up` and no stale markers. */
-  readonly recordsFailure?: ((target: Pick<Target, 'key'>, beganAt: Millis) => boolean) | undefined;
+  readonly recordsFailure?: ((target: Pick<Target, 'key' | 'isLoopback'>, beganAt: Millis) => boolean) | undefined;
   readonly options?: Partial<ScrapeOptions['limits']>;
   /** Takes the compressed requests of a scrape. */
   readonly record: (target: ScrapedTarget, bodies: Uint8Array[], at: Millis) => void;

@@ -11,6 +11,7 @@ import { instanceName } from '../../../core/instances.ts';
 import { limits } from '../../../core/limits.ts';
 import { vedette } from '../../../core/proto.ts';
 import { configPage } from '../../../core/scrape-targets/config-series.ts';
+import { secretsHider } from '../../../core/scrape-targets/shown-target.ts';
 import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts';
 import { hideSecrets } from '../../../core/secrets.ts';
 import type { AgentScraper } from '../agent.ts';
@@ -133,7 +134,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
         ...{ labels: { instance: instanceName(hostId) }, discoveredLabels: {} },
         ...{ intervalMs: CONFIG_SERIES_MS, timeoutMs: CONFIG_SERIES_MS },
         async *read() {
-          yield await Promise.resolve(configPage(problem(), config.externalLabels()));
+          yield await Promise.resolve(configPage(secretsHider('')(problem()), config.externalLabels()));
         },
       },
       { ...targetPorts, owns: undefined },

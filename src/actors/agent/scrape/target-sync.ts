@@ -37,7 +37,7 @@ export interface Sharing {
    * of 0 and its stale markers would arrive later, and replace the peer's samples.
    * @param beganAt the monotonic time at which the scrape began.
    */
-  readonly recordsFailure: (target: Pick<TargetState, 'key'>, beganAt: Millis) => boolean;
+  readonly recordsFailure: (target: Pick<TargetState, 'key' | 'isLoopback'>, beganAt: Millis) => boolean;
 }
 
 const { syncMs, aloneSyncMs, syncTimeoutMs, silentIntervals } = limits.targets;
@@ -70,10 +70,14 @@ export function withTargetSync(
   /** Null while calls succeed. */
   let trouble: { readonly since: Millis; refusal: VedetteError | null } | null = null;
   let inTouchSince = clock.monotonic();
+  /** Until a broker has first answered or refused, any target may have a peer. */
+  let answeredAt = Number.POSITIVE_INFINITY;
   const isInTouch = () => trouble === null && clock.monotonic() - last.at < syncMs + 2 * RETRY_MS;
   const scraper = start({
     owns: ({ key }) => !shares.isLeft(key),
-    recordsFailure: ({ key }, beganAt) => !shares.hasPeer(key) || (isInTouch() && beganAt >= inTouchSince),
+    recordsFailure: ({ key, isLoopback }, beganAt) =>
+      !(shares.hasPeer(key) || (group !== '' && !isLoopback && beganAt < answeredAt)) ||
+      (isInTouch() && beganAt >= Math.max(inTouchSince, answeredAt)),
   });
 
   /** Returns the time until the next attempt. */
@@ -88,6 +92,7 @@ export function withTargetSync(
     const call = { ...fields, hostId, agentId, group, problem, sequence: ++sequence, base: last.sequence };
     const answer = await client.syncTargets(call, { deadlineMs: syncTimeoutMs, signal: stopping.signal });
     if (!isInTouch()) inTouchSince = clock.monotonic();
+    answeredAt = Math.min(answeredAt, clock.monotonic());
     trouble = null;
     report('');
     last = { sequence: answer.needsList ? 0 : call.sequence, at: clock.monotonic(), problem };
@@ -108,6 +113,7 @@ export function withTargetSync(
     const { since, refusal } = trouble;
     const isLasting = clock.monotonic() - since >= SILENT_MS;
     if (isLasting && refusal !== null) shares.clear();
+    if (refusal !== null) answeredAt = Math.min(answeredAt, clock.monotonic());
     const isOld = refusal?.code === 'UNIMPLEMENTED';
     const reason = isOld ? 'the brokers must be newer than release 0.2.0' : describeError(refusal ?? error);
     if (group !== '') report(`${reason}; meanwhile this agent scrapes ${shares.text()}`);

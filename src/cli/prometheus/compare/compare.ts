@@ -8,6 +8,7 @@ import { adminDefinition } from '../../../actors/transports/grpc/grpc-definition
 import { describeError } from '../../../core/errors.ts';
 import { isObject } from '../../../core/is-object.ts';
 import { ageText, countText, durationText } from '../../../core/units.ts';
+import { findBrokers } from '../../common/ask-brokers.ts';
 import { adminClientOf } from '../../common/connect.ts';
 import type { Command, Values } from '../../common/flags.ts';
 import { paintFor } from '../../common/paint.ts';
@@ -87,17 +88,22 @@ async function comparePast(systems: Systems, values: Values, keptMs: number): Pr
   return findings;
 }
 
-/** Prometheus may do more than the comparison covers. */
-function otherDuties(config: Record<string, unknown>): string[] {
+/** Prometheus may do more than answer queries: it sends alerts and samples on. */
+async function addOtherDuties(all: ReadonlyMap<string, Findings>, config: Record<string, unknown>, values: Values) {
   const has = (list: unknown) => Array.isArray(list) && list.length > 0;
   const { alerting, remote_write: remoteWrite } = config;
-  return [
-    isObject(alerting) &&
-      has(alerting['alertmanagers']) &&
-      'Prometheus sends alerts to an Alertmanager. vedette needs it as a receiver.',
-    has(remoteWrite) &&
-      'Prometheus sends samples on by remote write. For other systems than vedette, give the brokers --remote-write.',
-  ].filter((text) => text !== false);
+  if (has(remoteWrite))
+    all
+      .get('series')
+      ?.notes.push(
+        'Prometheus sends samples on by remote write. For other systems than vedette, give the brokers --remote-write.',
+      );
+  if (!isObject(alerting) || !has(alerting['alertmanagers'])) return;
+  const { receivers } = await (await findBrokers(values))('GET /api/v1/alerts/receivers');
+  if (receivers.some(({ kind }) => kind === 'alertmanager')) return;
+  const text = 'Prometheus sends alerts to it, but it is no receiver of vedette';
+  if (receivers.length === 0) all.get('alerts')?.differences.push({ subject: 'Alertmanager', text });
+  else all.get('alerts')?.notes.push(`Alertmanager: ${text}. Alerts go only to its other receivers.`);
 }
 
 async function runCompare(values: Values, client: AdminClient) {
@@ -106,13 +112,15 @@ async function runCompare(values: Values, client: AdminClient) {
   const { config, external } = await settingsOf(from);
   const systems = { from, prometheus: from.api, vedette: vedetteApi(client), external, ...(await surveyTargets(from)) };
   const past = await orFailure(comparePast(systems, values, retention?.samplesMs ?? Number.POSITIVE_INFINITY));
-  const all = [...(await comparePresent(systems)), ['samples', past] as const];
+  const present = await comparePresent(systems);
+  await addOtherDuties(present, config, values);
+  const all = [...present, ['samples', past] as const];
   const differences = all.flatMap(([area, found]) => found.differences.map((one) => ({ area, ...one })));
   return {
     canSwitchOff: differences.length === 0,
     compared: Object.fromEntries(all.map(([area, { compared }]) => [area, compared])),
     differences,
-    notes: [...all.flatMap(([, { notes }]) => notes), ...otherDuties(config)],
+    notes: all.flatMap(([, { notes }]) => notes),
   };
 }
 

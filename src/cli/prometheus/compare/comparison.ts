@@ -32,14 +32,9 @@ export interface Findings {
 
 export const noFindings = (): Findings => ({ compared: 0, differences: [], notes: [] });
 
-/** The same text for a series in both systems. Prometheus 3 writes `le="1.0"` where a page has `le="1"`. */
+/** The same text for a series in both systems. */
 export function keyOf({ __name__: name = '', ...labels }: Labels): string {
-  const own = Object.entries(labels)
-    .filter(([, value]) => value !== '')
-    .map(([label, value]) => [
-      label,
-      /^(?:le|quantile)$/.test(label) && /^[\d.e+-]+$/.test(value) ? `${+value}` : value,
-    ]);
+  const own = Object.entries(labels).filter(([, value]) => value !== '');
   return `${name}${labelsText(Object.fromEntries(own))}`;
 }
 

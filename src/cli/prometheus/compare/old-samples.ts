@@ -81,7 +81,7 @@ async function compareSamples(
   }
   const wanted = theirs.series.filter(({ labels }) => !isAlertSeries(labels) && !systems.itself.has(targetOf(labels)));
   for (const { labels, samples } of wanted) {
-    const [subject, spans] = [keyOf(labels), own.get(targetOf(labels))];
+    const [subject, spans] = [keyOf(labels), own(labels)];
     const found = stored.get(subject);
     // The results of vedette's own recording rules have other times.
     const otherTimes = [...(found?.keys() ?? [])].filter((time) => !samples.has(time));
