@@ -173,15 +173,15 @@ test('a target that is gone can be queried after a restore', async () => {
   assert.is((await ask(port + 1, '/otlp/v1/metrics', 'POST', { resourceMetrics })).status, 200);
   const listed = async () => (await json<Json<'HostList'>>('/api/v1/hosts')).hosts.length;
   assert.is(await listed(), 1);
-  let leaps = 0;
+  // The leaps are small, so that a busy machine cannot use them up before the broker has done its work.
   await until(
-    'the target is gone, and the clock is nearly right',
+    'the target is gone',
     async () => {
       // A leap would make a call to the history process time out.
       const { machines } = await json<Json<'MachineList'>>('/api/v1/machines?kind=process');
       if (machines.some(({ state }) => state === 'starting' || state === 'working')) return false;
-      if (leaps >= 24 && (await listed()) === 0) return true;
-      leaps += Number(before.child.kill('SIGUSR2'));
+      if ((await listed()) === 0) return before.child.kill('SIGURG');
+      before.child.kill('SIGUSR2');
       return false;
     },
     90_000,

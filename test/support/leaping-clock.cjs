@@ -1,4 +1,4 @@
-// Preload this into a broker. Its clocks begin a day behind, and each SIGUSR2 makes them leap by a quarter of the time that they still lack.
+// Preload this into a broker. Its clocks begin a day behind, and each SIGUSR2 makes them leap by two minutes. SIGURG sets them right.
 const { isMainThread } = require('node:worker_threads');
 
 if (isMainThread && process.argv.includes('broker')) {
@@ -7,5 +7,6 @@ if (isMainThread && process.argv.includes('broker')) {
   const [now, monotonic] = [Date.now, performance.now.bind(performance)];
   Date.now = () => now() - behindMs;
   performance.now = () => monotonic() + DAY_MS - behindMs;
-  process.on('SIGUSR2', () => (behindMs = Math.floor(0.75 * behindMs)));
+  process.on('SIGUSR2', () => (behindMs = Math.max(0, behindMs - 120_000)));
+  process.on('SIGURG', () => (behindMs = 0));
 }
