@@ -220,7 +220,8 @@ test('after the steps of the guide, nothing differs', async () => {
   // The agent gets a copy, so that a difference can be planted in it.
   writeFileSync(path('agent.yml'), CONFIG);
   const agent = ['--host-id', 'scraper', '--data', path('agent'), '--scrape-config', path('agent.yml')];
-  scraper = startVedette('agent', ...brokers(), ...agent);
+  // With native histograms, Prometheus 2 writes quantile="1.0", as version 3 does.
+  scraper = startVedette('agent', ...brokers(), ...agent, '--prometheus-version', '3');
   const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
   await until('the agent scrapes', async () => (await ask(scraped)).length === 3, 30_000);
   assert.match((await move('import', '--since', '1h')).stdout, 'were not needed');

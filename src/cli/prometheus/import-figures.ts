@@ -14,6 +14,7 @@ import { fromPromqlLabels } from '../../core/prometheus/series.ts';
 import { type HostSeries, WriteRequestDraft } from '../../core/protocols/encode-write-request.ts';
 import { hostIdFrom } from '../../core/protocols/reported-series.ts';
 import { timeAt } from '../../core/series/sample-record.ts';
+import { LOOKBACK_MS } from './own-scrapes.ts';
 import type { Labels } from './systems.ts';
 
 export class ImportFigures {
@@ -24,7 +25,9 @@ export class ImportFigures {
     if (!labels['instance'] || sourceOf(labels['__name__'] ?? '') === null) return null;
     const { host, series } = fromPromqlLabels(labels);
     const stored = this.#store.seriesOf(this.#store.hostOf(hostIdFrom(host)), series);
-    return (time, value) => this.#store.addSample(stored, time, value);
+    // The built-in rules would take newer figures for current ones.
+    const untilMs = Date.now() - LOOKBACK_MS;
+    return (time, value) => void (time < untilMs && this.#store.addSample(stored, time, value));
   }
 
   /** Yields the figures as uncompressed bodies of remote write. */
