@@ -1,0 +1,133 @@
+// What a dashboard consists of. Our own files and those of Grafana both become this, and one renderer draws it (docs/dashboards.md).
+// Every optional field is left out when it has its default, so a dashboard that uses none is stored as 0.2.0 stored it.
+
+export interface Dashboard {
+  /** By default, the name. */
+  readonly title?: string;
+  readonly description: string;
+  /** The names, globs and labels that `$hosts` stands for until a viewer chooses others. Empty: all hosts. */
+  readonly hosts: readonly string[];
+  /** The time range that it opens with, as a duration. */
+  readonly window: string;
+  readonly variables?: readonly Variable[];
+  /** A row has the panels after it, up to the next row. */
+  readonly panels: readonly Panel[];
+}
+
+export interface Variable {
+  readonly name: string;
+  readonly kind: 'query' | 'list' | 'interval' | 'constant' | 'text';
+  readonly label?: string;
+  readonly hidden?: boolean;
+  /** `label_values(up, job)`, `label_names()`, `metrics(node_.*)`, `query_result(up)`, or a selector. It may use other variables. */
+  readonly query?: string;
+  /** Keeps the results of the query that match, and takes its group if it has one. */
+  readonly regex?: string;
+  readonly sort?: 'text' | 'text-desc' | 'number' | 'number-desc';
+  /** The choices of a list or an interval. */
+  readonly options?: readonly { readonly value: string; readonly text?: string }[];
+  /** The values that it opens with. `$__all` is "All". */
+  readonly selected?: readonly string[];
+  readonly multiple?: boolean;
+  readonly all?: boolean;
+  /** The text that "All" stands for, instead of the list of all values. It is not escaped. */
+  readonly allValue?: string;
+}
+
+export const PANEL_KINDS = [
+  'chart',
+  'stack',
+  'table',
+  'number',
+  'gauge',
+  'bars',
+  'pie',
+  'heatmap',
+  'text',
+  'row',
+] as const;
+
+export interface Panel extends Look {
+  readonly title: string;
+  readonly kind: (typeof PANEL_KINDS)[number];
+  readonly queries: readonly Query[];
+  readonly description?: string;
+  /** In a grid of 24 columns, and lines of 30 px. */
+  readonly place?: { readonly x: number; readonly y: number; readonly width: number; readonly height: number };
+  /** The variable for whose values the panel or the row is repeated. */
+  readonly repeat?: string;
+  /** True if a row opens folded. */
+  readonly folded?: boolean;
+  /** The Markdown of a text panel. */
+  readonly text?: string;
+  /** Turns a series into one figure, such as `mean`. Without it, the figure is the value at the end of the range. */
+  readonly reduce?: string;
+  readonly overrides?: readonly Override[];
+  readonly transformations?: readonly Transformation[];
+  /** The reason why the panel cannot be drawn, such as "asks Loki". It is shown in its place. */
+  readonly undrawn?: string;
+}
+
+export interface Query {
+  readonly promql: string;
+  /** The name of its series, in which `{{instance}}` stands for a label. */
+  readonly name?: string;
+  /** Overrides and the columns of tables refer to it. By default `A` for the first query, `B` for the second, and so on. */
+  readonly id?: string;
+  /** True if it asks only for the end of the range. */
+  readonly instant?: boolean;
+  /** `table` gives each label a column. `heatmap` turns the cumulative buckets of a histogram into single ones. */
+  readonly format?: 'table' | 'heatmap';
+  /** The shortest step, as a duration or a variable. */
+  readonly stepMin?: string;
+}
+
+/** The settings that a panel has for all series and columns, and an override for some. */
+export interface Look {
+  /** By default, it follows from the metadata and the query. */
+  readonly unit?: string;
+  readonly decimals?: number;
+  readonly min?: number;
+  readonly max?: number;
+  /** In rising order. The first may lack `from`, and then is the colour of all lower values. */
+  readonly thresholds?: readonly { readonly from?: number; readonly color: string }[];
+  readonly mappings?: readonly Mapping[];
+  readonly displayName?: string;
+}
+
+/** Shows a text instead of a value. It has one of `value`, `from` and `to`, `regex` or `special`. */
+export interface Mapping {
+  readonly value?: string;
+  readonly from?: number;
+  readonly to?: number;
+  readonly regex?: string;
+  readonly special?: 'null' | 'nan' | 'null+nan';
+  readonly text?: string;
+  readonly color?: string;
+}
+
+/** Applies to the series and columns that have this `name`, match this `regex`, or belong to this `query`. */
+export interface Override extends Look {
+  readonly name?: string;
+  readonly regex?: string;
+  readonly query?: string;
+  readonly hidden?: boolean;
+  /** True if the series is drawn below the axis. */
+  readonly mirrored?: boolean;
+  readonly stacked?: boolean;
+}
+
+export type Transformation =
+  | { readonly kind: 'merge' }
+  | { readonly kind: 'join'; readonly by: string; readonly inner?: boolean }
+  | {
+      readonly kind: 'organize';
+      readonly exclude?: readonly string[];
+      readonly order?: readonly string[];
+      readonly rename?: readonly (readonly [from: string, to: string])[];
+    }
+  | {
+      readonly kind: 'group';
+      readonly by: readonly string[];
+      readonly aggregate: readonly (readonly [column: string, reduce: string])[];
+    };
