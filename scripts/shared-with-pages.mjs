@@ -4,6 +4,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/cached.ts',
   'src/core/checks/guess.ts',
   'src/core/dashboards/model.ts',
+  'src/core/dashboards/units.ts',
   'src/core/dashboards/variables.ts',
   'src/core/errors.ts',
   'src/core/host-figures/derived.ts',

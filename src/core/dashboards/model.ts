@@ -62,6 +62,22 @@ export interface Panel extends Look {
   readonly text?: string;
   /** Turns a series into one figure, such as `mean`. Without it, the figure is the value at the end of the range. */
   readonly reduce?: string;
+  /** True if series and columns are named as in Grafana, and series of all units share one chart. No unit follows from the metadata. */
+  readonly likeGrafana?: boolean;
+  /** True if a stack shows the share of each series in their sum. */
+  readonly shares?: boolean;
+  /** True if each row of a query's table is a figure of its own, instead of being reduced. */
+  readonly eachRow?: boolean;
+  /** A regular expression for the columns that become figures, such as `^version$`. By default, those with numbers. */
+  readonly columns?: string;
+  /** The parts of a number that are shown. By default its value, and its name if there are several. */
+  readonly shows?: 'value' | 'name' | 'both';
+  /** True if a number has a small chart of the range behind it. It needs `reduce`. */
+  readonly sparkline?: boolean;
+  /** True if each series of a heat map is a row. Otherwise buckets are rows, and other values are counted in rows of equal height. */
+  readonly seriesAsRows?: boolean;
+  /** The column by which a table is sorted at first. */
+  readonly sortBy?: { readonly column: string; readonly descending?: boolean };
   readonly overrides?: readonly Override[];
   readonly transformations?: readonly Transformation[];
   /** The reason why the panel cannot be drawn, such as "asks Loki". It is shown in its place. */
@@ -89,7 +105,7 @@ export interface Look {
   readonly decimals?: number;
   readonly min?: number;
   readonly max?: number;
-  /** In rising order. The first may lack `from`, and then is the colour of all lower values. */
+  /** In rising order. The first may lack `from`, and then is the colour of all lower values. A chart draws them as lines, and a table marks its cells. */
   readonly thresholds?: readonly { readonly from?: number; readonly color: string }[];
   readonly mappings?: readonly Mapping[];
   readonly displayName?: string;
@@ -119,6 +135,13 @@ export interface Override extends Look {
 
 export type Transformation =
   | { readonly kind: 'merge' }
+  /** Gives each label of a series a column. */
+  | { readonly kind: 'labels' }
+  /** Keeps the columns that have one of these names, or match. */
+  | { readonly kind: 'keep'; readonly names?: readonly string[]; readonly regex?: string }
+  /** Replaces the match in each name. In `to`, `$1` stands for the first group. */
+  | { readonly kind: 'rename'; readonly regex: string; readonly to: string }
+  | { readonly kind: 'sort'; readonly by: string; readonly descending?: boolean }
   | { readonly kind: 'join'; readonly by: string; readonly inner?: boolean }
   | {
       readonly kind: 'organize';

@@ -1,10 +1,10 @@
 // What a panel shows, and the address at which Explore shows the same:
 //
 //   /explore?q=…&name=…&q2=…&name2=…&as=table&unit=By&window=900
+import type { Panel, Query } from '../../../src/core/dashboards/model.ts';
 import { USUAL_WINDOW, WINDOWS } from '../charts/windows.ts';
 
-export interface PanelQuery {
-  readonly promql: string;
+export interface PanelQuery extends Omit<Query, 'name'> {
   /** The query before `$hosts` was filled in. Titles and links have this one, because the other may name thousands of hosts. */
   readonly written?: string | undefined;
   /** The name of its series, in which `{{instance}}` stands for a label. By default, the labels in which they differ. */
@@ -29,6 +29,11 @@ export interface PanelSpec {
   readonly unit?: string | undefined;
   /** The choice of hosts for `$hosts`, as the user has entered it. */
   readonly hosts?: string | undefined;
+}
+
+/** A panel of a dashboard, in which the variables are filled in, or a `PanelSpec`. */
+export interface PanelSettings extends Omit<Panel, 'title' | keyof PanelSpec>, Omit<PanelSpec, 'kind'> {
+  readonly kind?: Panel['kind'] | undefined;
 }
 
 export const asWritten = ({ promql, written }: PanelQuery): string => written ?? promql;
@@ -66,7 +71,7 @@ function timeParameters(when: When): Record<string, string> {
 }
 
 /** The path of Explore with these queries, for `link` or `go`. */
-export function explorePath({ queries, kind, unit, hosts }: PanelSpec, when: When = USUAL_WINDOW): string {
+export function explorePath({ queries, kind, unit, hosts }: PanelSettings, when: When = USUAL_WINDOW): string {
   const written = queryParameters(queries.map((one) => ({ ...one, promql: asWritten(one) })));
   const all = { ...written, as: kind === 'chart' ? null : kind, unit, hosts, ...timeParameters(when) };
   return `/explore?${new URLSearchParams(Object.entries(all).flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;

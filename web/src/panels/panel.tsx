@@ -7,13 +7,15 @@ import { count } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
 import { PanelChart, type Threshold } from './panel-chart.tsx';
 import { createPanelData, type PanelAnswer, type PanelData } from './panel-data.ts';
-import { asWritten, type PanelSpec } from './panel-spec.ts';
+import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
 import { momentText, PanelNumbers, PanelTable } from './panel-values.tsx';
 import './panel.css';
 import { numberOf, type Result } from './results.ts';
 
-export interface PanelProps extends PanelSpec {
+export interface PanelProps extends PanelSettings {
   readonly title: string;
+  /** True if the panel is one card that is as high as its parent, which must have a definite height. */
+  readonly fills?: boolean;
   readonly view: TimeView;
   /** The top of the axis. By default it follows the values. */
   readonly top?: number | undefined;
@@ -23,14 +25,21 @@ export interface PanelProps extends PanelSpec {
   readonly hidesProblems?: boolean;
 }
 
+const specOf = ({ queries, kind, unit, hosts }: PanelSettings): PanelSpec => ({
+  queries,
+  kind: KINDS.find(([known]) => known === kind)?.[0],
+  unit,
+  hosts,
+});
+
 /** Sends its queries only while it is on the screen. */
 export function Panel(props: PanelProps) {
   let place!: HTMLDivElement;
   const [isVisible, setVisible] = createSignal(false);
   onMount(() => watchVisible(place, setVisible));
-  const data = createPanelData(() => props, props.view, isVisible);
+  const data = createPanelData(() => specOf(props), props.view, isVisible);
   return (
-    <div class="panel-place" ref={place}>
+    <div class="panel-place" data-fills={props.fills} ref={place}>
       <PanelCards {...props} data={data} />
     </div>
   );
@@ -79,8 +88,7 @@ export function PanelCards(props: PanelProps & { data: PanelData; isApart?: bool
     const answer = props.data.answer();
     return answer === null || answer.results.length === 0 ? [[]] : cardsOf(answer, props.isApart === true);
   });
-  const explore = () =>
-    props.isInExplore ? undefined : { queries: props.queries, kind: props.kind, unit: props.unit, hosts: props.hosts };
+  const explore = () => (props.isInExplore ? undefined : specOf(props));
 
   function Card(card: { results: readonly Result[] }) {
     const { answer } = props.data;
