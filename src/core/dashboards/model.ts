@@ -56,6 +56,8 @@ export interface Panel extends Look {
   readonly place?: { readonly x: number; readonly y: number; readonly width: number; readonly height: number };
   /** The variable for whose values the panel or the row is repeated. */
   readonly repeat?: string;
+  /** The number of copies that share the whole width; 4 by default (Grafana's `maxPerRow`). With 1, each keeps its width (Grafana's direction `v`). */
+  readonly sideBySide?: number;
   /** True if a row opens folded. */
   readonly folded?: boolean;
   /** The Markdown of a text panel. */
