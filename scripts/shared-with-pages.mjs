@@ -7,11 +7,13 @@ export const SHARED_WITH_PAGES = [
   'src/core/dashboards/units.ts',
   'src/core/dashboards/variables.ts',
   'src/core/errors.ts',
+  'src/core/explain/shown-values.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',
   'src/core/labels.ts',
   'src/core/names.ts',
   'src/core/programs/program.ts',
   'src/core/prometheus/names.ts',
+  'src/core/rounding.ts',
   'src/core/work.ts',
 ];

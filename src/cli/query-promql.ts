@@ -2,6 +2,7 @@
 import type { Json } from '../actors/api/table/json.ts';
 import { invalidArgument } from '../core/errors.ts';
 import type { Millis } from '../core/ids.ts';
+import { significant } from '../core/rounding.ts';
 import { countText, parseDuration } from '../core/units.ts';
 import type { Ask } from './cluster/ask-cluster.ts';
 import type { Values } from './common/flags.ts';
@@ -120,8 +121,7 @@ function byLabels<Series extends { readonly metric: Labels }>(series: readonly S
 
 const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));
 
-/** Six digits, but never fewer than those before the point. */
-const rounded = (value: number): number => (Math.abs(value) >= 1e5 ? Math.round(value) : Number(value.toPrecision(6)));
+const rounded = (value: number): number => significant(value, 6);
 
 /** NaN for the steps without a value, so that an outage is blank. */
 function inSteps(

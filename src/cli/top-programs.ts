@@ -1,5 +1,6 @@
 // The screen of `vedette top --programs`.
 import type { Json } from '../actors/api/table/json.ts';
+import { fixed } from '../core/rounding.ts';
 import { countText } from '../core/units.ts';
 import type { Unencoded } from './cluster/ask-cluster.ts';
 import { bar, shorten, valueText } from './common/figures-text.ts';
@@ -31,7 +32,7 @@ export function programLines(
     const [name = '', place = '', host = ''] = widths.map((one, at) =>
       shorten(texts[row]?.[at] ?? '', one).padEnd(one),
     );
-    const figure = by === 'cpu' ? `${value.toFixed(2)} cores` : valueText(value, 'By', '');
+    const figure = by === 'cpu' ? `${fixed(value, 2)} cores` : valueText(value, 'By', '');
     const length = bar(value / (programs[0]?.value ?? value), barWidth);
     return [name, paint('dim', place), host, figure.padStart(VALUE_WIDTH), paint('green', length)].join('  ');
   });

@@ -1,6 +1,7 @@
 import type { Json } from '../actors/api/table/json.ts';
 import { invalidArgument } from '../core/errors.ts';
-import { changeSentence, inOrderOfInterest, seriesName, shownValue } from '../core/explain/sentences.ts';
+import { changeSentence, inOrderOfInterest, seriesName } from '../core/explain/sentences.ts';
+import { beforeAndDuring, scoreText } from '../core/explain/shown-values.ts';
 import { type Millis, parseHostName } from '../core/ids.ts';
 import { limits } from '../core/limits.ts';
 import { parseCount } from '../core/units.ts';
@@ -144,10 +145,10 @@ export function whyLines(view: WhyView, answer: Json<'Explanation'>, width: numb
     const scale = [Math.min(...finite), Math.max(...finite)] as const;
     const line = (values: number[], cells: number) => sparkline(values, cells, scale).padEnd(cells);
     const trend = `${paint('dim', `${line(before, BEFORE_WIDTH)}│`)}${paint(change.notable ? 'cyan' : 'dim', line(during, DURING_WIDTH))}`;
-    const shown = (value: number) => printable(shownValue(value, change));
+    const [from, to] = beforeAndDuring(change);
     const tone = (text: string) => (change.notable ? text : paint('dim', text));
-    const score = change.score.toFixed(change.score < 10 ? 1 : 0);
-    return `${tone(shorten(names[at] ?? '', nameWidth).padEnd(nameWidth))}  ${trend}${tone(figures(shown(change.before), shown(change.during), score))}`;
+    const score = scoreText(change.score);
+    return `${tone(shorten(names[at] ?? '', nameWidth).padEnd(nameWidth))}  ${trend}${tone(figures(printable(from), printable(to), score))}`;
   });
   const titles = `${'series'.padEnd(nameWidth)}  ${'trend'.padEnd(trendWidth)}${figures('before', 'during', 'score')}`;
   const legend = `Compared with ${timeText(answer.beforeMs)} to ${timeText(answer.startMs)}. A change stands out from a score of 5.`;

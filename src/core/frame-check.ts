@@ -6,6 +6,7 @@ import { type HostId, type Millis, parseReportedHostId } from './ids.ts';
 import { limits } from './limits.ts';
 import { isLabelName, isLongerThan, isMetricName, isUnicode, isVerbatim, seriesKey } from './names.ts';
 import { vedette } from './proto.ts';
+import { fixed } from './rounding.ts';
 import { applyRuns, lengthOfRuns } from './schema-change.ts';
 import { pack, selectRows, seriesBytes, seriesFromProto, unpack } from './series-codec.ts';
 import { sizeText } from './units.ts';
@@ -154,12 +155,12 @@ function wrongTime(times: readonly Millis[], { now, futureMaxMs, pastMaxMs }: Ac
   if (last > now + futureMaxMs)
     return new Refusal(
       'too_far_in_future',
-      `timestamp ${last} is ${Math.round((last - now) / 1000)} s ahead of the broker's clock; the maximum is ${futureMaxMs / 1000} s (frames.futureMaxMs)`,
+      `timestamp ${last} is ${fixed((last - now) / 1000, 0, [futureMaxMs / 1000])} s ahead of the broker's clock; the maximum is ${futureMaxMs / 1000} s (frames.futureMaxMs)`,
     );
   if (first < now - pastMaxMs)
     return new Refusal(
       'too_old',
-      `timestamp ${first} is ${Math.round((now - first) / 3_600_000)} h old; the maximum is ${pastMaxMs / 3_600_000} h (frames.pastMaxMs)`,
+      `timestamp ${first} is ${fixed((now - first) / 3_600_000, 0, [pastMaxMs / 3_600_000])} h old; the maximum is ${pastMaxMs / 3_600_000} h (frames.pastMaxMs)`,
     );
   return null;
 }

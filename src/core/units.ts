@@ -3,6 +3,8 @@ import { invalidArgument } from './errors.ts';
 import type { Millis } from './ids.ts';
 import { quotedAddress } from './secrets.ts';
 
+export { sizeText } from './rounding.ts';
+
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 export const DAY_MS = 24 * HOUR_MS;
@@ -71,18 +73,6 @@ export function parseSize(text: string, field: string): number {
   const size = sizeOf(text);
   if (size !== null) return size;
   throw invalidArgument(field, `--${field} ${JSON.stringify(text)} is not a size: write 512M or 10G`);
-}
-
-const SIZE_UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-/** `12 bytes`, `1.5 KiB`, `256 MiB`. */
-export function sizeText(bytes: number): string {
-  let [scaled, unit] = [bytes, 0];
-  while (scaled >= 1024 && unit < SIZE_UNITS.length - 1) {
-    scaled /= 1024;
-    unit++;
-  }
-  return `${Number(scaled.toFixed(1))} ${SIZE_UNITS[unit]}`;
 }
 
 /** `host:port`, `[::1]:port`. @throws VedetteError INVALID_ARGUMENT that names `field`. */

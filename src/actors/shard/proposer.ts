@@ -12,6 +12,7 @@ import type { HostRecord, SampleRecord, Schema } from '../../core/frame.ts';
 import type { BrokerId, HostId, LogIndex, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { type NotDone, notDone, type Outcome } from '../../core/outcome.ts';
+import { apart, finerSizeText } from '../../core/rounding.ts';
 import { labelBytes, seriesBytes } from '../../core/series-codec.ts';
 import { sizeText } from '../../core/units.ts';
 import { nextStamp } from '../../core/trusted-time.ts';
@@ -351,7 +352,7 @@ function refusalOf({ samples = [], isImport }: LeaderProposal, ports: ProposerPo
 
 /** A schema of this size has a single series, because ingest/batch-split.ts divides large ones. */
 function tooLarge({ host, schema, values }: SampleRecord): RefusedSamples {
-  const [size, limit] = [seriesBytes(schema.series), limits.series.definitionBytesMax].map((bytes) => sizeText(bytes));
+  const [size, limit] = apart(seriesBytes(schema.series), limits.series.definitionBytesMax, finerSizeText);
   const message = `a series of ${JSON.stringify(schema.series[0]?.metric)} at ${JSON.stringify(host)} was refused: its labels take ${size}, and the limit is ${limit}. Send shorter ones`;
   return { samples: values.length, message };
 }

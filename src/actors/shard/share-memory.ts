@@ -1,7 +1,7 @@
 // Divides a broker's memory between the rows of agents and the series of other programs. Each may take what the other does not use, and is
 // sure of half.
 import { limits } from '../../core/limits.ts';
-import { sizeText } from '../../core/units.ts';
+import { apart, finerSizeText } from '../../core/rounding.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { repeat } from '../../streams/repeat.ts';
 import type { SchemaCache } from './schemas.ts';
@@ -37,10 +37,12 @@ export function shareMemory({ memoryBytes, allowed, schemas, clock, warn }: Shar
     schemas.forgetIdle();
     const { fixedBytes, series } = seriesMemory;
     const isOver = fixedBytes > Math.max(memoryBytes(), warnBytesMin);
-    if (isOver && !wasOver)
+    if (isOver && !wasOver) {
+      const [taken, allowed] = apart(fixedBytes, memoryBytes(), finerSizeText);
       warn(
-        `${series} series take ${sizeText(fixedBytes)} without their samples, which is more than --memory (${sizeText(memoryBytes())}), so queries must read files. Raise --memory, or lower series.perBrokerMax`,
+        `${series} series take ${taken} without their samples, which is more than --memory (${allowed}), so queries must read files. Raise --memory, or lower series.perBrokerMax`,
       );
+    }
     wasOver = isOver;
   });
 

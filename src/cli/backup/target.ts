@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createNodeDisk } from '../../actors/stores/node-disk.ts';
 import { VedetteError } from '../../core/errors.ts';
-import { sizeText } from '../../core/units.ts';
+import { apart, finerSizeText } from '../../core/rounding.ts';
 import { namesIn } from '../common/names-in.ts';
 
 /** @throws VedetteError FAILED_PRECONDITION */
@@ -24,11 +24,9 @@ export async function fillDirectory(directory: string, bytes: number, write: () 
   process.umask(0o077);
   disk.makeDirectory(directory);
   const free = disk.free(directory);
+  const [has, needed] = apart(free, bytes, finerSizeText);
   if (free < bytes)
-    throw new VedetteError(
-      'FAILED_PRECONDITION',
-      `${directory} has ${sizeText(free)} of free space, and ${sizeText(bytes)} are needed`,
-    );
+    throw new VedetteError('FAILED_PRECONDITION', `${directory} has ${has} of free space, and ${needed} are needed`);
   try {
     await write();
   } catch (error) {

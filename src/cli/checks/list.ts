@@ -1,6 +1,7 @@
 // `vedette checks list`.
 import type { Json } from '../../actors/api/table/json.ts';
 import { describeError } from '../../core/errors.ts';
+import { fixed, uptimeText } from '../../core/rounding.ts';
 import { ageText, DAY_MS } from '../../core/units.ts';
 import { print } from '../alerts/output.ts';
 import type { AskBrokers } from '../common/ask-brokers.ts';
@@ -26,12 +27,12 @@ function certificateText(endMs: number | null): string {
   return left <= 0 ? 'expired' : `${left < 2 * DAY_MS ? ageText(left) : `${Math.floor(left / DAY_MS)} d`} left`;
 }
 
-/** Rounds down, so that only a perfect range shows 100 %. If only a part of the range is known, it says how much. */
+/** If only a part of the range is known, it says how much. */
 function availabilityText(answer: Json<'Availability'> | null, name: string): string {
   const { up = null, known = 0 } = answer?.checks.find((check) => check.name === name) ?? {};
   if (answer === null || up === null) return '–';
   const part = known < 0.99 ? ` of ${ageText(known * (Date.now() - answer.startMs))}` : '';
-  return `${Math.floor(up * 10_000 + 1e-6) / 100} %${part}`;
+  return uptimeText(up) + part;
 }
 
 export async function showChecks(checks: readonly Json<'Check'>[], ask: AskBrokers): Promise<void> {
@@ -56,7 +57,7 @@ export async function showChecks(checks: readonly Json<'Check'>[], ask: AskBroke
       .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state) || (a.name < b.name ? -1 : 1))
       .map((check) => [
         ...[cell(check.state, styleOf(check)), cell(check.name), cell(targetText(check), 'dim')],
-        cell(check.durationMs === null ? '–' : `${check.durationMs.toFixed(check.durationMs < 10 ? 1 : 0)} ms`),
+        cell(check.durationMs === null ? '–' : `${fixed(check.durationMs, check.durationMs < 10 ? 1 : 0)} ms`),
         cell(certificateText(check.certificateEndMs)),
         ...ranges.map((range) => cell(availabilityText(range, check.name))),
         cell(check.reason || '–'),

@@ -1,5 +1,5 @@
 // Formats values for the terminal: short numbers with units, sparklines and bars.
-import { sizeText } from '../../core/units.ts';
+import { percentFigure, significant, sizeText } from '../../core/rounding.ts';
 import { printable } from './printable.ts';
 
 /** The smallest value for each SI prefix. `k` begins at 10,000, so that 1234 is shown in full. */
@@ -13,13 +13,12 @@ const SCALES = [
 export function valueText(value: number, unit: string, metric: string): string {
   if (Number.isNaN(value)) return '–';
   if (!Number.isFinite(value)) return value > 0 ? '∞' : '-∞';
-  if (isShare(unit, metric)) return `${(value * 100).toFixed(1)} %`;
-  if (unit === 'By') return value < 0 ? `-${sizeText(-value)}` : sizeText(Math.round(value));
+  if (isShare(unit, metric)) return `${percentFigure(value, 1)} %`;
+  if (unit === 'By') return sizeText(significant(value, 1, []));
   if (unit === 'By/s') return `${valueText(value, 'By', metric)}/s`;
   const size = Math.abs(value);
-  const [scale, letter] = SCALES.find(([least]) => size >= least) ?? [1, ''];
-  const scaled = size / (letter === 'k' ? 1e3 : scale);
-  const number = Number(scaled.toPrecision(scaled >= 1000 ? 4 : 3));
+  const [scale, letter] = SCALES.find(([least]) => Number(size.toPrecision(least > 1e4 ? 3 : 4)) >= least) ?? [1, ''];
+  const number = letter === '' ? significant(size, 3) : significant(size / (letter === 'k' ? 1e3 : scale), 3, []);
   // `1/s` and `{packet}/s` become `/s`.
   const plainUnit = printable(unit)
     .replace(/\{.*?\}/g, '')

@@ -17,6 +17,7 @@ import { expiryText, parseCertificate, renewalAdvice } from '../../actors/transp
 import { isSystemdRunning } from '../../actors/transports/systemd.ts';
 import { describeError, describeFileError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { fixed } from '../../core/rounding.ts';
 import { sizeText } from '../../core/units.ts';
 import { unitName } from '../install/plan.ts';
 import type { Role } from '../install/roles.ts';
@@ -52,7 +53,7 @@ export function checkDisk(directory: string): Finding[] {
   };
   try {
     const took = syncTime(directory);
-    const text = `${took.toFixed(1)} ms for a durable write in ${directory}`;
+    const text = `${fixed(took, 1, [SLOW_SYNC_MS])} ms for a durable write in ${directory}`;
     const advice = 'Use a local SSD: every sample waits for a durable write';
     return [space, took < SLOW_SYNC_MS ? { about, state: 'ok', text } : { about, state: 'warning', text, advice }];
   } catch (error) {

@@ -1,5 +1,6 @@
 // The output of `vedette up`: a screen that is redrawn in place on a terminal, and plain lines otherwise.
 import type { ChildView } from '../../actors/processes/supervisor.ts';
+import { fixed } from '../../core/rounding.ts';
 import { ageText, countText } from '../../core/units.ts';
 import { drawInPlace } from '../common/in-place.ts';
 import { say } from '../common/log.ts';
@@ -126,7 +127,7 @@ export function renderScreen(content: ScreenContent, paint: Paint): string[] {
   const { storage } = figures;
   const where = isReady ? paint('cyan', `http://${dashboard}/`) : paint('dim', 'starting …');
   const hosts = figures.hosts === null ? '–' : String(figures.hosts);
-  const rate = figures.rowsPerSecond === null ? '–' : figures.rowsPerSecond.toFixed(1);
+  const rate = figures.rowsPerSecond === null ? '–' : fixed(figures.rowsPerSecond, 1);
   return [
     '',
     `  ${paint('bold', 'vedette')}   ${where}`,

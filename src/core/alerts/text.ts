@@ -6,7 +6,8 @@ import { invalidArgument } from '../errors.ts';
 import { labelOf, parseSelector, sortedLabels, VERBATIM } from '../names.ts';
 import { shownName } from '../own-hosts.ts';
 import { fromPromqlLabels } from '../prometheus/series.ts';
-import { durationText, sizeText } from '../units.ts';
+import { apart, exact, finerSizeText, significant, WHOLES } from '../rounding.ts';
+import { durationText } from '../units.ts';
 import type { AgreedAlert } from './alert-log.ts';
 import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
@@ -74,10 +75,11 @@ export function alertText(
     ? `${title} of {host}: {value}`
     : `${title} of {host} ${verb} ${levelOf(rule, value) === 'breached' ? `${when} {threshold}` : '{value}'}${time}`;
   const template = message === '' ? defaultMessage : message;
+  const [shown, shownThreshold] = figureTexts(rule, value, threshold);
   const values: Readonly<Record<string, string>> = {
     host: shownName(host),
-    value: valueText(rule, value),
-    threshold: valueText(rule, threshold),
+    value: shown,
+    threshold: shownThreshold,
     metric,
     rule: name,
     for: durationText(forMs),
@@ -85,7 +87,7 @@ export function alertText(
     ...Object.fromEntries(
       Object.entries(rule.related).map(([key, selector]) => {
         const found = Object.hasOwn(related, key) ? related[key] : undefined;
-        return [`related.${key}`, found === undefined ? '?' : valueText({ metric: selector, fn: 'last' }, found)];
+        return [`related.${key}`, found === undefined ? '?' : figureTexts({ metric: selector, fn: 'last' }, found)[0]];
       }),
     ),
   };
@@ -150,14 +152,19 @@ export function unitOf(metric: string): string {
   return unit === '1' && /(utilization|_ratio)$/.test(metric) ? 'share' : unit;
 }
 
-/** `92 %`, `1.5 GiB`, `3.2`. */
-function valueText({ metric, fn }: Pick<Rule, 'metric' | 'fn'>, value: number): string {
+type Pair<Figure = string> = readonly [value: Figure, threshold: Figure];
+
+/** A value and its threshold: `92 %`, `1.5 GiB`, `3.2`. They look the same only if they are. */
+function figureTexts({ metric, fn }: Pick<Rule, 'metric' | 'fn'>, value: number, threshold = 0): Pair {
   const [base = ''] = metric.split('{');
   const unit = unitOf(base);
-  const perSecond = fn === 'rate' ? '/s' : '';
-  if (fn === 'count') return String(value);
+  const withUnit = (figures: Pair<number | string>, suffix: string): Pair => {
+    const end = suffix + (fn === 'rate' ? '/s' : '');
+    return [figures[0] + end, figures[1] + end];
+  };
+  if (fn === 'count') return withUnit([value, threshold], '');
   if (unit === 'share' || /^vedette\.cluster\.\w+_change$/.test(base))
-    return `${Number((value * 100).toPrecision(3))} %${perSecond}`;
-  if (unit === 'By') return `${sizeText(value)}${perSecond}`;
-  return `${Number(value.toPrecision(4))}${unit === 's' ? ' s' : ''}${perSecond}`;
+    return withUnit([significant(value * 100, 3, [100, threshold * 100]), exact(threshold * 100)], ' %');
+  if (unit === 'By') return withUnit(apart(value, threshold, finerSizeText), '');
+  return withUnit([significant(value, 4, [...WHOLES, threshold]), threshold], unit === 's' ? ' s' : '');
 }

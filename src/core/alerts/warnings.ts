@@ -8,6 +8,7 @@ import { misplacedLabels } from '../misplaced-labels.ts';
 import { isGlob, matchNames, parseSelector } from '../names.ts';
 import { nearestMetric } from '../nearest-metric.ts';
 import { matchHosts, namesOfHost } from '../own-hosts.ts';
+import { exact } from '../rounding.ts';
 import { templateProblems } from './prometheus-templates.ts';
 import type { Rule } from './rule.ts';
 import type { Silence } from './silence.ts';
@@ -196,7 +197,7 @@ function reachWarnings({ metric, fn, when, threshold, aheadMs }: Rule): string[]
   if (when === 'below' && threshold <= 0) return [`${name} is never below 0, so this rule never fires`];
   if (when === 'above' && threshold < 0) return [`${name} is always above ${threshold}, so this rule always fires`];
   if (when === 'below' && threshold > highest && threshold < 2)
-    return [`${name} is always below ${Number((threshold * 100).toFixed(1))} %, so this rule always fires`];
+    return [`${name} is always below ${exact(threshold * 100)} %, so this rule always fires`];
   return [];
 }
 
@@ -204,7 +205,7 @@ function reachWarnings({ metric, fn, when, threshold, aheadMs }: Rule): string[]
 function unitWarnings({ metric, fn, threshold }: Rule): string[] {
   const [name = ''] = metric.split('{');
   const unit = unitOf(name);
-  const percent = `${(threshold * 100).toLocaleString('en')} %`;
+  const percent = `${(threshold * 100).toLocaleString('en', { maximumSignificantDigits: 14 })} %`;
   if (unit === 'share' && threshold >= 2 && !['count', 'sum'].includes(fn)) {
     const meant = threshold <= 100 ? threshold : 90;
     const right = `${meant} % or ${Number((meant / 100).toPrecision(6))}`;

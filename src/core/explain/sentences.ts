@@ -2,9 +2,10 @@
 import { DERIVED_FROM } from '../host-figures/derived.ts';
 import { VERBATIM } from '../names.ts';
 import { isOther, PROGRAM_CPU, PROGRAM_NAME, placeName } from '../programs/program.ts';
-import { sizeText } from '../units.ts';
+import { significant, sizeText } from '../rounding.ts';
 import type { Change } from './change.ts';
 import { isProgram } from './programs.ts';
+import { beforeAndDuring, shownValue } from './shown-values.ts';
 
 type Series = Pick<Change, 'metric' | 'labels'> & { readonly commonLabels?: readonly string[] };
 
@@ -33,18 +34,6 @@ export function seriesName(series: Series): string {
   return `${metric === PROGRAM_CPU ? 'CPU' : 'memory'} of ${program}${place === '' ? '' : ` in ${place}`}`;
 }
 
-const rounded = (value: number, digits = 3): string =>
-  String(Number(Math.abs(value) >= 10 ** digits ? value.toFixed(0) : value.toPrecision(digits)));
-
-export function shownValue(value: number, { metric, unit }: Pick<Change, 'metric' | 'unit'>): string {
-  if (unit === 'By' || unit === 'By/s')
-    return `${value < 0 ? '-' : ''}${sizeText(Math.round(Math.abs(value)))}${unit.slice(2)}`;
-  if (unit === '1' && /[._](?:utilization|ratio)$/.test(metric)) return `${Number((100 * value).toFixed(1))} %`;
-  if (unit === '{cpu}') return `${Number(value.toFixed(2))} cores`;
-  const plain = unit.replaceAll(/\{.*?\}/g, '').replace(/^1(?=$|\/)/, '');
-  return `${rounded(value)}${plain === '' || plain.startsWith('/') ? '' : ' '}${plain === 'Cel' ? '°C' : plain}`;
-}
-
 /** A name cannot end its quotes or its line. */
 function quoted(name: string): string {
   const characters = Array.from(name.replaceAll('`', "'").replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\ufffd'));
@@ -62,15 +51,15 @@ function clauseOf(change: Change, isOver: boolean): string {
   }
   if (!isProgram(change)) {
     const verb = isOver ? (isUp ? 'rose' : 'fell') : isUp ? 'is up' : 'is down';
-    return `${quoted(seriesName(change))} ${verb} from ${shownValue(before, change)} to ${shownValue(during, change)}`;
+    return `${quoted(seriesName(change))} ${verb} from ${beforeAndDuring(change).join(' to ')}`;
   }
   const program = `${quoted(change.labels[PROGRAM_NAME] ?? '')}${place === '' ? '' : ` in ${quoted(place)}`}`;
   const who = isOther(change.labels)
     ? `other programs ${isOver ? 'used' : 'use'}`
     : `${program} ${isOver ? 'used' : 'uses'}`;
   if (metric !== PROGRAM_CPU) return `${who} ${sizeText(Math.round(amount))} ${isUp ? 'more' : 'less'} memory`;
-  const cores = rounded(amount, amount < 10 ? 2 : 3);
-  return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === '1' ? 'core' : 'cores'}`;
+  const cores = significant(amount, amount < 10 ? 2 : 3, []);
+  return `${who} ${cores} ${isUp ? 'more' : 'fewer'} ${cores === 1 ? 'core' : 'cores'}`;
 }
 
 /** The notable changes, with programs that use more first. @param first the metric of programs that comes before the other. */

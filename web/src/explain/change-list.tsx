@@ -1,7 +1,7 @@
 // The series that changed, in order, each with a small chart and its means before and during the range.
 import { For, Show } from 'solid-js';
+import { beforeAndDuring, scoreText } from '../../../src/core/explain/shown-values.ts';
 import { hostPath, link } from '../frame/address.ts';
-import { bytes, percent, shortNumber } from '../parts/format.ts';
 import type { Json } from '../parts/api.ts';
 import { hostName } from '../store/host.ts';
 
@@ -23,15 +23,6 @@ function namesOf({ metric, labels, commonLabels }: Change): { readonly title: st
   const resource = RESOURCES.get(metric);
   if (program === undefined || resource === undefined) return { title: metric, detail: valuesOf(labels).join(' · ') };
   return { title: program, detail: [resource, ...valuesOf(others)].join(' · ') };
-}
-
-function valueText(value: number, { metric, unit }: Change): string {
-  const signed = (format: (size: number) => string) => `${value < 0 ? '-' : ''}${format(Math.abs(value))}`;
-  if (unit === 'By' || unit === 'By/s') return `${signed(bytes)}${unit.slice(2)}`;
-  if (unit === '1' && /[._](utilization|ratio)$/.test(metric)) return signed(percent);
-  if (unit === '{cpu}') return `${value.toFixed(2)} cores`;
-  const plain = unit.replace(/\{.*?\}/g, '').replace(/^1(?=$|\/)/, '');
-  return `${shortNumber(value)}${plain === '' || plain.startsWith('/') ? '' : ' '}${plain === 'Cel' ? '°C' : plain}`;
 }
 
 export function ChangeList(props: { changes: readonly Change[]; showsHosts: boolean }) {
@@ -61,9 +52,9 @@ export function ChangeList(props: { changes: readonly Change[]; showsHosts: bool
               <td class="trend">
                 <Trend change={change} />
               </td>
-              <td class="number muted">{valueText(change.before, change)}</td>
-              <td class="number">{valueText(change.during, change)}</td>
-              <td class="number muted wide-only">{change.score.toFixed(change.score < 10 ? 1 : 0)}</td>
+              <td class="number muted">{beforeAndDuring(change)[0]}</td>
+              <td class="number">{beforeAndDuring(change)[1]}</td>
+              <td class="number muted wide-only">{scoreText(change.score)}</td>
             </tr>
           )}
         </For>

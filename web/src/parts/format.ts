@@ -1,4 +1,7 @@
-// Formats numbers and times. Unknown values are shown as an en dash.
+// Formats numbers and times. Unknown values are shown as an en dash. src/core/rounding.ts keeps the figures true.
+import { fixed, percentFigure, significant, WHOLES } from '../../../src/core/rounding.ts';
+
+export { fixed } from '../../../src/core/rounding.ts';
 
 type Value = number | null | undefined;
 const isMissing = (value: Value): value is null | undefined =>
@@ -10,11 +13,11 @@ export function bytes(value: Value): string {
   if (isMissing(value)) return '–';
   let scaled = value;
   let unit = 0;
-  while (scaled >= 999.5 && unit < BINARY.length - 1) {
+  while (Math.abs(scaled) >= 999.5 && unit < BINARY.length - 1) {
     scaled /= 1024;
     unit++;
   }
-  return `${scaled.toFixed(scaled < 9.95 && unit > 0 ? 1 : 0)} ${BINARY[unit]}`;
+  return `${fixed(scaled, Math.abs(scaled) < 9.95 && unit > 0 ? 1 : 0)} ${BINARY[unit]}`;
 }
 
 export const bytesPerSecond = (value: Value): string => (isMissing(value) ? '–' : `${bytes(value)}/s`);
@@ -22,26 +25,26 @@ export const bytesPerSecond = (value: Value): string => (isMissing(value) ? '–
 /** @param value between 0 and 1. */
 export function percent(value: Value): string {
   if (isMissing(value)) return '–';
-  return `${(value * 100).toFixed(value < 0.0995 && value > 0 ? 1 : 0)} %`;
+  return `${percentFigure(value, value < 0.0995 && value > 0 ? 1 : 0)} %`;
 }
 
 /** Formats a number with at least three digits: 0.52, 12.3, 1234. */
 export function plainNumber(value: Value): string {
   if (isMissing(value)) return '–';
-  return value.toFixed(value < 9.995 ? 2 : value < 99.95 ? 1 : 0);
+  return fixed(value, value < 9.995 ? 2 : value < 99.95 ? 1 : 0);
 }
 
 const LARGE = ['', ' k', ' M', ' G', ' T'];
 
-/** Formats a number of any size with up to three significant digits: 0.0123, 4.5, 1.23 M. */
+/** Formats a number of any size with three significant digits: 0.0123, 4.5, 1.23 M. It has more rather than look like 1 or 100. */
 export function shortNumber(value: Value): string {
   if (isMissing(value)) return '–';
-  if (value === 0) return '0';
-  const size = Math.min(LARGE.length - 1, Math.max(0, Math.floor(Math.log10(Math.abs(value)) / 3 + 1e-9)));
-  return `${Number((value / 1000 ** size).toPrecision(3))}${LARGE[size]}`;
+  let size = 0;
+  while (Math.abs(value) >= 999.5 * 1000 ** size && size < LARGE.length - 1) size++;
+  return `${significant(value / 1000 ** size, 3, size === 0 ? WHOLES : [])}${LARGE[size]}`;
 }
 
-export const celsius = (value: Value): string => (isMissing(value) ? '–' : `${value.toFixed(0)} °C`);
+export const celsius = (value: Value): string => (isMissing(value) ? '–' : `${fixed(value, 0)} °C`);
 
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
@@ -69,13 +72,14 @@ export const spanText = (span: string): string =>
 
 /** A duration for a sentence: 7 days, 1 hour. */
 export function wholeDuration(ms: number): string {
-  const hours = Math.round(ms / 3_600_000);
-  return hours < 48 && hours !== 24 ? count(hours, 'hour') : count(Math.round(hours / 24), 'day');
+  const minutes = Math.round(ms / 60_000);
+  if (minutes % 60 !== 0) return count(minutes, 'minute');
+  return minutes % 1440 === 0 ? count(minutes / 1440, 'day') : count(minutes / 60, 'hour');
 }
 
 /** A short time, such as that of an election: 87 ms, 1.3 s. */
 export const shortDuration = (ms: number): string =>
-  ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
+  ms < 999.5 ? `${fixed(ms, 0)} ms` : `${(ms / 1000).toFixed(1)} s`;
 
 const twoDigits = (value: number) => String(value).padStart(2, '0');
 

@@ -1,6 +1,6 @@
 // The series of programs.
 import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, UNIT_NAME } from '../../../src/core/programs/program.ts';
-import { bytes } from '../parts/format.ts';
+import { bytes, fixed } from '../parts/format.ts';
 
 export { OTHER, PROGRAM_NAME } from '../../../src/core/programs/program.ts';
 
@@ -17,7 +17,7 @@ export const PLACE_LABELS = [CONTAINER_NAME, UNIT_NAME] as const;
 type Value = number | null | undefined;
 
 export const cores = (value: Value): string =>
-  value === null || value === undefined || Number.isNaN(value) ? '–' : value.toFixed(value < 100 ? 2 : 0);
+  value === null || value === undefined || Number.isNaN(value) ? '–' : fixed(value, value < 100 ? 2 : 0);
 
 export const amountOf = (resource: Resource, value: number): string =>
   resource === 'cpu' ? `${cores(value)} cores` : bytes(value);

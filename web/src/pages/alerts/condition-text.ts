@@ -1,6 +1,7 @@
 // The condition of a rule in words: `CPU above 90 % for 2 min`.
+import { exact, sizeText } from '../../../../src/core/rounding.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
-import { bytes, spanText } from '../../parts/format.ts';
+import { spanText } from '../../parts/format.ts';
 import type { Rule } from '../../store/alerts.ts';
 import { mainMetrics } from '../../store/metrics.ts';
 
@@ -38,8 +39,8 @@ function valueText({ promql, metric, fn, window }: Rule): string {
 function thresholdText({ promql, metric, fn }: Rule, threshold: number): string {
   const [name = ''] = metric.split('{');
   if (promql !== undefined || fn === 'count') return String(threshold);
-  if (/(utilization|_ratio|_change)$/.test(name)) return `${Number((threshold * 100).toPrecision(6))} %`;
-  return name.endsWith('_bytes') && threshold >= 1024 ? bytes(threshold) : String(threshold);
+  if (/(utilization|_ratio|_change)$/.test(name)) return `${exact(threshold * 100)} %`;
+  return name.endsWith('_bytes') && threshold >= 1024 ? sizeText(threshold) : String(threshold);
 }
 
 export function conditionText(rule: Rule): string {

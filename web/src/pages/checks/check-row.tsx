@@ -1,5 +1,6 @@
 // One line of the list: the state of a check and its reason, its response time, its certificate and its availability.
 import { createMemo, Index, Show } from 'solid-js';
+import { fixed, uptimeText } from '../../../../src/core/rounding.ts';
 import { count, dayAndTime, duration, shortDuration, spanText } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';
@@ -35,10 +36,7 @@ export function now(): number {
 }
 
 export const timeText = (ms: number | null | undefined): string =>
-  ms === null || ms === undefined ? '–' : ms < 9.95 ? `${ms.toFixed(1)} ms` : shortDuration(ms);
-
-/** Rounds down, so that only a perfect range shows 100 %. */
-const shareText = (share: number): string => `${Math.floor(share * 10_000 + 1e-6) / 100} %`;
+  ms === null || ms === undefined ? '–' : ms < 9.95 ? `${fixed(ms, 1)} ms` : shortDuration(ms);
 
 export function CertificateLeft(props: { endMs: number | null }) {
   const left = () => (props.endMs ?? 0) - now();
@@ -69,14 +67,14 @@ function Strip(props: { name: string; label: string; steps: number; answer: Avai
           {(share, at) => (
             <i
               data-tone={toneOf(share())}
-              title={share() === null ? 'not known' : `${shareText(share() ?? 0)} up, from ${dayAndTime(beginOf(at))}`}
+              title={share() === null ? 'not known' : `${uptimeText(share() ?? 0)} up, from ${dayAndTime(beginOf(at))}`}
             />
           )}
         </Index>
       </div>
       <span class="small">
         <span class="muted narrow-label">{props.label} </span>
-        {up() === null ? '–' : shareText(up() ?? 0)}
+        {up() === null ? '–' : uptimeText(up() ?? 0)}
         <Show when={known() < 0.99}>
           <span class="muted" title="For the rest of the time, its state is not known.">
             {' '}

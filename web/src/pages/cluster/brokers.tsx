@@ -1,4 +1,5 @@
 import { For, Show } from 'solid-js';
+import { fixed } from '../../../../src/core/rounding.ts';
 import { hostPath, link } from '../../frame/address.ts';
 import type { Broker, ClusterData } from './cluster-data.ts';
 import { lacksHistory } from './missing-history.tsx';
@@ -31,7 +32,7 @@ export function Brokers(props: { data: ClusterData }) {
   };
   const latencies = (id: string) =>
     props.data.links.flatMap(({ from, to, latencyMs }) =>
-      from === id && latencyMs !== null ? `${to} ${latencyMs < 10 ? latencyMs.toFixed(1) : latencyMs.toFixed(0)}` : [],
+      from === id && latencyMs !== null ? `${to} ${fixed(latencyMs, latencyMs < 10 ? 1 : 0)}` : [],
     );
   return (
     <section class="card part">

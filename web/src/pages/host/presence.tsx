@@ -1,5 +1,6 @@
 // A strip for the last day: the gaps without rows, and the share of the day with rows. A click on a gap shows that time in the charts.
 import { createMemo, createSignal, Index, onCleanup, onMount, Show } from 'solid-js';
+import { uptimeText } from '../../../../src/core/rounding.ts';
 import type { Range } from '../../charts/time-view.ts';
 import { dayAndTime } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
@@ -13,9 +14,6 @@ const STEP = 60;
 /** The strip is hidden until the host has reported for this many seconds. */
 const MIN_SECONDS = 3600;
 const ASK_EVERY_MS = 5 * 60_000;
-
-/** Rounded down, so that only a day without gaps has 100 %. */
-const shareText = (share: number) => `${(Math.floor(share * 1000) / 10).toFixed(share < 1 ? 1 : 0)} %`;
 
 export function Presence(props: { host: Host; onChoose: (range: Range) => void }) {
   /** The minutes in which the host reported its uptime, in seconds since 1970. */
@@ -75,7 +73,7 @@ export function Presence(props: { host: Host; onChoose: (range: Range) => void }
                 }}
               </Index>
             </div>
-            online {shareText(day().share)}
+            online {uptimeText(day().share)}
           </div>
         );
       }}

@@ -1,3 +1,4 @@
+import { percentFigure } from '../../../../src/core/rounding.ts';
 import { Sparkline } from '../../charts/sparkline.tsx';
 import { link } from '../../frame/address.ts';
 import { bytesPerSecond, percent } from '../../parts/format.ts';
@@ -12,7 +13,7 @@ export function HostCard(props: { fleet: FleetView; host: Host }) {
   const shown = props.fleet.show(props.host);
   const cpu = () => {
     const value = shown.figures().cpu;
-    return value === null ? '–' : String(Math.round(value * 100));
+    return value === null ? '–' : percentFigure(value, 0);
   };
   return (
     <article
