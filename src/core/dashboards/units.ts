@@ -21,7 +21,7 @@ const [KI, MI, GI, TI, PI] = [2 ** 10, 2 ** 20, 2 ** 30, 2 ** 40, 2 ** 50];
 const SCALED: readonly (readonly [Unit['form'], string, Readonly<Record<string, number>>])[] = [
   ['plain', '', { plain: 1, locale: 1, string: 1 }],
   ['count', '', { none: 1, short: 1, sishort: 1 }],
-  ['count', '%', { '1': 100, percentunit: 100, '%': 1, percent: 1 }],
+  ['plain', '%', { '1': 100, percentunit: 100, '%': 1, percent: 1 }],
   ['binary', 'B', { By: 1, bytes: 1, kbytes: KI, mbytes: MI, gbytes: GI, tbytes: TI, pbytes: PI }],
   ['binary', 'B/s', { 'By/s': 1, binBps: 1, KiBs: KI, MiBs: MI, GiBs: GI, TiBs: TI, PiBs: PI }],
   ['binary', 'b', { bits: 1 }],

@@ -14,6 +14,20 @@ const DRAG_MIN_PIXELS = 6;
 /** For ranges of at least this many seconds, the cursor also shows the date. It is just under a day, so zooming a little keeps the date. */
 const WITH_DATE = 0.9 * 86_400;
 
+const AlertButton = (props: { title: string; onClick: () => void }) => (
+  <button
+    type="button"
+    class="plain small"
+    aria-label={`Alert me about ${props.title}`}
+    title={`Alert me about ${props.title}`}
+    onClick={() => props.onClick()}
+  >
+    <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
+      <path d="M3 11.5c1.5-1.5 1-3.5 1.3-5.2a3.8 3.8 0 0 1 7.4 0c.3 1.7-.2 3.7 1.3 5.2zM6.5 13.5a1.6 1.6 0 0 0 3 0" />
+    </svg>
+  </button>
+);
+
 export function ChartFrame(props: {
   title: string;
   /** False if the page has a title for this chart already. */
@@ -25,6 +39,8 @@ export function ChartFrame(props: {
   explore?: PanelSpec | undefined;
   /** The hosts whose annotations it shows; empty for all. By default, those of `PageHosts`. Without both, it shows none. */
   hosts?: readonly string[] | undefined;
+  /** Shown after the title. */
+  about?: JSX.Element;
   /** Shown below the plot. */
   notes?: JSX.Element;
   /** The content of the plot area. */
@@ -85,22 +101,9 @@ export function ChartFrame(props: {
   return (
     <figure class="card chart">
       <figcaption classList={{ unseen: props.hasHead === false }}>
-        <h2>{props.title}</h2>
-        <Show when={props.onAlert}>
-          {(open) => (
-            <button
-              type="button"
-              class="plain small"
-              aria-label={`Alert me about ${props.title}`}
-              title={`Alert me about ${props.title}`}
-              onClick={() => open()()}
-            >
-              <svg class="icon" viewBox="0 0 16 16" aria-hidden="true">
-                <path d="M3 11.5c1.5-1.5 1-3.5 1.3-5.2a3.8 3.8 0 0 1 7.4 0c.3 1.7-.2 3.7 1.3 5.2zM6.5 13.5a1.6 1.6 0 0 0 3 0" />
-              </svg>
-            </button>
-          )}
-        </Show>
+        <h2 title={props.title}>{props.title}</h2>
+        {props.about}
+        <Show when={props.onAlert}>{(open) => <AlertButton title={props.title} onClick={open()} />}</Show>
         <Show when={props.explore}>
           {(spec) => <ExploreLink spec={spec()} when={whenOf(view)} about={props.title} />}
         </Show>

@@ -1,6 +1,6 @@
 // The legend of a line chart.
 import { createMemo, For } from 'solid-js';
-import type { Line } from './line-chart.tsx';
+import type { Line } from './drawn-lines.ts';
 import type { TimeView } from './time-view.ts';
 import type { ValueScale } from './value-scale.ts';
 
@@ -10,6 +10,9 @@ export function nearest(times: readonly number[], time: number): number {
   const next = after < 0 ? times.length - 1 : after;
   return next > 0 && time - (times[next - 1] ?? 0) < (times[next] ?? 0) - time ? next - 1 : next;
 }
+
+/** Points to where a line is drawn, or to its axis. */
+const sideOf = (line: Line | undefined) => (line?.isMirrored ? '↓' : line?.axis === 1 ? '→' : undefined);
 
 /** Names and values: at the cursor, or otherwise the newest visible ones. */
 export function Legend(props: {
@@ -30,7 +33,8 @@ export function Legend(props: {
     const found = nearest(times, time);
     return Math.abs((times[found] ?? 0) - time) <= 2.5 * step ? found : -1;
   });
-  const isWide = () => props.scale.format(0).endsWith('/s');
+  const isWide = createMemo(() => props.scale.format(0).endsWith('/s'));
+  const valueText = (line: Line | undefined) => (line?.format ?? props.scale.format)(line?.points[at()]);
   return (
     <div class="legend">
       <For each={props.lines.map(({ name }) => name)}>
@@ -47,8 +51,8 @@ export function Legend(props: {
               data-pattern={props.lines[index()]?.pattern}
               style={{ background: `var(${props.lines[index()]?.colour})` }}
             />
-            <span>{name}</span>
-            <b data-wide={isWide()}>{props.scale.format(props.lines[index()]?.points[at()])}</b>
+            <span data-side={sideOf(props.lines[index()])}>{name}</span>
+            <b data-wide={isWide()}>{valueText(props.lines[index()])}</b>
           </button>
         )}
       </For>

@@ -1,27 +1,22 @@
 // Line charts, drawn by uPlot. Lines can be stacked, or the second one mirrored below zero.
-import { createEffect, createMemo, createSignal, type JSX, onCleanup, onMount, untrack } from 'solid-js';
+import { createEffect, createMemo, createSignal, type JSX, on, onCleanup, onMount, untrack } from 'solid-js';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { theme } from '../frame/theme.ts';
 import type { PanelSpec } from '../panels/panel-spec.ts';
 import { breakAtGaps, type Gap, gapsIn, type Loaded, usualStep } from '../store/gaps.ts';
-import { type Points, sum, withValues } from '../store/points.ts';
+import { withValues } from '../store/points.ts';
 import { colour, mix } from './canvas.ts';
 import { AXIS_WIDTH, ChartFrame } from './chart-frame.tsx';
+import { axisFromZero, type FittedAxis, fittedAxes, flipped, type Line, placeLines } from './drawn-lines.ts';
+import type { Axis } from './fit-axis.ts';
 import { Legend, nearest } from './legend.tsx';
 import { type AlertMark, type Band, drawAlerts, drawBands, drawGaps, drawLeaderless } from './line-marks.ts';
 import { timeMarks } from './time-axis.ts';
 import type { TimeView } from './time-view.ts';
-import { markText, nextTop, type ValueScale } from './value-scale.ts';
+import type { ValueScale } from './value-scale.ts';
 
-export interface Line {
-  readonly name: string;
-  /** A variable of colours.css. */
-  readonly colour: string;
-  /** Tells lines of the same colour apart. */
-  readonly pattern?: keyof typeof DASHES | undefined;
-  readonly points: Points;
-}
+export type { Line };
 
 const DASHES = { solid: [], dashed: [7, 4], dotted: [1.5, 3] } as const;
 
@@ -35,8 +30,10 @@ export interface LineChartProps {
   readonly scale: ValueScale;
   /** The top of the axis. By default it follows the values. */
   readonly top?: number | undefined;
-  /** The axis reaches at least this far. */
-  readonly reach?: number;
+  /** Axes that fit the data, instead of one from zero to `top`. The first is on the left, the second on the right; others have no labels. */
+  readonly axes?: readonly FittedAxis[];
+  /** True if stacks show the share of each line in their sum. */
+  readonly asShares?: boolean | undefined;
   readonly times: readonly number[];
   /** True if `times` has every step. A line then ends at each step without a value, and no gap is hatched. */
   readonly isComplete?: boolean;
@@ -53,6 +50,8 @@ export interface LineChartProps {
   readonly explore?: PanelSpec | undefined;
   /** The hosts whose annotations it shows (chart-frame.tsx). */
   readonly hosts?: readonly string[];
+  /** Shown after the title. */
+  readonly about?: JSX.Element;
   readonly notes?: JSX.Element;
 }
 
@@ -60,19 +59,21 @@ const FONT = '11px system-ui, sans-serif';
 /** The space below and above the plot, in CSS pixels. */
 const FOOT = 20;
 const HEAD = 6;
+/** The width of a character of a label, and the space beside it. */
+const CHARACTER = 6.4;
+const GAP = 6;
 
 /** The values to draw: sums for a stack, and nothing for hidden lines. */
 interface Drawn {
+  /** In the order of drawing. In a stack, the highest area is drawn first, and the others cover it. */
   readonly lines: readonly Line[];
   readonly data: uPlot.AlignedData;
   readonly gaps: readonly Gap[];
-  readonly top: number;
+  readonly axes: readonly Axis[];
   readonly times: readonly number[];
   readonly step: number;
   readonly bands: readonly Band[];
 }
-
-const flipped = (points: Points): Points => points.map((value) => value && -value);
 
 export function LineChart(props: LineChartProps) {
   const [hidden, setHidden] = createSignal<ReadonlySet<string>>(new Set());
@@ -90,24 +91,24 @@ export function LineChart(props: LineChartProps) {
   const drawn = createMemo((before: Drawn | null): Drawn => {
     const gapsOf = (times: readonly number[]) =>
       props.isComplete ? [] : gapsIn(times, props.view.range()[1], props.loaded);
-    const shown = filled().lines.filter(({ name }) => !hidden().has(name));
-    const points = shown.map(({ points: own }, at) =>
-      props.form === 'stacked' ? sum(shown.slice(0, at + 1).map((line) => line.points)) : own,
-    );
-    let highest = props.reach ?? 0;
-    const sizeOf = (value: number) => (props.form === 'signed' ? Math.abs(value) : value);
-    for (const line of points)
-      for (const value of line) if (value !== null && sizeOf(value) > highest) highest = sizeOf(value);
+    const { form } = props;
+    const isBelow = (name: string | undefined) => form === 'mirrored' && name === props.lines[1]?.name;
+    const shown = filled()
+      .lines.filter(({ name }) => !hidden().has(name))
+      .map((line) => ({ isStacked: form === 'stacked', isMirrored: isBelow(line.name), ...line }));
+    const placed = placeLines(shown, props.asShares);
+    const lines = [...placed.filter((line) => line.isStacked).reverse(), ...placed.filter((line) => !line.isStacked)];
+    const points = lines.map((line) => line.points);
     const bands = (props.bands ?? []).filter(({ name }) => !hidden().has(name));
-    for (const { high } of bands) for (const value of high) if (value !== null && value > highest) highest = value;
-    const isBelow = (name: string | undefined) => props.form === 'mirrored' && name === props.lines[1]?.name;
-    const signed = points.map((line, at) => (isBelow(shown[at]?.name) ? flipped(line) : line));
-    const broken = breakAtGaps(filled().times, signed, gapsOf(filled().times));
+    const below = form === 'mirrored' || form === 'signed' ? form : undefined;
+    const broken = breakAtGaps(filled().times, points, gapsOf(filled().times));
     return {
-      lines: shown,
+      lines,
       data: [broken.times, ...broken.lines] as uPlot.AlignedData,
       gaps: gapsOf(props.times),
-      top: props.top ?? nextTop(props.scale, before?.top ?? 0, highest),
+      axes: props.axes
+        ? fittedAxes(props.axes, lines, before?.axes)
+        : [axisFromZero(props.scale, [...points, ...bands.map(({ high }) => high)], below, props.top, before?.axes[0])],
       times: props.times,
       step: usualStep(props.times, props.loaded?.step),
       bands: bands.map((band) =>
@@ -124,6 +125,7 @@ export function LineChart(props: LineChartProps) {
       onAlert={props.onAlert}
       explore={props.explore}
       hosts={props.hosts}
+      about={props.about}
       notes={props.notes}
       legend={
         <Legend
@@ -145,7 +147,6 @@ export function LineChart(props: LineChartProps) {
     >
       <Plot
         form={props.form}
-        scale={props.scale}
         view={props.view}
         drawn={drawn()}
         focused={focused()}
@@ -164,120 +165,124 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
 
 const isPoint = (value: number | null | undefined) => value !== null && value !== undefined;
 
-function Plot(props: {
-  form: Form;
-  scale: ValueScale;
-  view: TimeView;
-  drawn: Drawn;
-  focused: string | null;
-  leaderless: readonly Gap[];
-  alerts: readonly AlertMark[];
-}) {
-  let frame!: HTMLDivElement;
-  const [width, setWidth] = createSignal(0);
+function seriesOf(line: Line, form: Form): uPlot.Series {
+  const stroke = colour(line.colour);
+  // In a stack, each area hides those behind it, so that colours do not mix. Lines that share a colour have different shades of it.
+  const shade = { solid: 0.55, dashed: 0.3, dotted: 0.8 }[line.pattern ?? 'solid'];
+  const fill = line.isStacked ? mix(colour('--surface'), stroke, shade) : `${stroke}47`;
+  const hasArea = line.isStacked || form === 'area' || form === 'mirrored';
+  const dots = form === 'area' ? { show: true } : { show: false, filter: isolatedPoints };
+  return {
+    stroke,
+    scale: scaleName(line.axis ?? 0),
+    dash: DASHES[line.pattern ?? 'solid'].map((length) => length * uPlot.pxRatio),
+    width: line.isStacked ? 1 : 1.5,
+    points: { ...dots, size: 4, fill: stroke, width: 0 },
+    ...(hasArea ? { fill } : {}),
+  };
+}
 
-  const isStacked = () => props.form === 'stacked';
-  const hasBelow = () => props.form === 'mirrored' || props.form === 'signed';
+/** line-marks.ts draws on the scale `y`. */
+const scaleName = (axis: number): string => (axis === 0 ? 'y' : `y${axis}`);
+
+const widthOf = (axis: Axis | undefined): number =>
+  axis?.step === undefined ? 0 : Math.ceil(GAP + CHARACTER * Math.max(0, ...axis.marks.map(({ text }) => text.length)));
+
+interface PlotProps {
+  readonly form: Form;
+  readonly view: TimeView;
+  readonly drawn: Drawn;
+  readonly focused: string | null;
+  readonly leaderless: readonly Gap[];
+  readonly alerts: readonly AlertMark[];
+}
+
+/** @param margins the room that the labels of the axes need beyond `AXIS_WIDTH` on the left, and on the right. */
+function optionsOf(props: PlotProps, width: () => number, margins: () => readonly number[]): Partial<uPlot.Options> {
+  const [left, right] = [() => AXIS_WIDTH + (margins()[0] ?? 0), () => margins()[1] ?? 0];
+  const marks = () => timeMarks(...props.view.range(), width() - left() - right());
+  const look: uPlot.Axis = { stroke: colour('--muted'), font: FONT, ticks: { show: false }, gap: GAP };
+  const grid = { stroke: colour('--grid'), width: 1 };
+  const axisAt = (at: number) => props.drawn.axes[at] ?? { low: 0, high: 1, marks: [] };
+  const scales = props.drawn.axes.map((_, at) => [scaleName(at), { range: () => [axisAt(at).low, axisAt(at).high] }]);
+  return {
+    padding: [HEAD, 0, 0, 0],
+    cursor: { show: false },
+    legend: { show: false },
+    scales: { x: { time: false, range: () => [...props.view.range()] }, ...Object.fromEntries(scales) },
+    axes: [
+      {
+        ...look,
+        size: FOOT,
+        grid: { show: false },
+        splits: () => marks().map(({ time }) => time),
+        values: () => marks().map(({ text }) => text),
+      },
+      ...props.drawn.axes.slice(0, 2).map((_, at) => ({
+        ...look,
+        ...(at === 0 ? { size: left, grid } : { size: right, grid: { show: false }, side: 1 }),
+        scale: scaleName(at),
+        splits: () => axisAt(at).marks.map(({ value }) => value),
+        values: () => axisAt(at).marks.map(({ text }) => text),
+      })),
+    ],
+    hooks: {
+      drawAxes: [(plot) => drawGaps(plot, props.drawn.gaps)],
+      draw: [
+        (plot) => drawBands(plot, props.drawn.times, props.drawn.step, props.drawn.bands),
+        (plot) => drawLeaderless(plot, props.leaderless, props.form === 'area'),
+        (plot) => drawAlerts(plot, props.alerts),
+      ],
+    },
+  };
+}
+
+function Plot(props: PlotProps) {
+  let frame!: HTMLDivElement;
+  const isSame = (a: readonly number[], b: readonly number[]) => String(a) === String(b);
+  const [size, setSize] = createSignal<readonly [number, number]>([0, 0], { equals: isSame });
+  const margins = createMemo(
+    () => [Math.max(0, widthOf(props.drawn.axes[0]) - AXIS_WIDTH), widthOf(props.drawn.axes[1])],
+    [],
+    { equals: isSame },
+  );
   /** uPlot cannot change the lines of a plot. So a new plot is created when the lines or colours change. */
   const shape = createMemo(() =>
     [
       theme(),
-      width() > 0,
+      size()[0] > 0,
       props.form,
-      ...props.drawn.lines.map((line) => `${line.name}:${line.colour}:${line.pattern}`),
+      props.drawn.axes.length,
+      ...props.drawn.lines.map((line) => [line.name, line.colour, line.pattern, line.axis, line.isStacked].join(':')),
     ].join('|'),
   );
 
-  function series(): uPlot.Series[] {
-    return props.drawn.lines.map((line) => {
-      const stroke = colour(line.colour);
-      // In a stack, each area hides those behind it, so that colours do not mix.
-      const fill = isStacked() ? mix(colour('--surface'), stroke, 0.55) : `${stroke}47`;
-      const hasArea = props.form !== 'lines' && props.form !== 'signed';
-      const dots = props.form === 'area' ? { show: true } : { show: false, filter: isolatedPoints };
-      const points = { ...dots, size: 4, fill: stroke, width: 0 };
-      const dash = DASHES[line.pattern ?? 'solid'].map((length) => length * uPlot.pxRatio);
-      return { stroke, dash, width: isStacked() ? 1 : 1.5, points, ...(hasArea ? { fill } : {}) };
-    });
-  }
-
-  function make(): uPlot {
-    const top = () => props.drawn.top;
-    const levels = () => (hasBelow() ? [-top(), 0, top()] : [0, top() / 2, top()]);
-    const marks = () => timeMarks(...props.view.range(), width() - AXIS_WIDTH);
-    const axis: uPlot.Axis = {
-      stroke: colour('--muted'),
-      font: FONT,
-      grid: { stroke: colour('--grid'), width: 1 },
-      ticks: { show: false },
-      gap: 6,
-    };
-    const lines = series();
-    return new uPlot(
-      {
-        width: width(),
-        height: frame.clientHeight,
-        padding: [HEAD, 0, 0, 0],
-        cursor: { show: false },
-        legend: { show: false },
-        scales: {
-          x: { time: false, range: () => [...props.view.range()] as [number, number] },
-          y: { range: () => [hasBelow() ? -top() : 0, top()] },
-        },
-        axes: [
-          {
-            ...axis,
-            size: FOOT,
-            grid: { show: false },
-            splits: () => marks().map(({ time }) => time),
-            values: () => marks().map(({ text }) => text),
-          },
-          {
-            ...axis,
-            size: AXIS_WIDTH,
-            splits: levels,
-            values: (_plot, values) =>
-              values.map((value) => markText(props.scale, props.form === 'signed' ? value : Math.abs(value))),
-          },
-        ],
-        // In a stack, the highest area is drawn first.
-        series: [{}, ...(isStacked() ? lines.reverse() : lines)],
-        hooks: {
-          drawAxes: [(plot) => drawGaps(plot, props.drawn.gaps)],
-          draw: [
-            (plot) => drawBands(plot, props.drawn.times, props.drawn.step, props.drawn.bands),
-            (plot) => drawLeaderless(plot, props.leaderless, props.form === 'area'),
-            (plot) => drawAlerts(plot, props.alerts),
-          ],
-        },
-      },
-      data(),
-      frame,
-    );
-  }
-
-  function data(): uPlot.AlignedData {
-    const [times, ...lines] = props.drawn.data;
-    return [times, ...(isStacked() ? lines.reverse() : lines)];
-  }
-
   onMount(() => {
-    const resized = new ResizeObserver(() => setWidth(frame.clientWidth));
+    const resized = new ResizeObserver(() => setSize([frame.clientWidth, frame.clientHeight]));
     resized.observe(frame);
     onCleanup(() => resized.disconnect());
+    // The frame reaches into the margins of the plot, so that the cursor and the annotations keep their places (charts.css).
+    createEffect(() =>
+      ['--left', '--right'].forEach((side, at) => frame.parentElement?.style.setProperty(side, `${margins()[at]}px`)),
+    );
     createEffect(() => {
       shape();
-      if (width() === 0) return;
-      const plot = untrack(make);
+      const [width, height] = untrack(size);
+      if (width === 0) return;
+      const plot = untrack(() => {
+        const series = [{}, ...props.drawn.lines.map((line) => seriesOf(line, props.form))];
+        const options = { ...optionsOf(props, () => size()[0], margins), width, height, series };
+        return new uPlot(options, props.drawn.data, frame);
+      });
       createEffect(() => {
         props.view.range();
         void props.leaderless;
         void props.alerts;
-        const focused = isStacked() ? -1 : props.drawn.lines.findIndex(({ name }) => name === props.focused);
+        const focused = props.drawn.lines.findIndex(({ name, isStacked }) => name === props.focused && !isStacked);
         plot.series.slice(1).forEach((line, at) => (line.alpha = focused < 0 || focused === at ? 1 : 0.15));
-        plot.setData(data());
+        plot.setData(props.drawn.data);
       });
-      createEffect(() => plot.setSize({ width: width(), height: frame.clientHeight }));
+      createEffect(on([size, margins], () => plot.setSize({ width: size()[0], height: size()[1] })));
       onCleanup(() => plot.destroy());
     });
   });

@@ -19,6 +19,8 @@ export interface AlertMark {
   readonly threshold: number;
   readonly text: string;
   readonly fired: Gap;
+  /** The variables of colours.css for the line and the text. By default, red. */
+  readonly colours?: readonly [line: string, text: string];
 }
 
 /** The texts of further alerts would cover the chart. */
@@ -96,13 +98,13 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
   const { ctx: context } = plot;
   const red = colour('--bad-dot');
   const labels: number[] = [];
-  for (const { threshold, text: whole, fired } of alerts) {
+  for (const { threshold, text: whole, fired, colours = ['--bad-dot', '--bad'] } of alerts) {
     const [from, to] = fired.map((time) => Math.min(left + inner, Math.max(left, plot.valToPos(time, 'x', true))));
     context.fillStyle = `${red}1f`;
     context.fillRect(from ?? 0, top, (to ?? 0) - (from ?? 0), height);
     const y = plot.valToPos(threshold, 'y', true);
     if (y < top || y > top + height) continue;
-    context.strokeStyle = red;
+    context.strokeStyle = colour(colours[0]);
     context.lineWidth = uPlot.pxRatio;
     context.setLineDash([5 * uPlot.pxRatio, 4 * uPlot.pxRatio]);
     context.stroke(new Path2D(`M${left} ${y}H${left + inner}`));
@@ -124,7 +126,7 @@ export function drawAlerts(plot: uPlot, alerts: readonly AlertMark[]): void {
     context.globalAlpha = 0.85;
     context.fillRect(left + pad, middle - labelHeight / 2, context.measureText(text).width + 2 * pad, labelHeight);
     context.globalAlpha = 1;
-    context.fillStyle = colour('--bad');
+    context.fillStyle = colour(colours[1]);
     context.fillText(text, left + 2 * pad, middle);
   }
 }

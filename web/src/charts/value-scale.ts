@@ -1,4 +1,4 @@
-// The value axis of a chart. It has three labels: zero, the top, and half of it (or minus the top, if it goes below zero).
+// How a chart writes its values, and which numbers are round on its axis.
 import { bytes, bytesPerSecond, celsius, duration, percent, plainNumber, shortNumber } from '../parts/format.ts';
 
 export interface ValueScale {
@@ -7,6 +7,11 @@ export interface ValueScale {
   readonly roundUp: (value: number) => number;
   /** The minimum top of the axis, so that tiny values appear as a flat line instead of magnified noise. */
   readonly least: number;
+  /** For an axis that fits its data: the next round distance between two labels, and a label with so many significant digits. */
+  readonly step?: (least: number) => number;
+  readonly mark?: (value: number, digits: number) => string;
+  /** True if the values are points in time, so that zero means nothing. */
+  readonly isTime?: boolean;
 }
 
 function rounding(base: number, steps: readonly number[]): (value: number) => number {
@@ -17,6 +22,7 @@ function rounding(base: number, steps: readonly number[]): (value: number) => nu
 }
 
 export const decimal = rounding(10, [1, 2, 4, 6, 8, 10]);
+export const roundStep = rounding(10, [1, 2, 5, 10]);
 const binary = rounding(1024, [1, 2, 4, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024]);
 
 export const shareScale: ValueScale = { format: percent, roundUp: decimal, least: 0.01 };

@@ -1,13 +1,16 @@
 // The lines of a panel.
-import { createMemo, type JSX, useContext } from 'solid-js';
+import { createMemo, type JSX, Show, useContext } from 'solid-js';
 import { PageHosts } from '../annotations/chart-hosts.ts';
+import type { FittedAxis } from '../charts/drawn-lines.ts';
 import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
 import { strokeOf } from '../charts/strokes.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import type { PanelSpec } from './panel-spec.ts';
+import { show, type Tone, toneOf } from './look.ts';
+import type { PanelSettings, PanelSpec } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
-import { type Grid, labelOf, namedSeries, numberOf, type Result } from './results.ts';
+import { type Grid, labelOf } from './results.ts';
+import { type Series, timesOf } from './series.ts';
 import { scaleOf } from './units.ts';
 
 export interface Threshold {
@@ -16,91 +19,117 @@ export interface Threshold {
   readonly text: string;
 }
 
+/** The properties of a chart and of a heat map. */
+export interface OverTime {
+  readonly title: string;
+  readonly panel: PanelSettings;
+  readonly grid: Grid;
+  readonly series: readonly Series[];
+  readonly view: TimeView;
+  readonly explore: PanelSpec | undefined;
+  readonly about: JSX.Element;
+  readonly notes: JSX.Element;
+}
+
+const THRESHOLD_COLOURS: Readonly<Record<Tone, readonly [string, string]>> = {
+  ok: ['--ok-dot', '--ok'],
+  warn: ['--warn-dot', '--warn'],
+  bad: ['--bad-dot', '--bad'],
+  blue: ['--series-1', '--accent'],
+  purple: ['--stand', '--stand'],
+};
+
 /** Gives each name a number for its colour and pattern. A line keeps its number while others come and go. */
-function numbered(names: readonly string[], before: ReadonlyMap<string, number>): Map<string, number> {
-  const numbers = new Map([...before].filter(([name]) => names.includes(name)));
+function numbered(series: readonly Series[], before: ReadonlyMap<string, number>): Map<string, number> {
+  const names = new Set(series.map(({ name }) => name));
+  const numbers = new Map([...before].filter(([name]) => names.has(name)));
   const taken = new Set(numbers.values());
   let next = 0;
-  for (const name of names.filter((one) => !numbers.has(one))) {
+  for (const name of [...names].filter((one) => !numbers.has(one))) {
     while (taken.has(next)) next++;
     numbers.set(name, next++);
   }
   return numbers;
 }
 
-export function PanelChart(props: {
-  title: string;
-  grid: Grid;
-  /** They have the same unit. */
-  results: readonly Result[];
-  isStacked: boolean;
-  view: TimeView;
-  top: number | undefined;
-  threshold: Threshold | undefined;
-  explore: PanelSpec | undefined;
-  onAlert: (() => void) | undefined;
-  notes: JSX.Element;
-}) {
-  const times = createMemo(() => {
-    const { start, end, step } = props.grid;
-    return Array.from({ length: Math.round((end - start) / step) + 1 }, (_, at) => start + at * step);
-  });
-  const series = createMemo(() => namedSeries(props.results));
-  const numbers = createMemo(
-    (before: ReadonlyMap<string, number>) =>
-      numbered(
-        series().map(({ name }) => name),
-        before,
-      ),
-    new Map(),
+/** The hosts behind a sum are those that its query names, or else those of the page. */
+function hostsOf(series: readonly Series[], ofPage: readonly string[]): string[] {
+  const instances = series.map(({ field }) => labelOf(field.labels ?? {}, 'instance'));
+  const sums = new Set(series.filter((_, at) => instances[at] === '').map(({ field }) => field.result.promql));
+  const each = [...sums].map((promql) => readQuery(promql).hosts).map((named) => (named.length > 0 ? named : ofPage));
+  return each.some((names) => names.length === 0) ? [] : [...new Set([...instances.filter(Boolean), ...each.flat()])];
+}
+
+export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Threshold | undefined }) {
+  const times = createMemo(() => timesOf(props.grid));
+  const numbers = createMemo((before: ReadonlyMap<string, number>) => numbered(props.series, before), new Map());
+  /** The first field of each unit sets its axis. The unit of the panel is on the left. */
+  const leaders = createMemo(() =>
+    props.series
+      .map(({ field }) => field)
+      .sort((a, b) => Number(a.unit !== a.result.unit) - Number(b.unit !== b.result.unit))
+      .filter(({ unit }, at, all) => all.findIndex((other) => other.unit === unit) === at),
   );
   const lines = createMemo(() =>
-    series().map(({ name, samples }): Line => {
-      const { start, step } = props.grid;
-      const points = new Array<number | null>(times().length).fill(null);
-      for (const [time, text] of samples) {
-        const value = numberOf(text);
-        if (Number.isFinite(value)) points[Math.round((time - start) / step)] = value;
-      }
-      return { name, points, ...strokeOf(numbers().get(name) ?? 0) };
-    }),
+    props.series.map(
+      ({ name, field, points }): Line => ({
+        name,
+        points,
+        ...strokeOf(numbers().get(name) ?? 0),
+        format: (value) => (value === null || value === undefined ? '–' : show(field, value).text),
+        axis: leaders().findIndex(({ unit }) => unit === field.unit),
+        isMirrored: field.look.mirrored === true,
+        isStacked: field.look.stacked ?? props.isStacked,
+      }),
+    ),
   );
-  const unit = createMemo(() => series()[0]?.result.unit ?? '');
-  const scale = createMemo(() => scaleOf(unit()));
-  const isSigned = createMemo(
-    () => (props.threshold?.value ?? 0) < 0 || lines().some(({ points }) => points.some((value) => (value ?? 0) < 0)),
+  const asShares = () => props.isStacked && props.panel.shares;
+  const axes = createMemo((): FittedAxis[] =>
+    leaders().map(({ scale, look: { min, max } }) =>
+      asShares() ? { scale: scaleOf('1') } : { scale, min, max, reach: props.threshold ? [props.threshold.value] : [] },
+    ),
   );
+  const scale = () => leaders()[0]?.scale ?? scaleOf('');
   const pageHosts = useContext(PageHosts);
-  /** The hosts behind a sum are those that its query names, or else those of the page. */
-  const hosts = createMemo(() => {
-    const each = series().map(({ labels, result }) => {
-      const instance = labelOf(labels, 'instance');
-      const named = instance === '' ? readQuery(result.promql).hosts : [instance];
-      return named.length > 0 ? named : (pageHosts?.() ?? []);
+  const hosts = createMemo(() => hostsOf(props.series, pageHosts?.() ?? []));
+  const marks = createMemo((): AlertMark[] => {
+    const mark = (value: number, words: string): AlertMark => ({
+      threshold: value,
+      text: `${words} ${scale().format(value)}`,
+      fired: [0, 0],
     });
-    return each.some((names) => names.length === 0) ? [] : [...new Set(each.flat())];
+    if (props.threshold !== undefined) return [mark(props.threshold.value, props.threshold.text)];
+    return ((!asShares() && leaders()[0]?.look.thresholds) || []).flatMap(({ from, color }) => {
+      const tone = toneOf(color);
+      return from === undefined || tone === undefined
+        ? []
+        : { ...mark(from, 'from'), colours: THRESHOLD_COLOURS[tone] };
+    });
   });
-  const marks = (): AlertMark[] => {
-    if (props.threshold === undefined) return [];
-    const { value, text } = props.threshold;
-    return [{ threshold: value, text: `${text} ${scale().format(value)}`, fired: [0, 0] }];
-  };
+  const withoutAxis = () => lines().flatMap(({ name, axis = 0 }) => (axis > 1 ? name : []));
   return (
     <LineChart
       title={props.title}
-      form={isSigned() ? 'signed' : props.isStacked ? 'stacked' : 'lines'}
+      form="lines"
       scale={scale()}
-      top={props.top}
-      reach={Math.abs(props.threshold?.value ?? 0)}
+      axes={axes()}
+      asShares={asShares()}
       times={times()}
       isComplete
       lines={lines()}
       view={props.view}
       alerts={marks()}
       explore={props.explore}
-      onAlert={props.onAlert}
       hosts={hosts()}
-      notes={props.notes}
+      about={props.about}
+      notes={
+        <>
+          {props.notes}
+          <Show when={withoutAxis().length > 0}>
+            <p class="result-notes muted small">Neither axis is for {withoutAxis().join(', ')}.</p>
+          </Show>
+        </>
+      }
     />
   );
 }

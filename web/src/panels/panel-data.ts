@@ -1,18 +1,30 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
 import type { TimeView } from '../charts/time-view.ts';
-import { type Answer, askAll, askLive, gridOf } from './ask.ts';
-import type { PanelKind, PanelSpec } from './panel-spec.ts';
+import { type Answer, askAll, askLive } from './ask.ts';
+import type { PanelSettings } from './panel-spec.ts';
+import { gridFor } from './steps.ts';
 
-/** The number of series that each query gets. A chart has six colours and three patterns. */
-const LARGEST: Readonly<Record<PanelKind, number>> = { chart: 18, stack: 18, table: 200, number: 12 };
+type Kind = NonNullable<PanelSettings['kind']>;
+type Limits = Readonly<Partial<Record<Kind, number>>>;
+
+/**
+ * The number of series that each query gets. The parts of a stack, a pie or a heat map are right only together, and a table may list the pods
+ * of a large cluster. A chart has room for each core of a large host.
+ */
+const LARGEST: Limits = { stack: 500, table: 5_000, pie: 5_000, heatmap: 1_000 };
+const LARGEST_OTHERWISE = 256;
+/** In Explore, a first query often matches thousands of series. A chart has six colours and three patterns. */
+const LARGEST_IN_EXPLORE: Limits = { chart: 18, table: 200, number: 12 };
 const REFRESH_MS = 2_000;
+/** Exporters are scraped less often than agents report, and their dashboards have many queries. */
+const REFRESH_LIKE_GRAFANA_MS = 10_000;
 const RETRY_MS = 5_000;
 /** The pause after a query is at least this many times its duration, so that open pages cannot keep the brokers busy. */
 const PAUSE_FACTOR = 4;
 
 export interface PanelAnswer extends Answer {
-  readonly kind: PanelKind;
+  readonly kind: Kind;
 }
 
 export interface PanelData {
@@ -29,21 +41,25 @@ interface Loaded extends PanelAnswer {
   readonly end: number;
 }
 
-const isDrawn = (kind: PanelKind) => kind === 'chart' || kind === 'stack';
-
 export function createPanelData(
-  spec: Accessor<PanelSpec>,
+  spec: Accessor<PanelSettings>,
   view: TimeView,
   isWanted: Accessor<boolean> = () => true,
+  limits = LARGEST_IN_EXPLORE,
 ): PanelData {
   const [loaded, setLoaded] = createSignal<Loaded | null>(null);
-  const queries = createMemo(() => spec().queries.filter(({ promql }) => promql.trim() !== ''));
+  const queries = createMemo(() =>
+    spec()
+      .queries.map((query, at) => ({ id: String.fromCharCode(65 + at), ...query }))
+      .filter(({ promql }) => promql.trim() !== ''),
+  );
   const [turn, setTurn] = createSignal(0);
   const question = createMemo(() =>
     JSON.stringify([
       turn(),
-      queries().map(({ promql }) => promql),
+      queries().map(({ promql, instant, stepMin }) => [promql, instant, stepMin]),
       spec().kind,
+      spec().reduce,
       view.isLive() ? view.window() : view.range(),
     ]),
   );
@@ -58,21 +74,24 @@ export function createPanelData(
       clearTimeout(timer);
     });
     async function load(): Promise<void> {
-      const { kind = 'chart' } = spec();
+      const { kind = 'chart', likeGrafana, reduce } = spec();
       const before = loaded()?.question === asked ? loaded() : null;
       const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
-      const grid = isDrawn(kind) ? gridOf([view.range()[0], end], before?.grid.step) : { start: end, end, step: 0 };
+      const grid = gridFor(spec(), [view.range()[0], end], before?.grid.step);
       const beganMs = Date.now();
       if (before === null || before.mayRecover || (before.end !== grid.end && !document.hidden)) {
-        const texts = queries().map(({ promql }) => promql);
-        const answer = await (view.isLive() ? askLive : askAll)(texts, grid, LARGEST[kind]);
+        // The last whole step of a month may be hours ago, which is too old for the newest value.
+        const ask = view.isLive() && !reduce?.startsWith('last') ? askLive : askAll;
+        const largest = limits[kind] ?? LARGEST[kind] ?? LARGEST_OTHERWISE;
+        const answer = await ask(queries(), grid, { largest, isBare: likeGrafana });
         if (isOver) return;
         setLoaded({ ...answer, kind, question: asked, end: grid.end });
       }
       const { mayRecover = false, results = [] } = loaded() ?? {};
       // A wrong query stays wrong.
       if (!mayRecover && (!view.isLive() || results.every(({ problem }) => problem !== ''))) return;
-      const pauseMs = Math.max(mayRecover ? RETRY_MS : REFRESH_MS, PAUSE_FACTOR * (Date.now() - beganMs));
+      const usualMs = likeGrafana ? REFRESH_LIKE_GRAFANA_MS : REFRESH_MS;
+      const pauseMs = Math.max(mayRecover ? RETRY_MS : usualMs, PAUSE_FACTOR * (Date.now() - beganMs));
       timer = setTimeout(() => void load(), pauseMs);
     }
     void untrack(load);

@@ -26,6 +26,8 @@ export interface Grid {
   readonly start: number;
   readonly end: number;
   readonly step: number;
+  /** The length of the range that is shown, for `$__range`. By default, from `start` to `end`. */
+  readonly seconds?: number;
 }
 
 export const numberOf = (text: string): number => Number(text.replace('Inf', 'Infinity'));
@@ -52,18 +54,23 @@ export interface NamedSeries extends ResultSeries {
 
 const PLACEHOLDER = /\{\{\s*(.*?)\s*\}\}/g;
 
+export const fillLabels = (name: string, labels: Labels): string =>
+  name.replace(PLACEHOLDER, (_, label: string) => labelOf(labels, label)).trim();
+
 /** Names each series by the name of its query, and by the labels in which it differs from the others. */
 export function namedSeries(results: readonly Result[]): NamedSeries[] {
   const taken = new Map<string, number>();
   const withSeries = results.filter(({ series }) => series.length > 0);
   return withSeries.flatMap((result) => {
-    const { series, name = '' } = result;
+    const { series } = result;
+    // A link from a dashboard of Grafana may have its word for the default.
+    const name = result.name === '__auto' ? '' : (result.name ?? '');
     const promql = asWritten(result);
     const differing = labelNames(series).filter(
       (label) => new Set(series.map(({ labels }) => labelOf(labels, label))).size > 1,
     );
     const nameOf = ({ labels }: ResultSeries) => {
-      const filled = name.replace(PLACEHOLDER, (_, label: string) => labelOf(labels, label)).trim();
+      const filled = fillLabels(name, labels);
       if (filled !== '' && filled !== name.trim()) return filled;
       const values = (names: readonly string[]) => names.map((label) => labelOf(labels, label)).filter(Boolean);
       if (filled !== '') return [filled, ...values(differing)].join(' · ');

@@ -21,8 +21,7 @@ export function Download(props: {
     setBusy(true);
     props.onNotes([]);
     const asked = queries();
-    const texts = asked.map(({ promql }) => promql);
-    const { grid, results } = await askAll(texts, shown, 0);
+    const { grid, results } = await askAll(asked, shown, { largest: 0 });
     setBusy(false);
     const problems = results.flatMap(({ problem }) => (problem === '' ? [] : `No file was saved: ${problem}`));
     if (problems.length > 0) return props.onNotes(problems);

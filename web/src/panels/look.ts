@@ -1,0 +1,130 @@
+// How the values of a column are shown: the settings of its panel and of the overrides that choose it.
+import type { Look, Mapping, Override } from '../../../src/core/dashboards/model.ts';
+import type { ValueScale } from '../charts/value-scale.ts';
+import { dayAndSecond } from '../parts/format.ts';
+import type { Cell, Column, Frame } from './frames.ts';
+import type { PanelSettings } from './panel-spec.ts';
+import { labelOf } from './results.ts';
+import { scaleOf } from './units.ts';
+
+/** A wrong or missing one matches nothing. */
+export function regexOf(source = '(?!)'): RegExp {
+  try {
+    return new RegExp(source);
+  } catch {
+    return /(?!)/;
+  }
+}
+
+/** Each has colours in both themes (panel.css). A colour of a dashboard only chooses among them. */
+export type Tone = 'ok' | 'warn' | 'bad' | 'blue' | 'purple';
+
+const NAMED: Readonly<Record<string, Tone>> = {
+  red: 'bad',
+  orange: 'warn',
+  yellow: 'warn',
+  green: 'ok',
+  blue: 'blue',
+  purple: 'purple',
+};
+/** The hue at which each tone ends. */
+const HUES = [
+  [16, 'bad'],
+  [68, 'warn'],
+  [170, 'ok'],
+  [255, 'blue'],
+  [330, 'purple'],
+  [360, 'bad'],
+] as const;
+
+/** Reads names such as `dark-red`, `#rgb`, `#rrggbb` and `rgba(…)`. Grey and transparent colours have no tone. */
+export function toneOf(color = ''): Tone | undefined {
+  const name = /red|orange|yellow|green|blue|purple/.exec(color.toLowerCase())?.[0];
+  if (name !== undefined) return NAMED[name];
+  const hex = color.length > 5 ? color.match(/[\da-f]{2}/gi) : color.match(/[\da-f]/gi)?.map((digit) => digit + digit);
+  const parts = color.startsWith('#') ? hex?.map((two) => Number.parseInt(two, 16)) : color.match(/[\d.]+/g);
+  const [red = 0, green = 0, blue = 0, alpha = 1] = parts?.map(Number) ?? [];
+  if (alpha === 0 || Math.max(red, green, blue) - Math.min(red, green, blue) < 30) return undefined;
+  const hue = ((Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI + 360) % 360;
+  return HUES.find(([end]) => hue < end)?.[1];
+}
+
+export interface Field extends Column {
+  readonly look: Override;
+  readonly unit: string;
+  readonly scale: ValueScale;
+}
+
+const NAME_PARTS = /\$\{__field\.labels\.([^}]+)\}|\$\{__(?:field|series)\.(name|displayName)\}/g;
+
+function fieldOf(column: Column, panel: PanelSettings): Field {
+  const { decimals, min, max, thresholds, mappings, displayName } = panel;
+  // In our own tables, the settings of the panel are for its values. Grafana also applies the mappings to labels.
+  const isValue = column.type === 'number';
+  const own = isValue ? { decimals, min, max, thresholds, mappings, displayName } : panel.likeGrafana && { mappings };
+  let look = { ...own } as Override;
+  for (const override of panel.overrides ?? []) {
+    const { name, regex, query } = override;
+    const names = [column.title, look.displayName ?? column.title];
+    const isChosen =
+      (name !== undefined && (name === column.name || names.includes(name))) ||
+      (regex !== undefined && names.some((one) => one.search(regexOf(regex)) >= 0)) ||
+      (query !== undefined && query === column.result.id && isValue);
+    if (isChosen) look = { ...look, ...override };
+  }
+  const title = look.displayName?.replace(NAME_PARTS, (_, label?: string) =>
+    label === undefined ? column.title : labelOf(column.labels ?? {}, label),
+  );
+  const given = look.unit ?? (isValue ? column.result.unit : '');
+  // A table has room for all digits.
+  const unit = panel.kind === 'table' && (given === '' || given === 'none') ? 'plain' : given;
+  const scale = scaleOf(unit, {
+    decimals: look.decimals,
+    marks: look.thresholds?.flatMap(({ from }) => from ?? []) ?? [],
+  });
+  return { ...column, title: title || column.title, look, unit, scale };
+}
+
+/** The columns that are shown, with their settings. */
+export const fieldsOf = (frame: Frame, panel: PanelSettings): Field[] =>
+  frame
+    .map((column) => fieldOf(column, panel))
+    .filter(({ look, type }) => !look.hidden || (type === 'time' && panel.kind !== 'table'));
+
+/** The text of a label counts as a number if it is one. */
+const asNumber = (cell: Cell): number => (cell === null || String(cell).trim() === '' ? Number.NaN : Number(cell));
+
+function maps({ value, from, to, regex, special }: Mapping, cell: Cell): boolean {
+  if (special !== undefined) return cell === null ? special !== 'nan' : Number.isNaN(cell) && special !== 'null';
+  if (cell === null) return false;
+  if (value !== undefined) return value === String(cell) || asNumber(value) === cell;
+  if (regex !== undefined) return String(cell).search(regexOf(regex)) >= 0;
+  return asNumber(cell) >= (from ?? Number.NEGATIVE_INFINITY) && asNumber(cell) <= (to ?? Number.POSITIVE_INFINITY);
+}
+
+export interface Shown {
+  readonly text: string;
+  readonly tone: Tone | undefined;
+  /** The range of the thresholds that gives it its tone, such as `from 80 %`; '' if that is not the reason. */
+  readonly why: string;
+}
+
+function rangeOf(thresholds: Look['thresholds'] = [], value: number, scale: ValueScale): Omit<Shown, 'text'> {
+  const at = thresholds.findLastIndex(({ from = Number.NEGATIVE_INFINITY }) => value >= from);
+  const [from, to] = [thresholds[at]?.from, thresholds[at + 1]?.from];
+  const ends = [from !== undefined && `from ${scale.format(from)}`, to !== undefined && `below ${scale.format(to)}`];
+  return { tone: toneOf(thresholds[at]?.color), why: at < 0 ? '' : ends.filter(Boolean).join(', ') };
+}
+
+export function show({ look, scale, type }: Pick<Field, 'look' | 'scale' | 'type'>, cell: Cell): Shown {
+  if (type === 'time')
+    return { text: cell === null ? '' : dayAndSecond(Number(cell) * 1000), tone: undefined, why: '' };
+  const mapping = look.mappings?.find((one) => maps(one, cell));
+  const number = asNumber(cell);
+  // A label stays as it is written, unless an override gives it a unit.
+  const isText = typeof cell === 'string' && (Number.isNaN(number) || look.unit === undefined);
+  const plain = isText ? cell : cell === null && type === 'text' ? '' : scale.format(cell === null ? null : number);
+  const { regex, text: mapped, color } = mapping ?? {};
+  const text = regex !== undefined && mapped ? String(cell).replace(regexOf(regex), mapped) : mapped || plain;
+  return { text, ...(color ? { tone: toneOf(color), why: '' } : rangeOf(look.thresholds, number, scale)) };
+}

@@ -1,0 +1,53 @@
+// Everything that makes the picture of a panel less than the whole truth.
+import { count } from '../parts/format.ts';
+import { asWritten, type PanelSettings } from './panel-spec.ts';
+import { numberOf, type Result } from './results.ts';
+
+export interface Note {
+  readonly text: string;
+  readonly kind: 'problem' | 'warning' | 'remark';
+}
+
+const thousands = (amount: number) => amount.toLocaleString('en');
+
+function remarksOf({ series, omitted, type, problem, promql }: Result, panel: PanelSettings): string[] {
+  const { kind = 'chart', likeGrafana, transformations = [] } = panel;
+  const isDrawn = (kind === 'chart' || kind === 'stack' || kind === 'heatmap') && type === 'values';
+  // The dashboards of Grafana ask for all that an exporter may have, and expect gaps.
+  const drawn = isDrawn && !likeGrafana ? series.flatMap(({ samples }) => samples) : [];
+  const undrawn = drawn.filter(([, text]) => !Number.isFinite(numberOf(text))).length;
+  const hint = /\b(?:i?rate|increase|i?delta|deriv)\s*\(/.test(promql)
+    ? ' A rate needs two samples within its range.'
+    : '';
+  const addsUp = kind === 'stack' || kind === 'pie' || kind === 'heatmap' || transformations.length > 0;
+  return [
+    series.length === 0 &&
+      problem === '' &&
+      !likeGrafana &&
+      `No series ${isDrawn ? 'in this range' : 'at this time'}.${hint}`,
+    omitted > 0 &&
+      `These are the ${thousands(series.length)} largest of ${thousands(series.length + omitted)} series; ${thousands(omitted)} ${omitted === 1 ? 'is' : 'are'} left out${addsUp ? ', also of sums and shares' : ''}.`,
+    undrawn > 0 && `${count(undrawn, 'value is', 'values are')} NaN or infinite, and not drawn.`,
+    type === 'samples' &&
+      kind !== 'table' &&
+      !likeGrafana &&
+      'These are raw samples. To draw them, remove the range in brackets, or add a function such as rate.',
+  ].filter((note) => note !== false);
+}
+
+/** A note that all queries have is given once. Others name their query. */
+export function notesOf(results: readonly Result[], panel: PanelSettings): Note[] {
+  const each = results.map((result): Note[] => [
+    ...(result.problem === '' ? [] : [{ text: result.problem, kind: 'problem' } as const]),
+    ...remarksOf(result, panel).map((text) => ({ text, kind: 'remark' }) as const),
+    ...result.warnings.map((text) => ({ text, kind: 'warning' }) as const),
+  ]);
+  const isCommon = ({ text }: Note) => each.every((notes) => notes.some((other) => other.text === text));
+  const own = results.flatMap((result, at) => {
+    const about = result.name && result.name !== '__auto' ? result.name : asWritten(result);
+    return (
+      each[at]?.filter((note) => !isCommon(note)).map((note) => ({ ...note, text: `${about}: ${note.text}` })) ?? []
+    );
+  });
+  return [...(each[0]?.filter(isCommon) ?? []), ...own];
+}

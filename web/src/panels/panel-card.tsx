@@ -1,0 +1,171 @@
+// One card of a panel. Its results become tables (frames.ts), these are transformed, and the kind of the panel draws them.
+import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
+import { Dynamic } from 'solid-js/web';
+import type { TimeView } from '../charts/time-view.ts';
+import { dayAndSecond } from '../parts/format.ts';
+import { ExploreLink, whenOf } from './explore-link.tsx';
+import { figuresOf } from './figures.ts';
+import { framesOf, joinedFrame, lengthOf } from './frames.ts';
+import { show } from './look.ts';
+import { type Note, notesOf } from './notes.ts';
+import { PanelChart, type Threshold } from './panel-chart.tsx';
+import type { PanelAnswer } from './panel-data.ts';
+import { PanelBars, PanelGauges, PanelNumbers, PanelPie, ToneMark } from './panel-figures.tsx';
+import { PanelHeat } from './panel-heat.tsx';
+import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-spec.ts';
+import { PanelTable } from './panel-table.tsx';
+import { Description, Markdown } from './panel-text.tsx';
+import { labelOf, type Result } from './results.ts';
+import { seriesOf } from './series.ts';
+import { transform } from './transform.ts';
+import { scaleOf } from './units.ts';
+
+export interface PanelProps extends PanelSettings {
+  readonly title: string;
+  /** True if the panel is one card that is as high as its parent, which must have a definite height. */
+  readonly fills?: boolean;
+  readonly view: TimeView;
+  readonly threshold?: Threshold | undefined;
+  /** True if the caller shows the errors of the queries itself. */
+  readonly hidesProblems?: boolean;
+  readonly isInExplore?: boolean;
+}
+
+const FIGURES = { number: PanelNumbers, gauge: PanelGauges, bars: PanelBars, pie: PanelPie };
+
+/** Returns what a card draws, as a `form` with its data. */
+function contentOf(given: readonly Result[], answer: PanelAnswer, panel: PanelSettings) {
+  const { likeGrafana, transformations } = panel;
+  const type = given.find(({ series }) => series.length > 0)?.type;
+  const isRaw = type === 'samples' && !likeGrafana;
+  const kind = isRaw || answer.kind === 'table' ? 'table' : type === 'string' ? 'number' : answer.kind;
+  const hasBuckets = ({ series }: Result) => series.every(({ labels }) => labelOf(labels, 'le') !== '');
+  const results = given.map((result): Result => {
+    const isHistogram = kind === 'heatmap' && !likeGrafana && hasBuckets(result);
+    return isHistogram ? { ...result, format: 'heatmap' } : result;
+  });
+  const isOwn = kind === 'table' && !likeGrafana && results.every(({ format }) => format === undefined);
+  const { frames, notes } = transform(isOwn ? [joinedFrame(results)] : framesOf(results, likeGrafana), transformations);
+  const isOverTime = kind === 'chart' || kind === 'stack' || kind === 'heatmap';
+  const series = isOverTime ? seriesOf(frames, panel, answer.grid) : [];
+  const figures = isOverTime || kind === 'table' ? [] : figuresOf(frames, panel);
+  const isEmpty =
+    kind === 'table' ? frames.every((frame) => lengthOf(frame) === 0) : series.length + figures.length === 0;
+  const form = isEmpty ? 'empty' : kind === 'stack' ? 'chart' : kind;
+  const all: Note[] = [
+    ...notesOf(results, { ...panel, kind: answer.kind }),
+    ...notes.map((text) => ({ text, kind: 'remark' }) as const),
+  ];
+  return { form, frames, series, figures, isOwn, notes: all, grid: answer.grid, isStacked: kind === 'stack' } as const;
+}
+
+const exploreOf = ({ queries, kind, unit, hosts }: PanelSettings): PanelSpec => ({
+  queries,
+  kind: KINDS.find(([known]) => known === kind)?.[0],
+  unit,
+  hosts,
+});
+
+const Notes = (props: { notes: readonly Note[] }) => (
+  <div class="result-notes small">
+    <Index each={props.notes}>
+      {(note) => (
+        <p
+          class={note().kind === 'remark' ? 'muted' : 'notice'}
+          data-tone={note().kind === 'problem' ? 'bad' : undefined}
+          role={note().kind === 'problem' ? 'alert' : undefined}
+        >
+          {note().text}
+        </p>
+      )}
+    </Index>
+  </div>
+);
+
+/** A mapping may say what it means that there is no value. */
+function Nothing(props: { panel: PanelSettings }) {
+  const { mappings = [] } = props.panel;
+  const shown = show({ look: { mappings }, scale: scaleOf(''), type: 'text' }, null);
+  return (
+    <p class="result-nothing muted" data-tone={shown.tone}>
+      <ToneMark shown={shown} />
+      {shown.text || 'No data'}
+    </p>
+  );
+}
+
+/** @param answer null while there is none. */
+export function Card(props: { panel: PanelProps; results: readonly Result[]; answer: PanelAnswer | null }) {
+  const { panel } = props;
+  const content = createMemo(() => props.answer && contentOf(props.results, props.answer, panel));
+  const form = createMemo(() => (panel.undrawn ? 'undrawn' : panel.kind === 'text' ? 'text' : content()?.form));
+  const title = createMemo(() =>
+    panel.title || panel.likeGrafana
+      ? panel.title
+      : (props.results.length > 0 ? props.results : panel.queries)
+          .map((result) => (result.name?.includes('{{') === false ? result.name : asWritten(result)))
+          .join(', '),
+  );
+  const explore = () => (panel.isInExplore || panel.queries.length === 0 ? undefined : exploreOf(panel));
+  const notes = () => content()?.notes.filter(({ kind }) => kind !== 'problem' || !panel.hidesProblems) ?? [];
+  const about = (): JSX.Element => (
+    <Show when={panel.description}>{(text) => <Description title={title()} text={text()} />}</Show>
+  );
+  const figures = () => FIGURES[form() as keyof typeof FIGURES] as typeof PanelPie | undefined;
+  return (
+    <Show
+      when={(form() === 'chart' || form() === 'heatmap') && content()}
+      fallback={
+        <figure class="card chart-place result" data-form={form() ?? 'empty'}>
+          <figcaption>
+            <h2 title={title()}>{title()}</h2>
+            {about()}
+            <Show when={explore()}>
+              {(spec) => <ExploreLink spec={spec()} when={whenOf(panel.view)} about={title()} />}
+            </Show>
+            <Show when={form() !== 'empty' && !panel.view.isLive() && !panel.fills && props.answer?.grid}>
+              {(grid) => <span class="muted small">at {dayAndSecond(grid().end * 1000)}</span>}
+            </Show>
+          </figcaption>
+          <Switch>
+            <Match when={form() === 'undrawn'}>
+              <p class="result-nothing muted">This panel is not drawn: {panel.undrawn}</p>
+            </Match>
+            <Match when={form() === 'text'}>
+              <Markdown text={panel.text ?? ''} />
+            </Match>
+            <Match when={form() === 'table' && content()}>
+              {(found) => <PanelTable frames={found().frames} panel={panel} isOwn={found().isOwn} />}
+            </Match>
+            <Match when={figures()}>
+              <Dynamic component={figures()} figures={content()?.figures ?? []} panel={panel} />
+            </Match>
+            <Match when={props.answer === null}>
+              <p class="result-nothing muted small">Waiting for the brokers …</p>
+            </Match>
+            <Match when={props.results.length > 0 && content()?.notes.length === 0}>
+              <Nothing panel={panel} />
+            </Match>
+          </Switch>
+          <Notes notes={notes()} />
+        </figure>
+      }
+    >
+      {(found) => (
+        <Dynamic
+          component={form() === 'heatmap' ? PanelHeat : PanelChart}
+          title={title()}
+          panel={panel}
+          grid={found().grid}
+          series={found().series}
+          isStacked={found().isStacked}
+          view={panel.view}
+          threshold={panel.threshold}
+          explore={explore()}
+          about={about()}
+          notes={<Notes notes={notes()} />}
+        />
+      )}
+    </Show>
+  );
+}

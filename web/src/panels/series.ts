@@ -1,0 +1,37 @@
+// The columns of numbers that a chart or a heat map draws, with a point for each step.
+import type { Points } from '../store/points.ts';
+import { isFinite } from './figures.ts';
+import type { Frame } from './frames.ts';
+import { type Field, fieldsOf } from './look.ts';
+import type { PanelSettings } from './panel-spec.ts';
+import type { Grid } from './results.ts';
+
+export interface Series {
+  /** No other series of the panel has it. */
+  readonly name: string;
+  readonly field: Field;
+  readonly points: Points;
+}
+
+export const timesOf = ({ start, end, step }: Grid): number[] =>
+  Array.from({ length: Math.round((end - start) / (step || 1)) + 1 }, (_, at) => start + at * step);
+
+export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: Grid): Series[] {
+  const { length } = timesOf(grid);
+  const taken = new Map<string, number>();
+  return frames.flatMap((frame) => {
+    const fields = fieldsOf(frame, panel);
+    const times = fields.find(({ type }) => type === 'time')?.cells ?? [];
+    return fields
+      .filter(({ type }) => type === 'number' && times.length > 0)
+      .map((field) => {
+        const points = new Array<number | null>(length).fill(null);
+        field.cells.forEach((cell, row) => {
+          if (isFinite(cell)) points[Math.round((Number(times[row]) - grid.start) / (grid.step || 1))] = cell;
+        });
+        const count = (taken.get(field.title) ?? 0) + 1;
+        taken.set(field.title, count);
+        return { name: count === 1 ? field.title : `${field.title} (${count})`, field, points };
+      });
+  });
+}
