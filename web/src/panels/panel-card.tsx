@@ -129,7 +129,7 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
           </figcaption>
           <Switch>
             <Match when={form() === 'undrawn'}>
-              <p class="result-nothing muted">This panel is not drawn: {panel.undrawn}</p>
+              <p class="result-nothing muted">Not drawn: it {panel.undrawn}.</p>
             </Match>
             <Match when={form() === 'text'}>
               <Markdown text={panel.text ?? ''} />

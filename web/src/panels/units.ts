@@ -118,6 +118,7 @@ export function scaleOf(id: string, style: Digits = {}): ValueScale {
   /** Axes of bytes and times have round numbers of their own units. */
   function round(value: number, rounding: (value: number) => number): number {
     const size = value * unit.factor;
+    if (size > 1e30) return rounding(value);
     if (unit.form === 'binary' && size >= 1) return 2 ** Math.ceil(Math.log2(size) - 1e-9) / unit.factor;
     const [times] = multipleOf(isTime ? { ...unit, form: 'time' } : unit, size);
     return (times * rounding(size / times)) / unit.factor;

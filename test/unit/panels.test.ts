@@ -1,0 +1,252 @@
+// The figures, names and units of panels, from the results of their queries.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Transformation } from '../../src/core/dashboards/model.ts';
+import { isKnownUnit, REDUCERS, unitFromGrafana } from '../../src/core/dashboards/units.ts';
+import { fittedAxes, type Line, placeLines } from '../../web/src/charts/drawn-lines.ts';
+import { type Fit, fitAxis } from '../../web/src/charts/fit-axis.ts';
+import { figuresOf, gaugeOf } from '../../web/src/panels/figures.ts';
+import { type Frame, framesOf } from '../../web/src/panels/frames.ts';
+import { heatRows } from '../../web/src/panels/heat-rows.ts';
+import { toneOf } from '../../web/src/panels/look.ts';
+import { htmlOf } from '../../web/src/panels/markdown.ts';
+import { notesOf } from '../../web/src/panels/notes.ts';
+import type { PanelSettings } from '../../web/src/panels/panel-spec.ts';
+import { reduce } from '../../web/src/panels/reduce.ts';
+import type { Labels, Result } from '../../web/src/panels/results.ts';
+import { seriesOf } from '../../web/src/panels/series.ts';
+import { gridFor, withMacros } from '../../web/src/panels/steps.ts';
+import { transform } from '../../web/src/panels/transform.ts';
+import { scaleOf, unitOfResult } from '../../web/src/panels/units.ts';
+import { fc } from '../support/fast-check.ts';
+
+const test = suite('panels');
+
+/** Each series has a value at the times 0, 1, 2 and so on. */
+function result(own: Partial<Result>, ...all: (readonly [Labels, ...number[]])[]): Result {
+  const series = all.map(([labels, ...values]) => ({
+    labels,
+    samples: values.map((value, time) => [time, String(value)] as const),
+  }));
+  return { promql: 'x', id: 'A', type: 'values', unit: 'plain', series, omitted: 0, warnings: [], problem: '', ...own };
+}
+
+const figures = (panel: Partial<PanelSettings>, ...results: Result[]) =>
+  figuresOf(framesOf(results, true), { queries: [], likeGrafana: true, ...panel });
+const rowsOf = (frame: Frame = []) => [
+  frame.map(({ title }) => title).join(),
+  ...(frame[0]?.cells ?? []).map((_, row) => frame.map(({ cells }) => cells[row]).join()),
+];
+
+test('a value is written in the unit that Grafana means', () => {
+  for (const [unit, value, text] of [
+    ['none', 1_234_567, '1234567'],
+    ['short', 1_234_567, '1.23 M'],
+    ['bytes', 15.6 * 2 ** 30, '15.6 GiB'],
+    ['decmbytes', 1500, '1.5 GB'],
+    ['bps', -2.5e6, '-2.5 Mb/s'],
+    ['reqps', 12_500, '12.5 k req/s'],
+    ['ms', 0.25, '250 µs'],
+    ['m', 180, '3 h'],
+    ['dtdurations', 90_000, '1 d 1 h'],
+    ['si:mV', 0.5, '500 µV'],
+    ['currencyUSD', 12.5, '$12.5'],
+    ['bool_yes_no', 0, 'No'],
+    ['documents/s', 3, '3 documents/s'],
+    ['constructor', 3, '3 constructor'],
+  ] as const)
+    assert.is(scaleOf(unitFromGrafana(unit)).format(value), text);
+  assert.not(isKnownUnit('byts'));
+});
+
+test('no rounded figure reaches 100 %, zero or a threshold that its value has not reached', () => {
+  for (const decimals of [undefined, 0, 1]) {
+    assert.is(scaleOf('percentunit', { decimals }).format(0.9996), '99.96 %');
+    assert.is(scaleOf('%', { decimals, marks: [80] }).format(79.99), '79.99 %');
+    assert.is(scaleOf('ops', { decimals }).format(0.004), '0.004 ops/s');
+  }
+  assert.is(scaleOf('percent', { decimals: 2 }).format(100), '100.00 %');
+  assert.is(scaleOf('').format(2026), '2026');
+});
+
+test('a timestamp is a date, and its age is not', () => {
+  const then = Date.UTC(2026, 5, 15, 12) / 1000;
+  assert.is(unitOfResult('s', 'max(last_backup_timestamp_seconds{job="a-b"})', [then, 0]), 'date');
+  assert.is(unitOfResult('s', 'time() - last_backup_timestamp_seconds', [then]), 's');
+  assert.is(unitOfResult('s', 'sum(node_cpu_seconds_total)', [then]), 's');
+  assert.is(unitOfResult('s', 'response_time_seconds', [0.2]), 's');
+  assert.match(scaleOf('date').format(then), '2026');
+  assert.is(scaleOf('dateTimeAsIso').format(then * 1000), scaleOf('date').format(then));
+  assert.is(scaleOf(unitOfResult('rpm', 'fan_speed', [900])).format(900), '900 rpm');
+});
+
+test('an axis fits its data, and tells its labels apart', () => {
+  const labels = (unit: string, points: number[], fit?: Fit) =>
+    fitAxis(scaleOf(unit), [points], fit).marks.map(({ text }) => text);
+  assert.equal(labels('celsius', [61, 74]), ['60 °C', '65 °C', '70 °C', '75 °C']);
+  assert.equal(labels('1', [0.9991, 0.9999]), ['99.9 %', '99.95 %', '100 %']);
+  assert.equal(labels('By', [2 ** 28, 2 ** 30]), ['256 MiB', '512 MiB', '768 MiB', '1 GiB']);
+  assert.equal(labels('%', [3, 4], { min: 0, max: 100 }), ['0', '50 %', '100 %']);
+  const before = fitAxis(scaleOf(''), [[61, 74]]);
+  assert.equal(fitAxis(scaleOf(''), [[66, 74]], {}, before), before);
+
+  const values = fc.array(fc.double({ noNaN: true, min: -1e300, max: 1e300 }), { maxLength: 3 });
+  fc.assert(
+    fc.property(fc.constantFrom('', 'By', 's', '1', 'date', 'ns', 'pbytes'), values, (unit, points) => {
+      const { low, high, marks } = fitAxis(scaleOf(unit), [points]);
+      const slack = 1e-5 * (high - low) + 1e-290;
+      return low < high && marks.length <= 6 && points.every((value) => value >= low - slack && value <= high + slack);
+    }),
+  );
+});
+
+test('stacks grow from zero in both directions, and leave other lines alone', () => {
+  const line = (points: (number | null)[], own: Partial<Line> = {}): Line => ({
+    ...{ name: '', colour: '', points, isStacked: true },
+    ...own,
+  });
+  const lines = [line([1, 3]), line([2, 2], { isMirrored: true }), line([3, null]), line([-6, -2])];
+  const placed = placeLines([...lines, line([5, 5], { isStacked: false })]);
+  assert.is(placed.map(({ points }) => points).join(' '), '1,3 -2,-2 4,3 -8,-4 5,5');
+  assert.is(
+    placeLines(lines, true)
+      .map(({ points }) => points)
+      .join(' '),
+    '0.25,1 -0.25,-0.5 1,1 -1,-1',
+  );
+  assert.is(fittedAxes([{ scale: scaleOf('') }], placeLines([line([100, 101])]))[0]?.low, 0);
+});
+
+test('series have the names that Grafana gives them', () => {
+  const names = (name: string | undefined, ...all: Labels[]) =>
+    figures({}, result({ name }, ...all.map((labels) => [labels, 1] as const))).map((one) => one.name);
+  assert.equal(names(undefined, { __name__: 'up', job: 'a', b: 'c' }, {}), ['up{b="c", job="a"}', 'x']);
+  assert.equal(names('__auto', { job: 'a' }, { job: 'b' }), ['a', 'b']);
+  assert.equal(names('__auto', { job: 'a', b: 'c' }), ['{b="c", job="a"}']);
+  assert.equal(names('{{ job }} in{{none}}', { job: 'a' }), ['a in']);
+});
+
+test('reducers skip NaN, except those that count or take an end', () => {
+  const cells = [Number.NaN, 4, 7, null, 1, Number.NaN];
+  assert.is(
+    REDUCERS.map((name) => `${name}=${reduce(cells, name)}`).join(' '),
+    'lastNotNull=1 last=NaN firstNotNull=4 first=NaN min=1 max=7 mean=4 median=4 sum=12 count=6 range=6 diff=-3 delta=4 changeCount=5 distinctCount=5',
+  );
+  assert.equal([reduce([], 'sum'), reduce([], 'mean'), reduce([1], 'constructor')], [0, null, null]);
+});
+
+test('overrides, mappings and thresholds decide the text and the tone of a figure', () => {
+  const shown = figures(
+    {
+      unit: 'percent',
+      thresholds: [{ color: 'green' }, { from: 80, color: 'rgba(245, 54, 54, 0.9)' }],
+      mappings: [{ value: '0', text: 'Idle', color: 'blue' }],
+      overrides: [
+        { name: 'b', displayName: 'Bee' },
+        { regex: '^Bee$', unit: 'bytes' },
+        { query: 'B', hidden: true },
+      ],
+    },
+    result({ name: '{{n}}', unit: 'percent' }, [{ n: 'a' }, 0], [{ n: 'b' }, 2048], [{ n: 'c' }, 25]),
+    result({ id: 'B' }, [{}, 1]),
+  );
+  assert.equal(
+    shown.map(({ name, text, tone, why }) => [name, text, tone, why].join()),
+    ['a,Idle,blue,', 'Bee,2 KiB,bad,from 80 B', 'c,25 %,ok,below 80 %'],
+  );
+  assert.equal(
+    shown.map((one) => gaugeOf(shown)(one, one.value)),
+    [0, 1, 0.25],
+  );
+  assert.is(
+    ['#EAB839', '#299c46', '#d44a3a', '#00f', 'semi-dark-purple', 'text', '#808080', 'url(x)'].map(toneOf).join(),
+    'warn,ok,bad,blue,purple,,,',
+  );
+});
+
+test('a figure can be a label, or each row of a table', () => {
+  const table = result({ format: 'table' }, [{ version: '1.10' }, 1], [{ version: '2.0' }, 5]);
+  const texts = (panel: Partial<PanelSettings>) => figures(panel, table).map(({ name, text }) => `${name}=${text}`);
+  assert.equal(texts({ columns: '^version$', reduce: 'first' }), ['version=1.10']);
+  assert.equal(texts({ eachRow: true }), ['1.10=1', '2.0=5']);
+});
+
+test('transformations give the rows and the names of columns that Grafana gives', () => {
+  const tables = [
+    result({ format: 'table' }, [{ pod: 'a', ns: 'x' }, 1], [{ pod: 'b', ns: 'x' }, 2]),
+    result({ format: 'table', id: 'B' }, [{ pod: 'b', ns: 'x' }, 20], [{ pod: 'c', ns: 'y' }, 30]),
+  ];
+  const after = (...steps: Transformation[]) => rowsOf(transform(framesOf(tables, true), steps).frames[0]);
+  assert.equal(after({ kind: 'merge' }), ['Time,ns,pod,Value #A,Value #B', '0,x,a,1,', '0,x,b,2,20', '0,y,c,,30']);
+  assert.equal(after({ kind: 'join', by: 'pod', inner: true }), [
+    'pod,Time 1,ns 1,Value #A,Time 2,ns 2,Value #B',
+    'b,0,x,2,0,x,20',
+  ]);
+  assert.equal(
+    after(
+      { kind: 'join', by: 'pod' },
+      { kind: 'organize', exclude: ['Time', 'ns 2'], order: ['Value #B', 'pod'], rename: [['ns 1', 'Space']] },
+      { kind: 'rename', regex: 'Value #(.)', to: '$1' },
+      { kind: 'sort', by: 'B', descending: true },
+      { kind: 'keep', names: ['pod', 'Space'], regex: '^B$' },
+    ),
+    ['B,pod,Space', '30,c,', '20,b,x', ',a,x'],
+  );
+  assert.equal(after({ kind: 'merge' }, { kind: 'group', by: ['ns'], aggregate: [['Value #A', 'sum']] }), [
+    'ns,Value #A (sum)',
+    'x,3',
+    'y,0',
+  ]);
+  assert.match(
+    transform(framesOf(tables, true), [{ kind: 'join', by: 'ns' }]).notes.join(),
+    'leaves out 1 of the rows',
+  );
+  const series = framesOf([result({}, [{ pod: 'a' }, 1], [{ pod: 'b' }, 2])], true);
+  const { frames } = transform(series, [{ kind: 'labels' }, { kind: 'merge' }]);
+  assert.equal(rowsOf(frames[0]), ['Time,Value,pod', '0,1,a', '0,2,b']);
+});
+
+test('a heat map has the counts of single buckets, or counts the values itself', () => {
+  const rows = (given: Result) =>
+    heatRows(seriesOf(framesOf([given], true), { queries: [] }, { start: 0, end: 1, step: 1 })).rows.flatMap(
+      ({ name, points }) => (points.some(Boolean) ? `${name}: ${points.join()}` : []),
+    );
+  const buckets = [
+    [{ le: '+Inf' }, 9, 9],
+    [{ le: '10' }, 5, 9],
+    [{ le: '0.5' }, 1, 2],
+    [{ le: '0.5', job: 'other' }, 10, 10],
+  ] as const;
+  assert.equal(rows(result({ format: 'heatmap', unit: 's' }, ...buckets)), ['500 ms: 11,12', '10 s: 4,7', '+Inf: 4,0']);
+  assert.equal(rows(result({}, [{ n: 'a' }, 0, 24], [{ n: 'b' }, 0.5, 3])), ['1: 2,', '3: ,1', '24: ,1']);
+});
+
+test('a sum of too many series says that some are missing', () => {
+  const [note] = notesOf([result({ omitted: 1200 }, [{}, 1])], { queries: [], kind: 'pie', likeGrafana: true });
+  assert.is(note?.text, 'These are the 1 largest of 1,201 series; 1,200 are left out, also of sums and shares.');
+});
+
+test('at every window, the range of a rate has two samples of a scrape each minute, and leaves out none', () => {
+  for (const seconds of [60, 300, 3600, 6 * 3600, 86_400, 30 * 86_400])
+    for (const kind of ['chart', 'number'] as const)
+      for (const promql of ['rate(x[$__rate_interval])', 'increase(x[$__interval])']) {
+        const grid = gridFor({ kind, queries: [{ promql }] }, [1e9 - seconds, 1e9]);
+        const range = Number(/\[(\d+)s\]/.exec(withMacros({ promql }, grid))?.[1]);
+        const isRight = promql.startsWith('rate') ? range >= grid.step + 60 : range === (grid.step || range);
+        assert.ok(range >= 120 && isRight, `${promql} over ${seconds} s has ${range} s`);
+        assert.is(withMacros({ promql: '$__range' }, grid), `${seconds}s`);
+      }
+});
+
+test('Markdown runs nothing, loads nothing, and links only to web pages', () => {
+  const html = htmlOf(
+    '**b** <script>x</script> <img src=x onerror=y> ![logo](https://a.example/i.png) [j](javascript:x) [d](data:text/html,x) [r](//a.example) <mailto:a@b.example> [ok](https://a.example/"onclick="x)',
+  );
+  assert.equal(html.match(/<[a-z][^>]*>/g), [
+    '<p>',
+    '<strong>',
+    '<a href="https://a.example/%22onclick=%22x" target="_blank" rel="noopener noreferrer">',
+  ]);
+});
+
+test.run();
