@@ -80,14 +80,20 @@ test('a mistake is refused with its place and what would be right', async () => 
   for (const [body, message] of [
     [{ panel: [] }, /has no field "panel"; did you mean panels/],
     [{ window: 60 }, /window is 60; it must be a duration/],
-    [{ panels: [{ ...UP, kind: 'pie' }] }, /panels\[0\]: kind is "pie"; it must be one of "chart"/],
-    [{ panels: [{ ...UP, unit: 'bytes' }] }, /unit is "bytes"; it must be one of .*"By"/],
+    [{ panels: [{ ...UP, kind: 'map' }] }, /panels\[0\]: kind is "map"; it must be one of "chart"/],
+    [{ panels: [{ ...UP, unit: 'byte' }] }, /unit is "byte"; it must be one of .*"By"/],
     [{ panels: [{ title: 'a' }] }, /panels\[0\]: it has 0 queries/],
-    [{ panels: Array(101).fill(UP) }, /at most 100/],
+    [{ panels: Array(2_001).fill(UP) }, /at most 2000/],
     [second('sum(up'), /panels\[1\].queries\[1\]: .*unexpected end of input/],
     [second('up{instance="$hosts"}'), /needs =~ or !~/],
     [second('up{instance=~"$node"}'), /there is no variable \$node/],
-    [second('rate(up[$__rate_interval])'), /\$__rate_interval cannot stand here/],
+    [second('rate(up[$interval])'), /there is no variable \$interval/],
+    [{ panels: [{ ...UP, place: { x: 20, y: 0, width: 8, height: 8 } }] }, /panels\[0\].place: x is 20 and width is 8/],
+    [{ panels: [{ ...UP, overrides: [{ regex: '(' }] }] }, /panels\[0\].overrides\[0\]: regex is "\("; it must be/],
+    [{ panels: [{ ...UP, repeat: 'job' }] }, /repeat is "job"; it must be the name of a variable/],
+    [{ panels: [{ ...UP, min: 'low' }] }, /min is "low"; it must be a number/],
+    [{ variables: [{ name: 'a', kind: 'query' }] }, /variables\[0\]: query is missing/],
+    [{ panels: [{ kind: 'text', text: 'é'.repeat(500_000) }] }, /bytes as JSON; the limit is 983040/],
   ] as const)
     await rejects(save('a', body), message);
   for (const name of ['a/b', ' a', 'a\n', 'a'.repeat(101)]) await rejects(save(name, {}), /must have 1 to 100/);
@@ -191,6 +197,46 @@ test('both wait for the new formats, and survive restarts of one broker after an
     assert.equal(await clientOf(cluster, id).read('a'), saved);
     assert.equal(await clientOf(cluster, id).texts(), ['in the log', 'in the snapshot']);
   }
+});
+
+test('only a dashboard that 0.2.0 cannot read waits for its format, and a large one survives a snapshot', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
+  for (const id of cluster.ids) cluster.start(id, id === THIRD ? { readsFormats: ['samples', 'alerts'] } : {});
+  await cluster.until('the brokers are ready', allReady(cluster));
+  const { state } = cluster.broker(FIRST).documents;
+  await cluster.until('the formats of 0.2.0 are on', () => state.features.has('alerts'));
+  const { save, call } = clientOf(cluster);
+  const queries = [{ name: 'n', promql: 'up', instant: false }];
+  await save('old', { variables: [], panels: [{ queries, thresholds: [], unit: 'By', title: 'a' }] });
+  assert.is(
+    state.documents.get('dashboard', 'old')?.body,
+    '{"description":"","hosts":[],"window":"1h","panels":[{"title":"a","kind":"chart","unit":"By","queries":[{"promql":"up","name":"n"}]}]}',
+  );
+  const variables = [{ name: 'job', kind: 'query', query: 'label_values(up, job)' }];
+  const long = { query: `up # ${'x'.repeat(30_000)}` };
+  for (const [body, what] of [
+    [{ variables }, 'the field variables'],
+    [{ panels: [{ ...UP, kind: 'pie' }] }, 'a panel of the kind pie'],
+    [{ panels: [{ ...UP, unit: 'ms' }] }, 'the unit ms'],
+    [{ panels: [{ queries: [{ promql: 'up', instant: true }] }] }, 'the field instant'],
+    [{ panels: [{ query: 'rate(up[$__rate_interval])' }] }, 'a macro'],
+    [{ panels: [{ queries: Array(13).fill('up') }] }, 'more than 12 queries'],
+    [{ panels: Array(101).fill(UP) }, 'more than 100 panels'],
+    [{ panels: Array(5).fill(long) }, 'more than 128 KiB'],
+  ] as const)
+    await rejects(save('new', body), new RegExp(`a dashboard with ${what}.*"grafana-dashboards" is off`));
+
+  cluster.crash(THIRD);
+  cluster.start(THIRD);
+  await cluster.until('the format is on', () => state.features.has('grafana-dashboards'));
+  const panels = [{ kind: 'row', repeat: 'job' }, { query: 'sum by ($job) (up{job="$job"})' }, ...Array(30).fill(long)];
+  const saved = await save('new', { title: 'A / B', variables, panels });
+  await answerOf(cluster, 'a snapshot', cluster.broker(FIRST).admin.snapshot('control'));
+  await restart(cluster);
+  for (const id of cluster.ids) assert.equal(await clientOf(cluster, id).read('new'), saved);
+  assert.equal((await call('GET /api/v1/dashboards')).dashboards[0], {
+    ...{ name: 'new', version: saved.version, title: 'A / B', description: '', hosts: [], panelCount: 31 },
+  });
 });
 
 test('at their limits, the oldest annotations go, dashboards are refused, and rules still have room', async () => {

@@ -1,5 +1,5 @@
 // Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../dashboard.
-import { dashboardKind } from '../../core/dashboards/dashboard.ts';
+import { dashboardKind, panelCount } from '../../core/dashboards/dashboard.ts';
 import type { Route } from '../api/http-route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
@@ -8,7 +8,10 @@ export function dashboardRoutes(ports: DocumentPorts): Route[] {
   const dashboards = openDocuments(dashboardKind, ports);
   return documentRoutes(dashboardKind, {
     ...dashboards,
-    list: () => dashboards.list().map(({ window: _, panels, ...rest }) => ({ ...rest, panelCount: panels.length })),
+    list: () =>
+      dashboards
+        .list()
+        .map(({ window: _, variables: __, panels, ...rest }) => ({ ...rest, panelCount: panelCount(panels) })),
     get: (name) => dashboards.list().find((one) => one.name === name),
   });
 }

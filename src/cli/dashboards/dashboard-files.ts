@@ -24,5 +24,5 @@ export const dashboardFormat: EntryFormat = {
   ...plain,
   entriesIn,
   // The message about a panel begins with its place, such as `panels[2].queries[0]`.
-  placeOf: ({ message, field = '' }) => /^panels\[[^:]+/.exec(message)?.[0].match(/\w+/g) ?? [field],
+  placeOf: ({ message, field = '' }) => /^(?:panels|variables)\[[^: ]+/.exec(message)?.[0].match(/\w+/g) ?? [field],
 };

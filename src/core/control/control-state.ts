@@ -159,7 +159,7 @@ export function createControlState(
       events.observe(index, stampMs, observationFromProto(entry.observed), (broker) => members.brokers.has(broker));
       return doneResult();
     }
-    if (entry.documentChanged) return documents.change(index, entry.documentChanged, features.has('alerts'));
+    if (entry.documentChanged) return documents.change(index, entry.documentChanged, features);
     if (entry.alertsChanged) {
       alerts.change(index, (entry.alertsChanged.alerts ?? []).map(alertFromProto), features.has('alerts'));
       return doneResult();

@@ -24,7 +24,7 @@ export interface Documents {
   /** All documents of a kind, sorted by name. It returns the same array until one of them changes. */
   all(kind: string): readonly Document[];
   /** Stores a document, or deletes it if the body is empty. Version 0 stands for no document. The result has the new version. */
-  change(index: LogIndex, changed: vedette.v1.IDocumentChanged, hasNewLimits?: boolean): ControlResult;
+  change(index: LogIndex, changed: vedette.v1.IDocumentChanged, features?: ReadonlySet<string>): ControlResult;
   encode(): readonly Document[];
 }
 
@@ -96,8 +96,10 @@ export function createDocuments(saved: readonly vedette.v1.IDocument[] = []): Do
   return {
     get: (kind, name) => documents.get(keyOf(kind, name)),
     all,
-    change(index, changed, hasNewLimits = false) {
-      const { max, lengthMax } = hasNewLimits ? limits.control.documents : limits.control.formerDocuments;
+    change(index, changed, features = new Set()) {
+      const usual = features.has('alerts') ? limits.control.documents : limits.control.formerDocuments;
+      const mayBeLarge = changed.kind === dashboardKind.name && features.has('grafana-dashboards');
+      const [max, lengthMax] = [usual.max, mayBeLarge ? limits.dashboards.bytesMax : usual.lengthMax];
       const document = documentOf(changed);
       const { kind, name, version, body } = document;
       const currentVersion = documents.get(keyOf(kind, name))?.version ?? 0;

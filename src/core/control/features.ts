@@ -11,6 +11,7 @@ import { VedetteError } from '../errors.ts';
  * `targets`: entries that drop the record of a target, or keep that of a deleted host. Release 0.2.0 reads files only for hosts with a record.
  * `jobs`: the jobs in the records of hosts, and the alerts about them. Release 0.2.0 would drop the first, and end the second.
  * `imports`: entries with imported samples, which end parts by their own rule; and names of history files with two ranges of time.
+ * `grafana-dashboards`: dashboards with more fields, kinds, units or size than release 0.2.0 has. It would ignore them, or refuse their entries.
  */
 export const FEATURES = [
   'samples',
@@ -22,6 +23,7 @@ export const FEATURES = [
   'targets',
   'jobs',
   'imports',
+  'grafana-dashboards',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -4,9 +4,14 @@ import { KIB, MIB } from './units.ts';
 export const dashboards = {
   /** Dashboards in a cluster, and the characters of all together. More are refused. They do not count as `control.documents`. */
   stored: { max: 2_000, lengthMax: 16 * MIB },
-  /** Panels in a dashboard, and queries in a panel, which must fit into Explore. More are refused. */
-  panelsMax: 100,
-  queriesPerPanelMax: 12,
+  /** One dashboard as JSON, which must fit into a request and into an entry of the log. A larger one is refused. */
+  bytesMax: 960 * KIB,
+  /** Panels and rows in a dashboard, its variables, and the queries of a panel. More are refused. */
+  panelsMax: 2_000,
+  variablesMax: 100,
+  queriesPerPanelMax: 100,
+  /** The items of other lists, such as the choices of a variable or the overrides of a panel. More are refused. */
+  itemsMax: 2_000,
   /** Characters in the name of a dashboard, in the title of a panel, and in a description. */
   nameLengthMax: 100,
   titleLengthMax: 200,

@@ -1,19 +1,81 @@
 // The bodies and answers of dashboards.ts.
 import { z } from 'zod';
+import { PANEL_KINDS } from '../../../core/dashboards/model.ts';
 import { completeness, count, mayBeOld, text, texts, time, version } from './common-schemas.ts';
 
+const optional = <Shape extends z.ZodRawShape>(shape: Shape) =>
+  Object.fromEntries(Object.entries(shape).map(([field, type]) => [field, z.exactOptional(type)])) as {
+    [Field in keyof Shape]: z.ZodExactOptional<Shape[Field]>;
+  };
+
+const [number, flag] = [z.number(), z.boolean()];
+const regex = text.describe('A regular expression of JavaScript, which may match any part.');
+const pairs = z.array(z.tuple([text, text]));
+
 const query = z.object({
-  promql: text.describe('In `instance=~"$hosts"`, the pages fill in the chosen hosts.'),
-  name: text.exactOptional().describe('The name of its series, in which `{{instance}}` stands for a label.'),
+  promql: text.describe('The pages fill in variables, macros such as `$__rate_interval`, and `$hosts`.'),
+  ...optional({
+    name: text.describe('The name of its series, in which `{{instance}}` stands for a label.'),
+    id: text.describe('Overrides and columns refer to it. By default `A`, `B` and so on.'),
+    instant: flag.describe('It asks only for the end of the range.'),
+    format: z.enum(['table', 'heatmap']),
+    stepMin: text.describe('The shortest step, as a duration or a variable.'),
+  }),
 });
+
+const mapping = optional({
+  ...{ value: text, from: number, to: number, regex, special: z.enum(['null', 'nan', 'null+nan']) },
+  ...{ text, color: text },
+});
+
+const look = optional({
+  unit: text.describe(
+    '`none`, `1`, `%`, `By`, `By/s`, `s`, `/s`, or a unit of Grafana. By default, it follows from the query.',
+  ),
+  ...{ decimals: count, min: number, max: number, displayName: text },
+  thresholds: z.array(z.object({ from: number.exactOptional(), color: text })).describe('In rising order.'),
+  mappings: z.array(z.object(mapping)).describe('Texts that are shown instead of values.'),
+});
+
+const override = z.object({
+  ...optional({ name: text, regex, query: text, hidden: flag, mirrored: flag, stacked: flag }),
+  ...look,
+});
+
+const transformation = z.union([
+  z.object({ kind: z.literal('merge') }),
+  z.object({ kind: z.literal('labels') }),
+  z.object({ kind: z.literal('keep'), ...optional({ names: texts, regex }) }),
+  z.object({ kind: z.literal('rename'), regex, to: text }),
+  z.object({ kind: z.literal('sort'), by: text, descending: flag.exactOptional() }),
+  z.object({ kind: z.literal('join'), by: text, inner: flag.exactOptional() }),
+  z.object({ kind: z.literal('organize'), ...optional({ exclude: texts, order: texts, rename: pairs }) }),
+  z.object({ kind: z.literal('group'), by: texts, aggregate: pairs }),
+]);
 
 const Panel = z.object({
   title: text,
-  kind: z.enum(['chart', 'stack', 'table', 'number']),
-  unit: text
-    .exactOptional()
-    .describe('`none`, `1`, `%`, `By`, `By/s`, `s` or `/s`. By default, it follows from the query.'),
+  kind: z.enum(PANEL_KINDS).describe('A row has the panels after it, up to the next row.'),
   queries: z.array(query),
+  ...look,
+  ...optional({
+    description: text,
+    place: z
+      .object({ x: count, y: count, width: count, height: count })
+      .describe('In a grid of 24 columns, and lines of 30 px.'),
+    repeat: text.describe('The variable for whose values it is repeated.'),
+    sideBySide: count.describe('The number of copies that share the whole width; 4 by default.'),
+    folded: flag,
+    text: text.describe('The Markdown of a text panel.'),
+    reduce: text.describe('Turns a series into one figure, such as `mean`.'),
+    likeGrafana: flag.describe('Series and columns are named as in Grafana.'),
+    ...{ shares: flag, eachRow: flag, columns: regex, shows: z.enum(['value', 'name', 'both']) },
+    ...{ sparkline: flag, seriesAsRows: flag },
+    sortBy: z.object({ column: text, descending: flag.exactOptional() }),
+    overrides: z.array(override).describe('Settings for the series and columns with a `name`, `regex` or `query`.'),
+    transformations: z.array(transformation),
+    undrawn: text.describe('The reason why it cannot be drawn, which is shown in its place.'),
+  }),
 });
 
 const newPanel = z
@@ -24,14 +86,30 @@ const newPanel = z
   })
   .partial();
 
+const variable = z.object({
+  name: text,
+  kind: z.enum(['query', 'list', 'interval', 'constant', 'text']),
+  ...optional({
+    ...{ label: text, hidden: flag, sort: z.enum(['text', 'text-desc', 'number', 'number-desc']) },
+    regex: text.describe('Keeps the results that match it wholly, or in the form `/…/` partly, and takes its group.'),
+    query: text.describe('Such as `label_values(up, job)`.'),
+    options: z.array(z.object({ value: text, text: text.exactOptional() })),
+    selected: texts.describe('The values that it opens with. `$__all` is "All".'),
+    ...{ multiple: flag, all: flag },
+    allValue: text.describe('The text that "All" stands for, instead of the list of all values.'),
+  }),
+});
+
 const Dashboard = z.object({
   name: text,
   version,
+  title: text.exactOptional().describe('By default, the name.'),
   description: text,
   hosts: texts.describe(
     'The names, globs and labels that `$hosts` stands for until a viewer chooses others. Empty: all.',
   ),
   window: text.describe('The time range that it opens with, such as `1h`.'),
+  variables: z.array(variable).exactOptional(),
   panels: z.array(Panel),
 });
 
@@ -55,7 +133,7 @@ export const dashboardSchemas = {
     })
     .partial(),
   DashboardList: z.object({
-    dashboards: z.array(Dashboard.omit({ window: true, panels: true }).extend({ panelCount: count })),
+    dashboards: z.array(Dashboard.omit({ window: true, variables: true, panels: true }).extend({ panelCount: count })),
     ...completeness,
   }),
   Annotation,

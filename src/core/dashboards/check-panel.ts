@@ -1,0 +1,97 @@
+// Checks the queries and regular expressions of a dashboard before it is stored. Only browsers run the regular expressions.
+import { describeError, invalidArgument, VedetteError } from '../errors.ts';
+import { parseQuery } from '../promql/parse.ts';
+import { HOUR_MS, MINUTE_MS } from '../units.ts';
+import type { Work } from '../work.ts';
+import type { Panel, Variable } from './model.ts';
+import { mistakeAt, wrong } from './readers.ts';
+import { ALL, chosenOf, fillMacros, fillVariables, type Values } from './variables.ts';
+
+/** A comment, or a string with the operator before it. */
+const STRINGS = /#[^\r\n]*|(?:(=~|!~|!=|=)\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
+const VARIABLE = /(?<!\\)\$(?:\{(\w+)[^{}$]{0,20}\}|([A-Za-z_]\w*))/g;
+const RIGHT_USE = 'write instance=~"$hosts"';
+const TIMES = { stepSeconds: 60, rangeSeconds: 3_600, endMs: HOUR_MS };
+
+/** The value of a variable may be known only later. A query is right if it parses with one of these: a number, a name, a matcher, or nothing. */
+const STAND_INS = ['1', 'x', 'x="x"', '', '1m'];
+
+export type QueryCheck = (promql: string) => Work<void>;
+
+function standIns(variables: readonly Variable[], standIn: string): Values {
+  return new Map(
+    variables.map((variable) => {
+      const own = variable.selected?.find((value) => value !== ALL) ?? variable.options?.[0]?.value;
+      const isKnown = variable.kind !== 'query' && own !== undefined && own !== '';
+      return [variable.name, { ...chosenOf(variable, [isKnown ? own : standIn]), isPattern: false }];
+    }),
+  );
+}
+
+/** Returns a function that throws a VedetteError for a query that cannot be right. */
+export function queryCheck(variables: readonly Variable[] = []): QueryCheck {
+  const attempts = STAND_INS.map((standIn) => standIns(variables, standIn));
+  const known = variables.map(({ name }) => `$${name}`).join(', ');
+  const advice = known === '' ? `add it to variables, or ${RIGHT_USE}` : `the dashboard has ${known}`;
+  return function* (promql) {
+    const errors = new Map<string, unknown>();
+    for (const values of attempts) {
+      const filled = fillMacros(fillVariables(promql, values, 'query'), TIMES);
+      yield filled.length;
+      if (errors.has(filled)) continue;
+      checkUnfilled(filled, advice);
+      try {
+        return void (yield* parseQuery(filled, { stepMs: MINUTE_MS, rangeMs: HOUR_MS }));
+      } catch (error) {
+        errors.set(filled, error);
+      }
+    }
+    throw errors.values().next().value;
+  };
+}
+
+/** A variable that is not replaced would match nothing, and the panel would just be empty. */
+function checkUnfilled(query: string, advice: string): void {
+  const bare = query.replace(STRINGS, (_, operator = '', text = '') => {
+    const isPattern = operator.endsWith('~');
+    for (const [whole, braced, plain] of text.matchAll(VARIABLE)) {
+      if ((braced ?? plain) === 'hosts' && !isPattern)
+        throw invalidArgument('queries', `$hosts is a regular expression, so it needs =~ or !~: ${RIGHT_USE}`);
+      if (isPattern && whole !== '$hosts' && whole !== `\${hosts}`)
+        throw invalidArgument('queries', `there is no variable ${whole}; ${advice}`);
+    }
+    return '';
+  });
+  const [outside] = bare.match(VARIABLE) ?? [];
+  if (outside === undefined) return;
+  const isHosts = /^\$\{?hosts\b/.test(outside);
+  throw invalidArgument(
+    'queries',
+    isHosts ? `${outside} cannot stand here: ${RIGHT_USE}` : `there is no variable ${outside}; ${advice}`,
+  );
+}
+
+/** Checks only the syntax, which takes a time in proportion to the length. */
+export function checkRegex(regex: string | undefined, path: string): void {
+  try {
+    RegExp(regex ?? '');
+  } catch (error) {
+    wrong(path, regex, `a regular expression of JavaScript (${describeError(error).split(': ').at(-1)})`);
+  }
+}
+
+/** @param path such as `panels[2]`. @throws VedetteError INVALID_ARGUMENT */
+export function* checkPanel(panel: Panel, path: string, checkQuery: QueryCheck): Work<void> {
+  const checkAll = (items: readonly object[] | undefined, at: string) =>
+    items?.forEach((item, n) => checkRegex((item as { regex?: string }).regex, `${path}.${at}[${n}].regex`));
+  checkRegex(panel.columns, `${path}.columns`);
+  for (const field of ['mappings', 'overrides', 'transformations'] as const) checkAll(panel[field], field);
+  panel.overrides?.forEach(({ mappings }, at) => checkAll(mappings, `overrides[${at}].mappings`));
+  if (panel.undrawn !== undefined) return;
+  for (const [at, { promql }] of panel.queries.entries())
+    try {
+      yield* checkQuery(promql);
+    } catch (error) {
+      throw error instanceof VedetteError ? mistakeAt(`${path}.queries[${at}]`, error.message) : error;
+    }
+}
