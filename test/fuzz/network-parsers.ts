@@ -30,6 +30,8 @@ import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
 import { parseAnnotation } from '../../src/core/annotations/annotation.ts';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
+import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
+import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
 import { CELL } from '../../src/core/compute/cells.ts';
 import { decodePart, decodeRequest, encodePart, encodeRequest } from '../../src/core/compute/codec.ts';
 import { parseFunction } from '../../src/core/compute/functions.ts';
@@ -483,9 +485,18 @@ export const networkParsers: readonly Parser[] = [
         window: '6h',
         panels: [{ title: 'a', kind: 'table', queries: ['a{instance=~"$hosts"} # b'] }],
       },
+      finish(translateDashboard(GRAFANA_DASHBOARD)).dashboard,
     ],
     (dashboard) => finish(checkDashboard('a', dashboard)),
   ),
+  ofValues('dashboards of Grafana', [GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD], (json) => {
+    const { name, dashboard } = finish(translateDashboard(json));
+    try {
+      finish(checkDashboard(name, dashboard));
+    } catch (cause) {
+      throw new Error(`brokers would refuse this translation: ${cause}`, { cause });
+    }
+  }),
   ofValues('annotations', [{ text: 'deployed', hosts: ['web-*', 'db-1'], atMs: NOW }], (annotation) =>
     parseAnnotation(annotation, NOW),
   ),

@@ -8,8 +8,8 @@ import { freePortBase } from '../../scenarios/engine/live/ports.ts';
 import { parseFlags } from '../../src/cli/common/flags.ts';
 import { dashboardCommand } from '../../src/cli/dashboard.ts';
 import { dashboardsCommand } from '../../src/cli/dashboards/dashboards.ts';
-import { readEntries } from '../../src/cli/common/named-entries.ts';
-import { dashboardFormat } from '../../src/cli/dashboards/dashboard-files.ts';
+import { readDashboards } from '../../src/cli/dashboards/dashboard-files.ts';
+import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
 import { startVedette } from '../support/vedette-process.ts';
@@ -48,17 +48,47 @@ test('a folder is applied, and its export changes nothing', async () => {
   assert.match(await (await fetch(`http://${http}/api/v1/audit`)).text(), 'saved the dashboard Größe 1, with 1 panel');
 });
 
+test("Grafana's files are applied beside ours, a bad one costs only itself, and the export changes nothing", async () => {
+  mkdirSync(join(directory, 'grafana/team'), { recursive: true });
+  const text = JSON.stringify(GRAFANA_DASHBOARD, null, 2);
+  write('grafana/a.json', Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'));
+  write('grafana/cut.json', text.slice(0, 200));
+  write('grafana/ours.yml', 'name: Ours\npanels: [{ query: up, kind: gauge, max: 2 }]');
+  write('grafana/providers.yml', 'apiVersion: 1\nproviders: [{ name: a }]');
+  write('grafana/team/copy.json', text.replace(/\n\}$/, ',\n}'));
+  write('grafana/team/old.json', JSON.stringify({ meta: {}, dashboard: OLD_GRAFANA_DASHBOARD }));
+  const { closed, output } = startVedette('dashboards', 'apply', join(directory, 'grafana'), '--brokers', grpc);
+  assert.is(await closed, 1);
+  assert.match(output(), /cut\.json:\d+: /);
+  assert.match(output(), 'Shop - Orders is stored: vedette draws 4 of 5 panels\n  Log: Not drawn: it asks Loki.\n');
+  assert.match(output(), /Shop - Orders \(copy\) is stored: .*\n  Another dashboard has the name Shop - Orders/);
+  assert.match(output(), 'old is stored: vedette draws 3 of 3 panels');
+  const exported = await run('dashboards', 'export', 'Ours', 'Shop - Orders', 'old');
+  assert.match(
+    await run('dashboards', 'apply', write('all.yml', exported)),
+    /^Ours is stored already\nShop - Orders is stored already.*\n.*Loki.\nold is stored already\n$/,
+  );
+  const [first, copy] = readDashboards([join(directory, 'grafana')], () => {}).dashboards.slice(1);
+  assert.equal(first?.dashboard, copy?.dashboard);
+  const notes = [{ panel: 'Log', text: 'Not drawn: it asks Loki.' }];
+  assert.equal(JSON.parse(await run('dashboards', 'check', '--json', join(directory, 'grafana/a.json'))), {
+    dashboards: [{ name: 'Shop - Orders', outcome: 'valid', panels: 5, drawn: 4, notes }],
+  });
+});
+
 test('each mistake in a file has its line', () => {
   const files = [
     write(
       'a.yml',
       'dashboards:\n  a:\n    panels:\n      - query: up\n      - queries:\n        - up\n        - sum(\n',
     ),
-    write('b.json', '{"title": "Node", "schemaVersion": 39, "panels": []}'),
+    write('b.yml', 'name: b\nvariables:\n  - { name: a, kind: text }\n  - { name: b, kind: lits }\n'),
+    write('c.json', '{"apiVersion": "dashboard.grafana.app/v2", "spec": {"elements": {"a": {}}}}'),
   ];
-  const [query = '', grafana = ''] = readEntries(dashboardFormat, files, () => {}).problems;
+  const [query = '', variable = '', grafana = ''] = readDashboards(files, () => {}).problems;
   assert.match(query, /a\.yml:7: a: panels\[1\]\.queries\[1\]: .*unexpected end of input/);
-  assert.match(grafana, /b\.json:1: this looks like a dashboard of Grafana/);
+  assert.match(variable, /b\.yml:4: b: variables\[1\]: kind is "lits"; it must be one of/);
+  assert.match(grafana, /c\.json: .*export it again, with the model "Classic"/);
 });
 
 test('`dashboard` and `dashboards` point to each other', () => {

@@ -12,6 +12,7 @@ import type { Server } from '../../src/actors/api/table/entry.ts';
 import type { Answer, Call, CallArguments, Json } from '../../src/actors/api/table/json.ts';
 import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../src/actors/api/table/routes.ts';
 import { schemas } from '../../src/actors/api/table/schemas.ts';
+import { GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
 import { until } from '../support/until.ts';
 
@@ -176,11 +177,13 @@ async function keepViews({ call }: Client): Promise<void> {
   const params = { name: 'Web servers' };
   const body: Required<Json<'NewDashboard'>> = {
     ...{ ...params, version: 0, description: 'a', hosts: ['web-*'], window: '6h' },
+    ...{ title: 'A', variables: [{ name: 'job', kind: 'query', query: 'label_values(job)' }] },
     panels: [{ title: 'Up', kind: 'number', unit: 'none', query: '1', queries: [{ promql: 'up', name: 'a' }] }],
   };
   await call('PUT /api/v1/dashboards/{name}', { params, body });
   await call('GET /api/v1/dashboards/{name}', { params });
   await call('GET /api/v1/dashboards');
+  await call('POST /api/v1/dashboards/translate', { body: { grafana: GRAFANA_DASHBOARD, fileName: 'a.json' } });
   await call('DELETE /api/v1/dashboards/{name}', { params });
   const { id } = await call('POST /api/v1/annotations', { body: { text: 'a', hosts: [HOST], atMs: Date.now() } });
   await call('GET /api/v1/annotations', { query: { start: '-1h', end: '', hosts: HOST, limit: '1' } });

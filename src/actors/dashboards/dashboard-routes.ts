@@ -1,12 +1,19 @@
 // Saved dashboards over HTTP (docs/dashboards.md). The server of the pages is in ../dashboard.
 import { dashboardKind, panelCount } from '../../core/dashboards/dashboard.ts';
-import type { Route } from '../api/http-route.ts';
+import { translateDashboard } from '../../core/dashboards/grafana/translate.ts';
+import { runWork } from '../../streams/run-work.ts';
+import { changed, type Route } from '../api/http-route.ts';
+import { route } from '../api/route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
 export function dashboardRoutes(ports: DocumentPorts): Route[] {
   const dashboards = openDocuments(dashboardKind, ports);
-  return documentRoutes(dashboardKind, {
+  const translate = route('POST /api/v1/dashboards/translate', async ({ body, signal }) => {
+    const work = translateDashboard(body.grafana, body.fileName?.replace(/\.json$/i, ''));
+    return changed(await runWork(work, ports.clock, signal), null);
+  });
+  const documents = documentRoutes(dashboardKind, {
     ...dashboards,
     list: () =>
       dashboards
@@ -14,4 +21,5 @@ export function dashboardRoutes(ports: DocumentPorts): Route[] {
         .map(({ window: _, variables: __, panels, ...rest }) => ({ ...rest, panelCount: panelCount(panels) })),
     get: (name) => dashboards.list().find((one) => one.name === name),
   });
+  return [...documents, translate];
 }

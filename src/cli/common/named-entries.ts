@@ -53,12 +53,14 @@ export function formatOf(kind: DocumentKind<unknown>): EntryFormat {
 
 /**
  * Each problem has the form `FILE:LINE: what is wrong`.
+ * @param takes returns true for a file of another format, which it has read itself.
  * @throws VedetteError INVALID_ARGUMENT if a path does not exist, or a folder has no such file.
  */
 export function readEntries(
   format: EntryFormat,
   paths: readonly string[],
   warn: (message: string) => void,
+  takes?: (file: string, text: string) => boolean,
 ): { readonly entries: ReadonlyMap<string, unknown>; readonly problems: readonly string[] } {
   const entries = new Map<string, unknown>();
   const problems: string[] = [];
@@ -90,6 +92,7 @@ export function readEntries(
       problems.push(describeError(error));
       continue;
     }
+    if (takes?.(file, text) === true) continue;
     const documents = readDocuments(text);
     if (Array.isArray(documents)) for (const document of documents) addDocument(file, document);
     else problems.push(`${file}:${documents.line}: ${documents.message}`);

@@ -8,6 +8,7 @@ import { documentActions } from '../common/document-actions.ts';
 import type { Command } from '../common/flags.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
+import { apply, check } from './apply-dashboards.ts';
 import { dashboardFormat } from './dashboard-files.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -17,10 +18,11 @@ export const dashboardsCommand: Command = {
   name: 'dashboards',
   summary: SUMMARIES.dashboards,
   words: 'list | export [NAME…] | check FILE… | apply FILE… | delete NAME',
-  details: 'A dashboard is a saved list of charts, numbers and tables. To serve the web pages, use vedette dashboard.',
+  details:
+    'A dashboard is a saved list of charts, numbers and tables. check and apply also take the JSON files of Grafana. To serve the web pages, use vedette dashboard.',
   confusion: { words: ['--listen', '--quic', '--public-host', '--base-path', '--insecure'], hint: OTHER_COMMAND },
   flags: { brokers: brokersFlag, ...credentialFlags, json: { help: 'print JSON' } },
-  run: runAction('dashboards', documentActions(dashboardFormat, { show, isSummary: true })),
+  run: runAction('dashboards', { ...documentActions(dashboardFormat, { show, isSummary: true }), check, apply }),
 };
 
 function show(dashboards: Json<'DashboardList'>['dashboards']): void {

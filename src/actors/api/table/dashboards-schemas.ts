@@ -136,6 +136,17 @@ export const dashboardSchemas = {
     dashboards: z.array(Dashboard.omit({ window: true, variables: true, panels: true }).extend({ panelCount: count })),
     ...completeness,
   }),
+  GrafanaDashboard: z.strictObject({
+    grafana: z.unknown().describe('The JSON that Grafana exports, or that its API answers.'),
+    fileName: text.exactOptional().describe('Names a dashboard that has no title.'),
+  }),
+  TranslatedDashboard: z.object({
+    name: text.describe('A valid name. A stored dashboard may have it already.'),
+    dashboard: Dashboard.omit({ name: true, version: true }).describe('The body with which to save it.'),
+    panels: count.describe('All panels but rows.'),
+    drawn: count.describe('The panels whose figures, names and units are as in Grafana.'),
+    notes: z.array(z.object({ panel: text.describe('Its title; empty for the whole dashboard.'), text })),
+  }),
   Annotation,
   NewAnnotation: z.strictObject({
     text,

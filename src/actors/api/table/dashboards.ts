@@ -13,6 +13,12 @@ export const dashboards = {
     body: 'NewDashboard',
     saved: 'Dashboard',
   }),
+  'POST /api/v1/dashboards/translate': {
+    summary: 'Translates a dashboard of Grafana. It stores nothing.',
+    ...change,
+    body: 'GrafanaDashboard',
+    answer: 'TranslatedDashboard',
+  },
 
   'GET /api/v1/annotations': {
     summary: 'Lists annotations, newest first.',

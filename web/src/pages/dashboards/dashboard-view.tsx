@@ -112,7 +112,7 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
         <Move by={1} label="Move down">
           ↓
         </Move>
-        <a href={link(inExplore(tools.panel, place()))} aria-label={`Edit ${about()}`}>
+        <a href={link(inExplore(tools.panel as PanelSpec, place()))} aria-label={`Edit ${about()}`}>
           Edit in Explore
         </a>
         <DeleteButton

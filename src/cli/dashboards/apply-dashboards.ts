@@ -1,0 +1,66 @@
+// `vedette dashboards check` and `apply`. Unlike those of other documents, they tell how much of each dashboard is drawn.
+import { contentOf } from '../../core/control/document-kind.ts';
+import { dashboardKind } from '../../core/dashboards/dashboard.ts';
+import type { Translation } from '../../core/dashboards/grafana/translate.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { countText } from '../../core/units.ts';
+import { print } from '../alerts/output.ts';
+import { findBrokers } from '../common/ask-brokers.ts';
+import type { Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
+import { askAbout, readList, storeDocument } from '../common/stored-documents.ts';
+import { type DashboardFiles, readDashboards } from './dashboard-files.ts';
+
+/** Such an error is about one dashboard, so the others are still tried. */
+const REFUSALS = ['INVALID_ARGUMENT', 'FAILED_PRECONDITION', 'RESOURCE_EXHAUSTED'];
+
+function read(action: string, paths: readonly string[]): DashboardFiles {
+  if (paths.length === 0)
+    throw invalidArgument('words', `vedette dashboards ${action} takes files or folders with dashboards`);
+  const files = readDashboards(paths, (message) => hint(`${message} (warning)`));
+  for (const problem of files.problems) hint(problem);
+  if (files.dashboards.length + files.problems.length === 0)
+    hint(`${paths.join(', ')}: there is no dashboard (warning)`);
+  return files;
+}
+
+/** Prints each outcome as soon as it is known, or all of them as JSON at the end. Returns the exit code. */
+async function forEach(
+  values: Values,
+  files: DashboardFiles,
+  act: (one: Translation) => Promise<string>,
+): Promise<number> {
+  const outcomes: object[] = [];
+  for (const one of files.dashboards) {
+    const { name, panels, drawn, notes } = one;
+    const outcome = await act(one).catch((error: unknown) => {
+      if (!(error instanceof VedetteError && REFUSALS.includes(error.code))) throw error;
+      return void hint(error.message);
+    });
+    if (outcome === undefined) continue;
+    outcomes.push({ name, outcome, panels, drawn, notes });
+    if (values.switch('json')) continue;
+    const share = files.hasGrafana || drawn < panels ? `: vedette draws ${drawn} of ${countText(panels, 'panel')}` : '';
+    const lines = notes.map(({ panel, text }) => `  ${panel === '' ? '' : `${panel}: `}${text}`);
+    print(`${[`${name} is ${outcome}${share}`, ...new Set(lines)].map(printable).join('\n')}\n`);
+  }
+  if (values.switch('json')) print(jsonLine({ dashboards: outcomes }));
+  return files.problems.length === 0 && outcomes.length === files.dashboards.length ? 0 : 1;
+}
+
+export const check = (values: Values, paths: readonly string[]): Promise<number> =>
+  forEach(values, read('check', paths), async () => 'valid');
+
+export async function apply(values: Values, paths: readonly string[]): Promise<number> {
+  const files = read('apply', paths);
+  // Scripts rely on this: if one of our own files has a mistake, none is stored.
+  if (files.problems.length > 0 && !files.hasGrafana) return 1;
+  const ask = await findBrokers(values);
+  const list = await readList(ask, dashboardKind);
+  return forEach(values, files, async ({ name, dashboard }) => {
+    const stored = list.items.has(name) ? await askAbout(ask, dashboardKind, 'GET', name) : undefined;
+    const before = stored && stored.complete !== false && contentOf(dashboardKind, stored);
+    return (await storeDocument(ask, dashboardKind, list, { name, body: dashboard, before })).outcome;
+  });
+}

@@ -1,0 +1,196 @@
+// Turns the panels of earlier versions of Grafana into those of today, as Grafana does when it opens them.
+import { escaped, isSet, type Json, lacks, numberIn, objectAt, objectsIn, textIn, textsIn } from './json.ts';
+
+const property = (id: string, value: unknown) =>
+  value === undefined || value === null || value === '' ? [] : [{ id, value }];
+const matcherOf = (pattern: unknown) => ({
+  id: /^\/.*\/[gimsy]*$/s.test(textIn(pattern)) ? 'byRegexp' : 'byName',
+  options: pattern,
+});
+const stackingOf = (stack: unknown, mode = 'normal') => ({ mode: stack ? mode : 'none', group: textIn(stack) || 'A' });
+
+/** Each colour but the first begins at a level. */
+const stepsOf = (levels: unknown, colors: unknown) => {
+  const values = textsIn(levels).join(',').split(',').map(numberIn);
+  const steps = textsIn(colors).map((color, at) => ({ color, value: values[at - 1] }));
+  return { steps: values[0] === undefined ? [] : steps.filter(({ value }, at) => at === 0 || value !== undefined) };
+};
+
+const mappingsOf = ({ mappingType, valueMaps, rangeMaps }: Json) =>
+  numberIn(mappingType) === 2
+    ? objectsIn(rangeMaps).map((one) => ({ ...one, type: 2 }))
+    : objectsIn(valueMaps).map((one) => ({ ...one, type: 1 }));
+
+function graph(panel: Json): Json {
+  const [left = {}, right = {}] = objectsIn(panel['yaxes']);
+  const [config, xaxis] = [objectAt(panel, 'fieldConfig'), objectAt(panel, 'xaxis')];
+  const defaults = objectAt(config, 'defaults');
+  const [leftUnit, rightUnit] = textsIn(panel['y_formats']);
+  const axisUnit = textIn(left['format']) || leftUnit || 'short';
+  const unit = axisUnit === 'short' ? textIn(defaults['unit']) || axisUnit : axisUnit;
+  const overrides = objectsIn(panel['seriesOverrides'])
+    .filter(({ alias }) => isSet(alias))
+    .map(({ alias, transform, stack, hiddenSeries, yaxis }) => ({
+      matcher: matcherOf(alias),
+      properties: [
+        ...property('custom.transform', transform),
+        ...property('custom.stacking', stack === undefined ? stack : stackingOf(stack)),
+        ...property('custom.hidden', hiddenSeries),
+        ...property('unit', numberIn(yaxis) === 2 ? textIn(right['format']) || rightUnit || 'short' : ''),
+      ],
+    }));
+  const lines = objectsIn(panel['thresholds']).map(({ value, colorMode }) => ({
+    value,
+    color: colorMode === 'critical' ? 'red' : colorMode === 'ok' ? 'green' : 'orange',
+  }));
+  const custom = {
+    stacking: stackingOf(panel['stack'] === true, panel['percentage'] ? 'percent' : 'normal'),
+    thresholdsStyle: { mode: 'line' },
+  };
+  const mode = textIn(xaxis['mode']) || 'time';
+  if (mode !== 'time' && mode !== 'series') lacks(`an x-axis of the mode "${mode}"`);
+  return {
+    type: mode === 'time' ? 'timeseries' : 'bargauge',
+    options: mode === 'time' ? {} : { reduceOptions: { calcs: textsIn(xaxis['values'] ?? 'total') } },
+    fieldConfig: {
+      defaults: {
+        ...{ displayName: defaults['displayName'], unit, min: left['min'], max: left['max'] },
+        ...{
+          decimals: panel['decimals'] ?? left['decimals'],
+          thresholds: { steps: lines.length > 0 ? [{}, ...lines] : [] },
+          custom,
+        },
+      },
+      overrides: [...objectsIn(config['overrides']), ...overrides],
+    },
+  };
+}
+
+function singlestat(panel: Json): Json {
+  const { format, valueName, tableColumn, decimals, colorValue, colorBackground, prefix, postfix } = panel;
+  const gauge = objectAt(panel, 'gauge');
+  const isTable = objectsIn(panel['targets']).some((target) => target['format'] === 'table');
+  const isPlain = ['', 'none', 'short'].includes(textIn(format));
+  const affix = textIn(postfix).trim() === '' ? textIn(prefix) && `prefix:${prefix}` : `suffix:${postfix}`;
+  const own = {
+    ...{ unit: (isPlain && affix) || format || objectAt(panel, 'fieldConfig', 'defaults')['unit'], decimals },
+    ...(gauge['show'] === true && { min: gauge['minValue'], max: gauge['maxValue'] }),
+    ...{
+      thresholds: stepsOf(panel['thresholds'], panel['colors']),
+      mappings: mappingsOf(panel),
+      noValue: panel['nullText'],
+    },
+  };
+  return {
+    type: gauge['show'] === true ? 'gauge' : 'stat',
+    fieldConfig: { defaults: own },
+    options: {
+      reduceOptions: {
+        calcs: [valueName === 'name' ? 'current' : textIn(valueName) || 'avg'],
+        fields: isTable && textIn(tableColumn) !== '' ? escaped(textIn(tableColumn)) : '',
+      },
+      textMode: valueName === 'name' ? 'name' : 'auto',
+      colorMode: colorValue || colorBackground ? 'value' : 'none',
+      graphMode: objectAt(panel, 'sparkline')['show'] ? 'area' : 'none',
+    },
+  };
+}
+
+const TABLE_STEPS = new Map([
+  ['table', 'merge'],
+  ['timeseries_to_columns', 'joinByField'],
+  ['timeseries_to_rows', 'seriesToRows'],
+  ['timeseries_aggregations', 'reduce'],
+]);
+
+function table(panel: Json): Json {
+  const isTable = objectsIn(panel['targets']).some(({ format }) => format === 'table');
+  const transform = isTable ? 'table' : textIn(panel['transform']) || 'timeseries_to_columns';
+  const reducers = objectsIn(panel['columns']).map(({ value }) => value);
+  const id = TABLE_STEPS.get(transform) ?? lacks(`the table transform "${transform}"`);
+  const styles = objectsIn(panel['styles']);
+  const rest = styles.find(({ pattern }) => pattern === '/.*/') ?? {};
+  // The first style that matches a column counts, and of overrides the last.
+  const overrides = styles
+    .filter((style) => style !== rest)
+    .reverse()
+    .map((style) => ({
+      matcher: matcherOf(style['pattern']),
+      properties: [
+        ...property('displayName', style['alias']),
+        ...property('custom.hidden', style['type'] === 'hidden'),
+        ...property(
+          'unit',
+          style['type'] === 'date' ? 'dateTimeAsIso' : style['type'] === 'number' ? style['unit'] : 'string',
+        ),
+        ...property('decimals', style['type'] === 'number' ? style['decimals'] : null),
+        ...property('mappings', style['type'] === 'string' ? mappingsOf(style) : null),
+        ...property('thresholds', style['colorMode'] ? stepsOf(style['thresholds'], style['colors']) : null),
+        ...property('custom.displayMode', style['colorMode'] ? 'color-text' : null),
+      ],
+    }));
+  if (rest['type'] === 'hidden') lacks('a style that hides all other columns');
+  return {
+    ...{ type: 'table', options: {} },
+    fieldConfig: {
+      defaults: rest['type'] === 'number' ? { unit: rest['unit'], decimals: rest['decimals'] } : {},
+      overrides,
+    },
+    transformations: [...objectsIn(panel['transformations']), { id, options: id === 'reduce' ? { reducers } : {} }],
+  };
+}
+
+/** Until version 7, these kept their field settings among their options. */
+function withFieldOptions(panel: Json): Json {
+  const { fieldOptions, valueOptions, thresholds, valueMappings, minValue, maxValue, ...options } = objectAt(
+    panel,
+    'options',
+  );
+  if (isSet(options['reduceOptions'])) return { options };
+  const [field, value] = [objectAt(fieldOptions), objectAt(valueOptions)];
+  const { title, ...defaults } = objectAt(field, 'defaults');
+  const steps = defaults['thresholds'] ?? field['thresholds'] ?? thresholds;
+  const own = {
+    ...{ unit: value['unit'], decimals: value['decimals'], min: minValue, max: maxValue, displayName: title },
+    ...{
+      mappings: field['mappings'] ?? valueMappings,
+      ...defaults,
+      thresholds: Array.isArray(steps) ? { steps } : steps,
+    },
+  };
+  return {
+    options: { ...options, reduceOptions: { calcs: field['calcs'] ?? value['stat'], values: field['values'] } },
+    fieldConfig: {
+      defaults: { ...own, ...objectAt(panel, 'fieldConfig', 'defaults') },
+      overrides: objectAt(panel, 'fieldConfig')['overrides'] ?? field['overrides'],
+    },
+  };
+}
+
+function changesOf(panel: Json, schemaVersion: number): Json {
+  const { type, options, format, decimals } = panel;
+  const { fieldOptions, valueOptions, calculate } = objectAt(options);
+  if (type === 'graph') return graph(panel);
+  if (type === 'singlestat' || type === 'grafana-singlestat-panel') return singlestat(panel);
+  if (type === 'table-old' || (type === 'table' && isSet(panel['styles']) && schemaVersion < 24)) return table(panel);
+  if (type === 'grafana-piechart-panel') {
+    const reduceOptions = { calcs: [textIn(panel['valueName']) || 'current'] };
+    return {
+      type: 'piechart',
+      options: { reduceOptions },
+      fieldConfig: { defaults: { unit: format ?? 'short', decimals } },
+    };
+  }
+  if (type === 'heatmap' && calculate === undefined && (isSet(panel['dataFormat']) || isSet(panel['yAxis'])))
+    return {
+      options: { calculate: panel['dataFormat'] !== 'tsbuckets', yAxis: { unit: objectAt(panel, 'yAxis')['format'] } },
+    };
+  if (type === 'text' && objectAt(options)['content'] === undefined)
+    return { options: { content: panel['content'], mode: panel['mode'] } };
+  return fieldOptions === undefined && valueOptions === undefined ? {} : withFieldOptions(panel);
+}
+
+export const modernPanel = (panel: Json, schemaVersion: number): Json => ({
+  ...panel,
+  ...changesOf(panel, schemaVersion),
+});

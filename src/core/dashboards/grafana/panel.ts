@@ -1,0 +1,236 @@
+// Translates one panel. It knows what is translated, and what changes only the looks. Anything else makes the panel `undrawn`.
+import { VedetteError } from '../../errors.ts';
+import { limits } from '../../limits.ts';
+import { durationOf } from '../../units.ts';
+import type { Work } from '../../work.ts';
+import { checkPanel, type QueryCheck } from '../check-panel.ts';
+import type { Panel } from '../model.ts';
+import { parsePanel } from '../parse.ts';
+import { unitFromGrafana } from '../units.ts';
+import { fillMacros, variablesIn } from '../variables.ts';
+import { translateFields } from './fields.ts';
+import {
+  checkKnown,
+  clamp,
+  isSet,
+  type Json,
+  lacks,
+  type Note,
+  numberIn,
+  objectAt,
+  objectsIn,
+  refuse,
+  regexOf,
+  shortened,
+  textIn,
+  textsIn,
+  words,
+} from './json.ts';
+import { placeOf } from './layout.ts';
+import { modernPanel } from './old-panels.ts';
+import { checkSource, type SourceOf } from './sources.ts';
+import { reducerOf, translateTransformations } from './transformations.ts';
+
+export interface Surroundings {
+  readonly schemaVersion: number;
+  readonly sourceOf: SourceOf;
+  readonly checkQuery: QueryCheck;
+  /** The names of the variables that can be filled. */
+  readonly usable: ReadonlySet<string>;
+  readonly unusable: ReadonlyMap<string, string>;
+  /** The panels of the dashboard by their `id`, and the library panels of the file by their `uid`. */
+  readonly panels: ReadonlyMap<unknown, Json>;
+  readonly library: ReadonlyMap<unknown, Json>;
+  /** The reason why no panel that asks can be drawn. */
+  readonly obstacle?: string | undefined;
+}
+
+const KINDS = new Map<string, Panel['kind']>([
+  ['timeseries', 'chart'],
+  ['stat', 'number'],
+  ['gauge', 'gauge'],
+  ['bargauge', 'bars'],
+  ['piechart', 'pie'],
+  ['table', 'table'],
+  ['heatmap', 'heatmap'],
+]);
+
+/** The options that are translated, and after the first line those that change no figure, name or unit. */
+const OPTIONS =
+  words(`reduceOptions textMode graphMode colorMode sortBy calculate calculation yAxis footer showPercentChange frameIndex
+  alertThreshold annotations barShape barWidth barWidthFactor cellGap cellHeight cellRadius cellValues color dataLinks displayLabels displayMode
+  effects enablePagination endpointMarker exemplars filterValues frozenColumns justifyMode legend maxRowHeight maxVizHeight minVizHeight
+  minVizWidth namePlacement orientation percentChangeColorMode pieType rowsFrame segmentCount segmentSpacing selectionMode shape showHeader
+  showThresholdLabels showThresholdMarkers showTypeIcons showUnfilled showValue sizing sort sparkline text timezone tooltip tooltipOptions
+  valueMode wideLayout`);
+
+/** The fields in which other data sources have their query. */
+const OTHER_QUERIES = ['rawSql', 'query', 'target', 'measurement', 'metricName', 'expression', 'scenarioId'];
+
+function stepOf(written: unknown, { usable }: Surroundings): string {
+  const step = textIn(written).replace(/[<>\s]/g, '');
+  const [name] = variablesIn(step);
+  if (name !== undefined) return usable.has(name) || name === '__rate_interval' ? step : '';
+  return /^\d+$/.test(step) ? `${step}s` : durationOf(step) === null ? '' : step;
+}
+
+/** Returns the targets that are not hidden, each with an id, after it has checked whom they ask. */
+function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] {
+  const all = objectsIn(panel['targets']);
+  const source = around.sourceOf(panel['datasource']);
+  if (source.type === 'dashboard' && !isShared) {
+    const { panelId, withTransforms } = all[0] ?? {};
+    if (withTransforms) lacks('the transformed data of another panel');
+    return targetsOf(around.panels.get(panelId) ?? refuse('takes the data of a panel that is missing'), around, true);
+  }
+  if (all.length > 10 * limits.dashboards.queriesPerPanelMax) refuse(`has ${all.length} queries`);
+  const taken = new Set(all.map(({ refId }) => refId));
+  const free = Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZ').filter((id) => !taken.has(id));
+  const shown = all
+    .map((target): Json => ({ ...target, refId: target['refId'] || free.shift() }))
+    .filter(({ hide }) => hide !== true);
+  const sources = shown.map((target) => {
+    const own = around.sourceOf(target['datasource']);
+    const asksOwn = own.type === 'expression' || source.type === 'mixed' || source.id + source.type === '';
+    checkSource(asksOwn ? own : source);
+    if (target['expr'] === undefined && OTHER_QUERIES.some((field) => isSet(target[field])))
+      refuse('asks a data source that is not Prometheus');
+    return source.type === 'mixed' ? own.id : '';
+  });
+  if (new Set(sources.filter((id) => id !== '')).size > 1)
+    refuse('compares several data sources, and vedette is only one');
+  return shown.filter(({ expr }) => textIn(expr).trim() !== '');
+}
+
+function queriesOf(panel: Json, targets: readonly Json[], around: Surroundings): object[] {
+  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval }, at) => {
+    if (format === 'table' && panel['type'] === 'timeseries' && !isSet(panel['transformations']))
+      lacks('a table as the data of a chart');
+    if (instant && range && panel['type'] === 'table') lacks('a query that is both instant and for the range');
+    return {
+      promql: textIn(expr),
+      name: textIn(legendFormat),
+      id: refId === String.fromCharCode(65 + at) ? '' : textIn(refId),
+      instant: instant === true && range !== true,
+      format: format === 'table' || format === 'heatmap' ? format : undefined,
+      stepMin: stepOf(interval, around) || stepOf(panel['interval'], around),
+    };
+  });
+}
+
+function figuresOf(type: string, options: Json, note: Note): object {
+  const { calcs = 'lastNotNull', values, fields, limit } = objectAt(options, 'reduceOptions');
+  const [first = 'last', second] = textsIn(calcs);
+  if (second !== undefined && values !== true) lacks('several calculations of one series');
+  if (options['showPercentChange']) note('The change in percent is left out.');
+  if (values === true && isSet(limit)) note(`It shows all rows, not only the first ${textIn(limit)}.`);
+  const mode = type === 'stat' ? options['textMode'] : undefined;
+  return {
+    ...(values === true ? { eachRow: true } : { reduce: reducerOf(first) }),
+    columns: isSet(fields) ? regexOf(fields) : undefined,
+    shows: mode === 'value_and_name' ? 'both' : mode === 'name' || mode === 'value' ? mode : undefined,
+    sparkline: type === 'stat' && values !== true && options['graphMode'] !== 'none',
+  };
+}
+
+function optionsOf(type: string, options: Json, targets: readonly Json[], note: Note): object {
+  checkKnown(options, OPTIONS, 'the option');
+  if (type === 'timeseries') return {};
+  if (type === 'heatmap') {
+    const { calculate, calculation, yAxis } = options;
+    if (calculate && isSet(calculation)) note('Its rows have other bounds than in Grafana.');
+    const seriesAsRows = !calculate && !targets.some(({ format }) => format === 'heatmap');
+    return { seriesAsRows, unit: unitFromGrafana(textIn(objectAt(yAxis)['unit']) || 'short') };
+  }
+  if (type !== 'table') return figuresOf(type, options, note);
+  if (objectAt(options, 'footer')['show']) note('The footer of the table is left out.');
+  const [{ displayName, desc } = {}] = objectsIn(options['sortBy']);
+  return isSet(displayName) ? { sortBy: { column: textIn(displayName), descending: desc === true } } : {};
+}
+
+const TAG =
+  /<(\/?)(a|b|br|center|code|div|em|font|h[1-6]|hr|i|img|li|ol|p|small|span|strong|table|tbody|td|th|thead|tr|u|ul)(?:\s[^<>]*)?\/?>/gi;
+
+/** The pages would show tags as they are written. */
+function textOf({ content, mode }: Json, note: Note): string {
+  const written = textIn(content);
+  if (mode === 'code') return `~~~~\n${written}\n~~~~`;
+  const text = written.replace(TAG, (_, end: string, tag: string) => {
+    if (/^li$/i.test(tag)) return end === '' ? '\n- ' : '';
+    return /^(?:br|div|h.|p|tr|[ou]l)$/i.test(tag) ? '\n\n' : '';
+  });
+  if (text === written) return text;
+  note('Its HTML is shown as plain text.');
+  // Indented lines would be code in Markdown.
+  return text
+    .replace(/^[ \t]+/gm, '')
+    .replace(/\n{3,}/g, '\n\n')
+    .trim();
+}
+
+function contentOf(written: Json, around: Surroundings, note: Note): object {
+  if (!isSet(written['type']) && isSet(written['libraryPanel']))
+    refuse('is a library panel that is not in the file; export the dashboard for sharing externally');
+  const isText = written['type'] === 'text';
+  const targets = isText || !isSet(written['targets']) ? [] : targetsOf(written, around);
+  const panel = modernPanel(written, around.schemaVersion);
+  const [type, options] = [textIn(panel['type']), objectAt(panel, 'options')];
+  if (isText) return { kind: 'text', text: textOf(options, note) };
+  const kind = KINDS.get(type) ?? refuse(`is of the type "${shortened(type, 50)}", which vedette does not have`);
+  if (targets.length === 0) refuse('has no query');
+  if (around.obstacle !== undefined) refuse(around.obstacle);
+  if (isSet(panel['timeFrom']) || isSet(panel['timeShift'])) refuse('has a time range of its own');
+  return {
+    ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
+    ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note }),
+    ...optionsOf(type, options, targets, note),
+    transformations: translateTransformations(panel['transformations']),
+  };
+}
+
+function checkVariables({ queries }: Panel, repeat: string, { unusable }: Surroundings): void {
+  const text = queries.map(({ promql, name }) => `${promql} ${name}`).join(' ');
+  for (const name of [repeat, ...variablesIn(fillMacros(text, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 }))]) {
+    if (unusable.has(name)) refuse(`uses the variable $${name}, which ${unusable.get(name)}`);
+    if (name.startsWith('__')) lacks(`the variable $${name}`);
+  }
+}
+
+export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel: Panel; notes: string[] }> {
+  const model = around.library.get(objectAt(saved, 'libraryPanel')['uid']);
+  const written: Json = model === undefined ? saved : { ...model, gridPos: saved['gridPos'] };
+  const { title, type, description, collapsed, repeatDirection, maxPerRow } = written;
+  const repeat = textIn(written['repeat']);
+  const frame = {
+    title: shortened(textIn(title ?? objectAt(saved, 'libraryPanel')['name']), limits.dashboards.titleLengthMax),
+    repeat: around.usable.has(repeat) ? repeat : '',
+  };
+  if (type === 'row')
+    return { panel: parsePanel({ ...frame, kind: 'row', folded: collapsed === true }, 'row'), notes: [] };
+  const notes = new Set<string>();
+  const sideBySide = repeatDirection === 'v' ? 1 : clamp(numberIn(maxPerRow) || 4, 1, 24);
+  const placed = {
+    ...frame,
+    description: textIn(description),
+    place: placeOf(written),
+    ...(frame.repeat !== '' && { sideBySide }),
+  };
+  try {
+    const panel = parsePanel({ ...placed, ...contentOf(written, around, (text) => void notes.add(text)) }, 'panel');
+    checkVariables(panel, repeat, around);
+    yield* checkPanel(panel, 'panel', around.checkQuery);
+    return { panel, notes: [...notes] };
+  } catch (error) {
+    if (!(error instanceof VedetteError)) throw error;
+    const undrawn = shortened(
+      error.message
+        .replace(/^panel\.queries\S* /, 'has a wrong query: ')
+        .replace(/^panel\S* /, 'has a wrong setting: '),
+      500,
+    );
+    return {
+      panel: parsePanel({ ...placed, repeat: '', sideBySide: undefined, undrawn }, 'panel'),
+      notes: [`Not drawn: it ${undrawn}.`],
+    };
+  }
+}

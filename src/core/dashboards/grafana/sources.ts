@@ -1,0 +1,47 @@
+// Finds out which data source a panel or a variable asks. vedette stands in for every Prometheus, and for nothing else.
+import { variablesIn } from '../variables.ts';
+import { type Json, objectAt, objectsIn, refuse, shortened, textIn } from './json.ts';
+
+export interface Source {
+  /** The name or the uid; for a variable, its name. Empty for the default source. */
+  readonly id: string;
+  /** The id of its plugin. Empty if the file does not tell. */
+  readonly type: string;
+}
+
+export type SourceOf = (reference: unknown) => Source;
+
+const PROMETHEUS = /prometheus|^victoriametrics(?:-metrics)?-datasource$/;
+const NAMES = ['Loki', 'Tempo', 'Jaeger', 'InfluxDB', 'Graphite', 'Elasticsearch', 'CloudWatch', 'Postgres', 'MySQL'];
+const BUILT_IN = new Map([
+  ['-- Mixed --', 'mixed'],
+  ['-- Dashboard --', 'dashboard'],
+  ['-- Grafana --', 'grafana'],
+  ['grafana', 'grafana'],
+  ['__expr__', 'expression'],
+  ['-100', 'expression'],
+]);
+
+export function sourcesOf(dashboard: Json): SourceOf {
+  const variables = objectsIn(objectAt(dashboard, 'templating')['list']).filter(({ type }) => type === 'datasource');
+  const types = new Map([
+    ...objectsIn(dashboard['__inputs']).map(({ name, pluginId }) => [textIn(name), textIn(pluginId)] as const),
+    ...variables.map(({ name, query }) => [textIn(name), textIn(query)] as const),
+  ]);
+  return (reference) => {
+    const { uid, type } = objectAt(reference);
+    const written = textIn(uid ?? reference);
+    const [id = written] = variablesIn(written);
+    const stated = /^(?:datasource$|\$)/.test(textIn(type)) ? '' : textIn(type);
+    return { id, type: BUILT_IN.get(id) ?? BUILT_IN.get(stated) ?? (types.get(id) || stated) };
+  };
+}
+
+/** Refuses any source but Prometheus. If the file has only the name of a source, that name decides. */
+export function checkSource({ id, type }: Source): void {
+  if (type === 'expression') refuse('computes with an expression of Grafana');
+  if (PROMETHEUS.test(type || id.toLowerCase())) return;
+  const name = NAMES.find((known) => (type || id).toLowerCase().includes(known.toLowerCase()));
+  if (type === 'grafana') refuse('asks Grafana itself');
+  if (name !== undefined || type !== '') refuse(`asks ${name ?? `the data source ${shortened(type, 100)}`}`);
+}

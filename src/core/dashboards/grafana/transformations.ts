@@ -1,0 +1,104 @@
+// Translates a panel's `transformations`.
+import { REDUCERS } from '../units.ts';
+import {
+  checkKnown,
+  isSet,
+  type Json,
+  lacks,
+  numberIn,
+  objectAt,
+  objectsIn,
+  regexOf,
+  textIn,
+  textsIn,
+  words,
+} from './json.ts';
+
+const FORMER_REDUCERS = new Map([
+  ['current', 'lastNotNull'],
+  ['avg', 'mean'],
+  ['total', 'sum'],
+]);
+
+export function reducerOf(written: string): string {
+  const id = FORMER_REDUCERS.get(written) ?? written;
+  return REDUCERS.find((known) => known === id) ?? lacks(`the calculation "${written}"`);
+}
+
+const chosenIn = (switches: unknown): string[] =>
+  Object.entries(objectAt(switches)).flatMap(([name, isOn]) => (isOn ? name : []));
+
+function join({ byField, mode }: Json): object[] {
+  if (isSet(mode) && mode !== 'outer' && mode !== 'inner') lacks(`a join of the mode "${textIn(mode)}"`);
+  return [{ kind: 'join', by: textIn(byField) || 'Time', inner: mode === 'inner' }];
+}
+
+function organize({ includeByName, excludeByName, indexByName, renameByName }: Json): object[] {
+  const order = Object.entries(objectAt(indexByName)).sort(([, a], [, b]) => (numberIn(a) ?? 0) - (numberIn(b) ?? 0));
+  const rename = Object.entries(objectAt(renameByName)).flatMap(([from, to]) =>
+    textIn(to) === '' ? [] : [[from, textIn(to)]],
+  );
+  const names = chosenIn(includeByName);
+  return [
+    ...(names.length > 0 ? [{ kind: 'keep', names }] : []),
+    { kind: 'organize', exclude: chosenIn(excludeByName), order: order.map(([name]) => name), rename },
+  ];
+}
+
+function group({ fields }: Json): object[] {
+  const having = (operation: string) =>
+    Object.entries(objectAt(fields)).filter(([, field]) => objectAt(field)['operation'] === operation);
+  const by = having('groupby').map(([name]) => name);
+  const aggregate = having('aggregate').flatMap(([name, field]) =>
+    textsIn(objectAt(field)['aggregations']).map((id) => [name, reducerOf(id)]),
+  );
+  return by.length === 0 ? [] : [{ kind: 'group', by, aggregate }];
+}
+
+function filterFields({ include, exclude }: Json): object[] {
+  checkKnown(objectAt(include), words('names pattern'), 'a filter of columns by');
+  checkKnown(objectAt(exclude), words('names'), 'a filter of columns that leaves out by');
+  const { names, pattern } = objectAt(include);
+  return [
+    ...(isSet(names) || isSet(pattern)
+      ? [{ kind: 'keep', names: textsIn(names), regex: isSet(pattern) ? regexOf(pattern) : undefined }]
+      : []),
+    ...(isSet(exclude) ? [{ kind: 'organize', exclude: textsIn(objectAt(exclude)['names']) }] : []),
+  ];
+}
+
+function rename({ regex = '(.*)', renamePattern = '$1' }: Json): object[] {
+  if (/^\/.*\/\w*g\w*$/s.test(textIn(regex))) lacks('a renaming with the flag g');
+  return [{ kind: 'rename', regex: regexOf(regex), to: textIn(renamePattern) }];
+}
+
+/** Each has the options that it knows, and its translation. */
+const STEPS = new Map<string, readonly [options: string, translate: (options: Json) => object[]]>([
+  ['merge', ['reducers', () => [{ kind: 'merge' }]]],
+  ['joinByField', ['byField mode', join]],
+  ['seriesToColumns', ['byField mode', join]],
+  ['organize', ['includeByName excludeByName indexByName renameByName', organize]],
+  ['groupBy', ['fields', group]],
+  ['filterFieldsByName', ['include exclude', filterFields]],
+  ['renameByRegex', ['regex renamePattern', rename]],
+  ['labelsToFields', ['mode', ({ mode }) => (mode === 'rows' ? lacks('labels as rows') : [{ kind: 'labels' }])]],
+  [
+    'sortBy',
+    [
+      'fields sort',
+      ({ sort }) =>
+        objectsIn(sort)
+          .slice(0, 1)
+          .map(({ field, desc }) => ({ kind: 'sort', by: textIn(field), descending: desc === true })),
+    ],
+  ],
+]);
+
+export const translateTransformations = (written: unknown): object[] =>
+  objectsIn(written).flatMap(({ id, options, disabled, filter, topic }) => {
+    if (disabled === true || (isSet(topic) && topic !== 'series')) return [];
+    const [known, translate] = STEPS.get(textIn(id)) ?? lacks(`the transformation "${textIn(id)}"`);
+    if (isSet(objectAt(filter)['options'])) lacks('a transformation of only some queries');
+    checkKnown(objectAt(options), words(known), `the transformation "${textIn(id)}" with`);
+    return translate(objectAt(options));
+  });

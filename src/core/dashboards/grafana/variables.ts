@@ -1,0 +1,160 @@
+// Translates Grafana's `templating`.
+import { VedetteError } from '../../errors.ts';
+import { durationOf } from '../../units.ts';
+import type { Work } from '../../work.ts';
+import { checkRegex, queryCheck } from '../check-panel.ts';
+import type { Variable } from '../model.ts';
+import { parseVariable } from '../parse.ts';
+import { ALL, variablesIn } from '../variables.ts';
+import {
+  isSet,
+  type Json,
+  type Note,
+  numberIn,
+  objectAt,
+  objectsIn,
+  refuse,
+  shortened,
+  textIn,
+  textsIn,
+} from './json.ts';
+import { checkSource, type SourceOf } from './sources.ts';
+
+export interface Variables {
+  readonly variables: readonly Variable[];
+  /** The variables that cannot be filled, with the reason. A panel that uses one is not drawn. */
+  readonly unusable: ReadonlyMap<string, string>;
+  /** Data sources and inputs, as hidden constants. They are kept only if a title or a query names them. */
+  readonly constants: readonly Variable[];
+}
+
+/** By Grafana's number. It also sorts without regard to case, and naturally; these are the nearest. */
+const SORTS = [undefined, ...'text text-desc number number-desc text text-desc text text-desc'.split(' ')];
+
+const isName = (name: string): boolean => /^(?!__)\w{1,100}$/.test(name);
+
+/** `a, Bee : b, c\,d` */
+const optionsIn = (list: string): { value: string; text?: string }[] =>
+  (list.match(/(?:\\,|[^,])+/g) ?? []).map((item) => {
+    const whole = item.replaceAll('\\,', ',');
+    const colon = whole.lastIndexOf(' : ');
+    const [text, value] = [whole.slice(0, Math.max(0, colon)).trim(), whole.slice(colon < 0 ? 0 : colon + 3).trim()];
+    return { value, ...(text !== '' && text !== value && { text }) };
+  });
+
+function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => string): object {
+  const { type, multi, includeAll, allValue, auto, auto_count, auto_min } = json;
+  const query = filled(textIn(objectAt(json, 'query')['query'] ?? json['query']));
+  const selected = textsIn(objectAt(json, 'current')['value']).map(filled);
+  const choice = {
+    selected,
+    multiple: multi === true,
+    all: includeAll === true,
+    allValue: includeAll ? textIn(allValue) : '',
+  };
+  const saved = objectsIn(json['options']).flatMap(({ value }) =>
+    textIn(value).startsWith('$__') ? [] : { value: textIn(value) },
+  );
+  const options = query === '' ? saved : optionsIn(query);
+  switch (type ?? 'query') {
+    case 'query':
+      checkSource(sourceOf(json['datasource']));
+      return {
+        kind: 'query',
+        query: query || textIn(json['definition']),
+        regex: textIn(json['regex']) || undefined,
+        sort: SORTS[numberIn(json['sort']) ?? 0],
+        ...choice,
+      };
+    case 'custom':
+      return { kind: 'list', options, ...choice };
+    case 'switch':
+      return { kind: 'list', options, selected };
+    case 'interval': {
+      const value = `\${__auto:${numberIn(auto_count) ?? 30}:${(durationOf(textIn(auto_min)) ?? 10_000) / 1000}}`;
+      const chosen = selected.map((one) => (one.startsWith('$__auto') ? value : one));
+      return { kind: 'interval', options: auto ? [{ value, text: 'auto' }, ...options] : options, selected: chosen };
+    }
+    case 'constant':
+      return { kind: 'constant', hidden: true, selected: [query || (selected[0] ?? '')] };
+    case 'textbox':
+      return { kind: 'text', selected: [selected[0] ?? query] };
+    default:
+      return refuse(`is of the type ${shortened(textIn(type), 50)}, which vedette does not have`);
+  }
+}
+
+/** Returns the PromQL in the query of a variable; empty if it has none. */
+function promqlIn(query = ''): string {
+  const [, name, inner = ''] = /^(label_values|label_names|metrics|query_result)\s*\((.*)\)$/s.exec(query) ?? [];
+  if (name !== 'label_values') return name === undefined ? query : name === 'query_result' ? inner : '';
+  return inner.slice(0, Math.max(0, inner.lastIndexOf(','))).replace(/^\s*\{\s*\}\s*$/, '');
+}
+
+export function* translateVariables(
+  dashboard: Json,
+  list: readonly Json[],
+  sourceOf: SourceOf,
+  note: Note,
+): Work<Variables> {
+  const constant = (name: unknown, value: unknown): Variable => ({
+    ...{ name: textIn(name), kind: 'constant', hidden: true, selected: [textIn(value) || 'vedette'] },
+  });
+  const inputs = objectsIn(dashboard['__inputs']).map(({ name, value }) => constant(name, value));
+  const values = new Map(inputs.map(({ name, selected }) => [`\${${name}}`, selected?.[0]]));
+  const filled = (text: string) => values.get(text) ?? text;
+  const [found, unusable, constants] = [new Map<string, Variable>(), new Map<string, string>(), [...inputs]];
+
+  function giveUp(name: string, error: unknown, prefix = ''): void {
+    if (!(error instanceof VedetteError)) throw error;
+    found.delete(name);
+    unusable.set(name, prefix + error.message.replace(/^variable: /, 'is wrong: '));
+  }
+
+  for (const json of list) {
+    const [name, { type, label, hide, filters }] = [textIn(json['name']), json];
+    if (type === 'datasource') constants.push(constant(name, objectAt(json, 'current')['text']));
+    else if (type === 'adhoc' && !isSet(filters)) note(`The ad hoc filter $${shortened(name, 50)} is left out.`);
+    else if (name !== '' && !found.has(name))
+      try {
+        const shown = { name, label: shortened(textIn(label), 100), hidden: numberIn(hide) === 2 };
+        const variable = parseVariable({ ...shown, ...fieldsOf(json, sourceOf, filled) }, 'variable');
+        checkRegex(variable.regex, 'variable.regex');
+        found.set(name, variable);
+      } catch (error) {
+        giveUp(name, error);
+      }
+  }
+  const standIns = [...unusable.keys()].map((name) => constant(name, 'x'));
+  const checkQuery = queryCheck([...constants, ...standIns, ...found.values()]);
+  for (const { name, query } of [...found.values()])
+    try {
+      if (promqlIn(query).trim() !== '') yield* checkQuery(promqlIn(query));
+    } catch (error) {
+      giveUp(name, error, 'has a wrong query: ');
+    }
+  const withAll = new Map(list.filter(({ includeAll }) => includeAll).map((json) => [json['name'], json]));
+  // This loop also visits the entries that it adds.
+  for (const [bad, reason] of unusable) {
+    // "All" needs no list of values if it has a text of its own.
+    const allValue = textIn(withAll.get(bad)?.['allValue']).trim();
+    if (/^[^$[]+$/.test(allValue) && isName(bad)) {
+      found.set(bad, { name: bad, kind: 'list', selected: [ALL], all: true, allValue });
+      unusable.delete(bad);
+      note(`The variable $${bad} offers only "All": it ${reason}.`);
+      continue;
+    }
+    for (const [name, variable] of found) {
+      const text = JSON.stringify(variable);
+      yield text.length;
+      if (variablesIn(text).includes(bad) && found.delete(name)) unusable.set(name, reason);
+    }
+  }
+  for (const [name, reason] of unusable) note(`The variable $${shortened(name, 50)} is left out: it ${reason}.`);
+  const own = constants.filter(({ name }) => isName(name) && !found.has(name) && !unusable.has(name));
+  return {
+    variables: [...new Set(list.flatMap(({ name }) => found.get(textIn(name)) ?? []))],
+    unusable,
+    constants: [...new Map(own.map((one) => [one.name, one])).values()],
+  };
+}

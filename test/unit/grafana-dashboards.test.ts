@@ -1,0 +1,175 @@
+// Grafana's dashboards become ours. What would show other figures, names or units says so instead.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
+import { isOfGrafana, translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
+import { finish } from '../../src/core/work.ts';
+import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
+
+function translate(json: object, fileName?: string) {
+  const found = finish(translateDashboard(json, fileName));
+  assert.equal(finish(checkDashboard(found.name, JSON.parse(JSON.stringify(found.dashboard)))), found.dashboard);
+  return found;
+}
+
+const UP = { type: 'timeseries', targets: [{ expr: 'up' }] };
+const place = (x: number, y: number, width = 12, height = 8) => ({ x, y, width, height });
+
+test('a dashboard keeps its variables, its order, and the settings of its panels', () => {
+  const { name, dashboard, panels, drawn, notes } = translate(GRAFANA_DASHBOARD);
+  assert.equal(
+    [name, dashboard.title, dashboard.window, panels, drawn],
+    ['Shop - Orders', 'Shop / Orders', '14d', 5, 4],
+  );
+  assert.equal(notes, [{ panel: 'Log', text: 'Not drawn: it asks Loki.' }]);
+  const auto = `\${__auto:50:10}`;
+  assert.equal(dashboard.variables, [
+    { name: 'shop', kind: 'constant', hidden: true, selected: ['north'] },
+    {
+      ...{ name: 'till', kind: 'query', query: 'label_values(orders_total{shop="$shop"}, till)', regex: '/t.*/' },
+      ...{ sort: 'number', selected: ['$__all'], multiple: true, all: true, allValue: '.+' },
+    },
+    {
+      name: 'top',
+      kind: 'list',
+      hidden: true,
+      options: [{ value: '3', text: 'Few' }, { value: '10' }],
+      selected: ['10'],
+    },
+    {
+      name: 'step',
+      kind: 'interval',
+      options: [{ value: auto, text: 'auto' }, { value: '1m' }, { value: '1h' }],
+      selected: [auto],
+    },
+  ]);
+  const [orders, open, row, help, log, tills] = dashboard.panels;
+  assert.equal(orders, {
+    ...{ title: 'Orders', kind: 'stack', unit: 'reqps', place: place(0, 0), likeGrafana: true },
+    queries: [
+      { promql: 'rate(orders_total{till=~"$till"}[$__rate_interval])', name: '{{till}}', id: 'B', stepMin: '30s' },
+    ],
+    overrides: [{ regex: '[bB][aA][cC][kK]', mirrored: true }],
+  });
+  assert.equal(open, {
+    ...{ title: 'Open', kind: 'number', unit: 'suffix:tills', place: place(12, 0), likeGrafana: true, reduce: 'mean' },
+    queries: [{ promql: 'max_over_time(shop_open[$step])' }],
+    thresholds: [{ color: 'green' }, { from: 80, color: 'red' }],
+    mappings: [
+      { value: '1', text: 'open' },
+      { special: 'null', text: 'closed' },
+    ],
+  });
+  assert.equal(row, { title: 'More', kind: 'row', queries: [], repeat: 'till', folded: true });
+  assert.equal([help?.text, log?.undrawn, log?.place], ['*Ask* us.', 'asks Loki', place(12, 9)]);
+  assert.equal(tills?.transformations, [
+    { kind: 'merge' },
+    { kind: 'organize', exclude: ['Time'], order: ['till', 'Value'], rename: [['Value', 'Orders']] },
+    { kind: 'group', by: ['till'], aggregate: [['Orders', 'sum']] },
+  ]);
+});
+
+test('old rows, graphs, single stats and tables become those of today', () => {
+  const { name, dashboard } = translate({ dashboard: OLD_GRAFANA_DASHBOARD, meta: {} }, 'disks');
+  const [disk, load, hosts] = dashboard.panels;
+  assert.is(name, 'disks');
+  assert.equal(
+    dashboard.panels.map((panel) => panel.place),
+    [place(0, 0, 16, 7), place(16, 0, 8, 7), place(0, 7, 24, 7)],
+  );
+  assert.equal(
+    [disk?.kind, disk?.unit, disk?.min, disk?.overrides],
+    ['stack', 'bytes', 0, [{ regex: 'wait', unit: 'ms', stacked: false }]],
+  );
+  assert.equal([load?.kind, load?.unit, load?.reduce, load?.max], ['gauge', 'suffix: jobs', 'mean', 9]);
+  assert.equal(load?.thresholds, [{ color: 'green' }, { from: 5, color: 'orange' }, { from: 8, color: 'red' }]);
+  assert.equal(load?.mappings, [{ special: 'null', text: 'N/A' }]);
+  assert.equal(hosts?.overrides, [
+    { name: 'Value', unit: 'bytes', displayName: 'Size' },
+    { name: 'Time', unit: 'string', hidden: true },
+  ]);
+});
+
+test('a panel that would show something else says why, and costs only itself', () => {
+  const override = (id: string, property: string) => ({
+    fieldConfig: { overrides: [{ matcher: { id, options: 'a' }, properties: [{ id: property, value: 'constant' }] }] },
+  });
+  const mixed = (...sources: object[]) => ({
+    datasource: '-- Mixed --',
+    targets: sources.map((datasource) => ({ expr: 'up', datasource })),
+  });
+  const list = [
+    { name: 'app', type: 'query', datasource: 'My Loki', query: 'label_values(app)' },
+    { name: 'pod', type: 'query', query: 'label_values(up{app="$app"}, pod)' },
+  ];
+  for (const [change, reason] of [
+    [{ type: 'geomap' }, /type "geomap"/],
+    [{ targets: [{ expr: 'up' }, { expr: 'sum(' }] }, /has a wrong query: .*unexpected end/],
+    [{ targets: [{ expr: 'up{a=~"$nothing"}' }] }, /there is no variable \$nothing/],
+    [{ targets: [{ expr: 'up{pod="$pod"}' }] }, /uses the variable \$pod, which asks Loki/],
+    [{ targets: [{ expr: `up{user="\${__user.login}"}` }] }, /the variable \$__user/],
+    [{ targets: [{ rawSql: 'select 1' }] }, /not Prometheus/],
+    [
+      {
+        targets: [
+          { expr: 'up', hide: true },
+          { expression: '$A', datasource: { type: '__expr__' } },
+        ],
+      },
+      /an expression/,
+    ],
+    [mixed({ type: 'prometheus', uid: 'a' }, { type: 'influxdb', uid: 'b' }), /asks InfluxDB/],
+    [mixed({ type: 'prometheus', uid: 'a' }, { type: 'prometheus', uid: 'b' }), /several data sources/],
+    [{ timeShift: '1d' }, /time range/],
+    [{ transformations: [{ id: 'regression' }] }, /transformation "regression"/],
+    [{ transformations: [{ id: 'merge', options: { ofTomorrow: true } }] }, /"merge" with "ofTomorrow"/],
+    [{ options: { ofTomorrow: 2 } }, /option "ofTomorrow"/],
+    [{ fieldConfig: { defaults: { custom: { ofTomorrow: 2 } } } }, /setting "custom.ofTomorrow"/],
+    [override('byName', 'custom.transform'), /transform "constant"/],
+    [override('byValue', 'unit'), /kind "byValue"/],
+    [{ type: 'stat', options: { reduceOptions: { calcs: ['variance'] } } }, /calculation "variance"/],
+    [{ type: 'stat', options: { reduceOptions: { fields: '/(/' } } }, /has a wrong setting: columns is "\("/],
+    [{ type: 'graph', xaxis: { mode: 'histogram' } }, /"histogram"/],
+    [{ type: undefined, libraryPanel: { uid: 'gone' } }, /library panel/],
+  ] as const) {
+    const { dashboard, drawn } = translate({ templating: { list }, panels: [{ ...UP, ...change }, UP] });
+    assert.match(dashboard.panels[0]?.undrawn ?? 'it is drawn', reason);
+    assert.is(drawn, 1);
+  }
+  const withAll = list.map((variable) => ({ ...variable, includeAll: true, allValue: '.+' }));
+  const { dashboard } = translate({ templating: { list: withAll }, panels: [] });
+  assert.equal(
+    dashboard.variables?.map(({ name, kind }) => `${name}: ${kind}`),
+    ['app: list', 'pod: query'],
+  );
+  const filter = { name: 'f', type: 'adhoc', filters: [{ key: 'a', operator: '=', value: 'b' }] };
+  assert.is(translate({ templating: { list: [filter] }, panels: [UP] }).drawn, 0);
+});
+
+test('a panel gets the queries of a library panel or of another panel, and saved copies are left out', () => {
+  const { dashboard } = translate({
+    __elements: { a: { uid: 'a', model: { ...UP, title: 'Shared' } } },
+    panels: [
+      { libraryPanel: { uid: 'a' } },
+      { ...UP, id: 7, title: 'Own' },
+      { ...UP, repeatPanelId: 7 },
+      { type: 'stat', title: 'Borrowed', datasource: { uid: '-- Dashboard --' }, targets: [{ panelId: 7 }] },
+    ],
+  });
+  assert.equal(
+    dashboard.panels.map(({ title, queries }) => `${title}: ${queries[0]?.promql}`),
+    ['Shared: up', 'Own: up', 'Borrowed: up'],
+  );
+});
+
+test('any title gives a valid name, and our own dashboards are not taken for those of Grafana', () => {
+  const nameOf = (title: string) => translate({ title, panels: [] }, 'file').name;
+  assert.equal(['/a\\b/', '..', ' a\n\tb ', '\ud800'].map(nameOf), ['a - b', 'file', 'a b', 'file']);
+  assert.is(nameOf('😀'.repeat(300)), `${'😀'.repeat(99)}…`);
+  assert.equal(
+    [GRAFANA_DASHBOARD, { panels: [UP] }, { name: 'a', title: 'b', panels: [{ query: 'up' }] }, null].map(isOfGrafana),
+    [true, true, false, false],
+  );
+});
+
+test.run();
