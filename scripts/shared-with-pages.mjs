@@ -3,6 +3,7 @@
 export const SHARED_WITH_PAGES = [
   'src/core/cached.ts',
   'src/core/checks/guess.ts',
+  'src/core/dashboards/grafana/json.ts',
   'src/core/dashboards/model.ts',
   'src/core/dashboards/units.ts',
   'src/core/dashboards/variables.ts',
@@ -10,6 +11,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/explain/shown-values.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',
+  'src/core/is-object.ts',
   'src/core/labels.ts',
   'src/core/names.ts',
   'src/core/programs/program.ts',

@@ -2,7 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { checkDashboard } from '../../src/core/dashboards/dashboard.ts';
-import { isOfGrafana, translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
+import { isOfGrafana } from '../../src/core/dashboards/grafana/json.ts';
+import { translateDashboard } from '../../src/core/dashboards/grafana/translate.ts';
 import { finish } from '../../src/core/work.ts';
 import { GRAFANA_DASHBOARD, OLD_GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
 

@@ -8,13 +8,8 @@ import { parse as parsePath } from 'node:path';
 import { parse as parseYaml } from 'yaml';
 import { readDocuments } from '../../actors/stores/yaml-documents.ts';
 import { dashboardKind } from '../../core/dashboards/dashboard.ts';
-import {
-  countsOf,
-  isOfGrafana,
-  nameFrom,
-  type Translation,
-  translateDashboard,
-} from '../../core/dashboards/grafana/translate.ts';
+import { isOfGrafana } from '../../core/dashboards/grafana/json.ts';
+import { countsOf, nameFrom, type Translation, translateDashboard } from '../../core/dashboards/grafana/translate.ts';
 import type { Dashboard } from '../../core/dashboards/model.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';

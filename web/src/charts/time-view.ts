@@ -32,8 +32,11 @@ export interface TimeView {
 const SHORTEST_SECONDS = 4;
 
 /** Holds the parameters of the range. */
-export type RangeStore = typeof ADDRESS;
-const ADDRESS = { query: fromAddress, setQuery: toAddress };
+export interface RangeStore {
+  readonly query: (name: string) => string | null;
+  readonly setQuery: (changes: Readonly<Record<string, string | null>>, entry?: 'push' | 'replace') => void;
+}
+const ADDRESS: RangeStore = { query: fromAddress, setQuery: toAddress };
 
 function millis(text: string | null): number | null {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) / 1000 : null;

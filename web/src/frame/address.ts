@@ -29,16 +29,26 @@ function read(): void {
 /** A parameter of the query; null if it is missing. */
 export const query = (name: string): string | null => new URLSearchParams(search()).get(name);
 
+/** All values of a parameter that may be repeated. */
+export const queryAll = (name: string): string[] => new URLSearchParams(search()).getAll(name);
+
 /**
- * Changes parameters of the query. Null and '' remove a parameter.
+ * Changes parameters of the query. Null and '' remove a parameter, and a list repeats it.
  * @param entry The browser's back button undoes each change that was pushed. Changes that are not worth a step, such as each letter of a
  *   search, replace the current entry.
  */
-export function setQuery(changes: Readonly<Record<string, string | null>>, entry: 'push' | 'replace' = 'push'): void {
+export function setQuery(
+  changes: Readonly<Record<string, string | readonly string[] | null>>,
+  entry: 'push' | 'replace' = 'push',
+): void {
   const next = new URLSearchParams(location.search);
   for (const [name, value] of Object.entries(changes)) {
     if (value === null || value === '') next.delete(name);
-    else next.set(name, value);
+    else if (typeof value === 'string') next.set(name, value);
+    else {
+      next.delete(name);
+      for (const one of value) next.append(name, one);
+    }
   }
   const text = next.toString();
   const to = `${location.pathname}${text === '' ? '' : `?${text}`}`;

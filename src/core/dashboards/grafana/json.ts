@@ -67,3 +67,20 @@ export function regexOf(written: unknown): string {
   if (source === undefined) return `^${textIn(written)}$`;
   return flags.includes('i') ? source.replace(CASED, inBothCases) : source;
 }
+
+/** Grafana's API wraps a dashboard in `dashboard`, and its resources have it in `spec`. */
+export const unwrapped = (content: unknown): Json => {
+  const { dashboard, spec, apiVersion } = objectAt(content);
+  return objectAt(isObject(dashboard) ? dashboard : /grafana/.test(textIn(apiVersion)) ? spec : content);
+};
+
+/** Our own dashboards have none of these fields. */
+export function isOfGrafana(content: unknown): boolean {
+  const json = unwrapped(content);
+  if (json !== content) return isSet(json);
+  const marks = ['schemaVersion', 'templating', '__inputs', 'uid', 'rows', 'time', 'elements'];
+  return (
+    marks.some((field) => field in json) ||
+    objectsIn(json['panels']).some((panel) => 'targets' in panel || 'gridPos' in panel)
+  );
+}

@@ -6,7 +6,6 @@
 //     await request('POST /api/v1/dashboards/translate', { body: { grafana: JSON.parse(text), fileName } });
 //   await saveDashboard(name, { ...dashboard, version: 0 });
 import { invalidArgument } from '../../errors.ts';
-import { isObject } from '../../is-object.ts';
 import { limits } from '../../limits.ts';
 import { DAY_MS, durationOf, durationText, HOUR_MS } from '../../units.ts';
 import type { Work } from '../../work.ts';
@@ -15,7 +14,18 @@ import { checkSize, panelCount } from '../dashboard.ts';
 import type { Dashboard, Panel } from '../model.ts';
 import { parseDashboard } from '../parse.ts';
 import { variablesIn } from '../variables.ts';
-import { clamp, isSet, type Json, type Note, numberIn, objectAt, objectsIn, shortened, textIn } from './json.ts';
+import {
+  clamp,
+  isSet,
+  type Json,
+  type Note,
+  numberIn,
+  objectAt,
+  objectsIn,
+  shortened,
+  textIn,
+  unwrapped,
+} from './json.ts';
 import { panelsOf } from './layout.ts';
 import { translatePanel } from './panel.ts';
 import { sourcesOf } from './sources.ts';
@@ -33,23 +43,6 @@ export interface Translation {
 }
 
 const { nameLengthMax, titleLengthMax, descriptionLengthMax, panelsMax, variablesMax, bytesMax } = limits.dashboards;
-
-/** Grafana's API wraps a dashboard in `dashboard`, and its resources have it in `spec`. */
-const unwrapped = (content: unknown): Json => {
-  const { dashboard, spec, apiVersion } = objectAt(content);
-  return objectAt(isObject(dashboard) ? dashboard : /grafana/.test(textIn(apiVersion)) ? spec : content);
-};
-
-/** Our own dashboards have none of these fields. */
-export function isOfGrafana(content: unknown): boolean {
-  const json = unwrapped(content);
-  if (json !== content) return isSet(json);
-  const marks = ['schemaVersion', 'templating', '__inputs', 'uid', 'rows', 'time', 'elements'];
-  return (
-    marks.some((field) => field in json) ||
-    objectsIn(json['panels']).some((panel) => 'targets' in panel || 'gridPos' in panel)
-  );
-}
 
 /** Returns a valid name of a dashboard, or an empty text. */
 export function nameFrom(title: string, lengthMax: number = nameLengthMax): string {

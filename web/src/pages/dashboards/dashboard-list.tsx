@@ -6,6 +6,7 @@ import { request } from '../../parts/api.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
 import { count } from '../../parts/format.ts';
 import { createLongList } from '../alerts/long-list.tsx';
+import { ImportButton } from './import-button.tsx';
 import { createStored, dashboardPath, deleteDashboard } from './stored.ts';
 
 const SHOWN = 50;
@@ -14,11 +15,16 @@ const inOrder = new Intl.Collator(undefined, { numeric: true }).compare;
 export function DashboardList() {
   const stored = createStored(() => request('GET /api/v1/dashboards'));
   const all = () => stored.answer()?.dashboards.toSorted((a, b) => inOrder(a.name, b.name)) ?? [];
-  const list = createLongList(all, ({ name, description, hosts }) => `${name} ${description} ${hosts.join()}`, SHOWN);
+  const list = createLongList(
+    all,
+    ({ name, title = '', description, hosts }) => `${name} ${title} ${description} ${hosts.join()}`,
+    SHOWN,
+  );
   return (
     <>
       <div class="head">
         <h1>Dashboards</h1>
+        <ImportButton listed={all()} onDone={() => void stored.load()} />
         <Show when={all().length > 0}>
           <div class="controls">
             <a href={link('/explore')}>Save a new one from Explore</a>
@@ -37,7 +43,8 @@ export function DashboardList() {
         <section class="card empty">
           <h2>No dashboard is saved yet</h2>
           <p class="muted">
-            Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or apply a file:
+            Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or drop a file of vedette or
+            Grafana here, or apply it:
           </p>
           <code>vedette dashboards apply FILE</code>
         </section>

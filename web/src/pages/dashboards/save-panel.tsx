@@ -2,17 +2,27 @@
 //
 //   /explore?q=…&dashboard=NAME&panel=2&version=17&title=…
 import { createSignal, For, Show } from 'solid-js';
+import type { Panel } from '../../../../src/core/dashboards/model.ts';
 import type { TimeView } from '../../charts/time-view.ts';
 import { go, query } from '../../frame/address.ts';
 import { usesHosts, withHostsVariable } from '../../panels/hosts-variable.ts';
-import type { PanelSpec } from '../../panels/panel-spec.ts';
+import { type PanelSpec, QUERIES_MAX } from '../../panels/panel-spec.ts';
 import { readQuery } from '../../panels/read-query.ts';
 import { request } from '../../parts/api.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { listIn } from './chosen-hosts.tsx';
-import { dashboardPath, fetchDashboard, type SavedPanel, saveDashboard } from './stored.ts';
+import type { ChosenVariables } from './chosen-variables.ts';
+import { changed, withKind, withQueries } from './fill-panel.ts';
+import { added, replaced } from './layout.ts';
+import { dashboardPath, fetchDashboard, saveDashboard } from './stored.ts';
 
-export function SavePanel(props: { spec: PanelSpec; view: TimeView; onClose: () => void }) {
+/** Explore shows a kind or a unit that it does not offer as its default, but leaves it in the address. */
+function withLook(old: Panel, { kind = 'chart', unit }: PanelSpec): Panel {
+  const panel = query('unit') === old.unit ? old : changed(old, { unit });
+  return query('as') === old.kind ? panel : withKind(panel, kind);
+}
+
+export function SavePanel(props: { spec: PanelSpec; view: TimeView; variables: ChosenVariables; onClose: () => void }) {
   const queries = props.spec.queries.filter(({ promql }) => promql.trim() !== '');
   const texts = queries.map(({ promql }) => promql);
   const origin = query('dashboard') ?? '';
@@ -28,7 +38,7 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; onClose: () 
   listed.catch(() => {});
   const [name, setName] = createSignal(origin);
   const [title, setTitle] = createSignal(query('title') ?? '');
-  const [follows, setFollows] = createSignal(!namesHosts && edited === null);
+  const [follows, setFollows] = createSignal(!namesHosts && edited === null && props.variables.all().length === 0);
   const [replaces, setReplaces] = createSignal(true);
   const [hosts, setHosts] = createSignal(
     query('hosts') ?? [...new Set(texts.flatMap((text) => readQuery(text).hosts))].join(', '),
@@ -37,19 +47,27 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; onClose: () 
   const mayReplace = () => edited !== null && name().trim() === origin && !isNew();
 
   async function save(): Promise<string[]> {
-    const { kind = 'chart', unit } = props.spec;
-    const panel: SavedPanel = {
-      ...{ title: title(), kind, ...(unit && { unit }) },
-      queries: queries.map(({ promql, name: seriesName }) => ({
-        promql: follows() ? withHostsVariable(promql) : promql,
-        ...(seriesName && { name: seriesName }),
-      })),
-    };
+    const drawn = queries.map(({ promql, name: seriesName }) => ({
+      promql: follows() ? withHostsVariable(promql) : promql,
+      ...(seriesName && { name: seriesName }),
+    }));
+    const panelFrom = (old: Panel): Panel => ({
+      ...withLook(withQueries(old, drawn, QUERIES_MAX), props.spec),
+      title: title(),
+    });
+    const panel = panelFrom({ title: '', kind: 'chart', queries: [] });
     const target = name().trim();
     await listed;
     if (isNew()) {
       const preset = follows() || hasVariable ? listIn(hosts()) : [];
-      await saveDashboard(target, { hosts: preset, window: `${props.view.window()}s`, panels: [panel], version: 0 });
+      const variables = props.variables.all().map(({ variable }) => variable);
+      await saveDashboard(target, {
+        hosts: preset,
+        window: `${props.view.window()}s`,
+        panels: [panel],
+        ...(variables.length > 0 && { variables }),
+        version: 0,
+      });
     } else {
       const before = await fetchDashboard(target);
       const at = mayReplace() && replaces() ? edited : null;
@@ -57,9 +75,12 @@ export function SavePanel(props: { spec: PanelSpec; view: TimeView; onClose: () 
         throw new Error(
           `${target} has changed since you opened this panel. Save it as a further panel, and then remove the one that you do not need.`,
         );
-      await saveDashboard(target, { ...before, panels: before.panels.toSpliced(at ?? Infinity, 1, panel) });
+      const old = before.panels[at ?? -1];
+      const panels = old === undefined ? added(before.panels, panel) : replaced(before.panels, old, panelFrom(old));
+      await saveDashboard(target, { ...before, panels });
     }
-    go(dashboardPath(target));
+    const chosen = new URLSearchParams(target === origin ? props.variables.parameters() : []);
+    go(dashboardPath(target) + (chosen.size > 0 ? `?${chosen}` : ''));
     return [];
   }
 

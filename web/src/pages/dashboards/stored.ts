@@ -1,11 +1,12 @@
 // Keeps a dashboard, or the list of them, up to date with the changes of others and of this page.
 import { createSignal } from 'solid-js';
+import type { Dashboard as Content } from '../../../../src/core/dashboards/model.ts';
 import { ApiError, isTransient, type Json, messageOf, request } from '../../parts/api.ts';
 import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 
-export type Dashboard = Json<'Dashboard'>;
-export type SavedPanel = Json<'Panel'>;
+export type Dashboard = Content & Pick<Json<'Dashboard'>, 'name' | 'version' | 'incompleteReason'>;
+export type Stored = ReturnType<typeof createStored<Dashboard>>;
 
 const EVERY_MS = 10_000;
 
@@ -17,7 +18,7 @@ export const fetchDashboard = (name: string): Promise<Dashboard> =>
   request('GET /api/v1/dashboards/{name}', { params: { name } });
 
 /** Fails if the dashboard no longer has the version in `body`. */
-export const saveDashboard = (name: string, body: Json<'NewDashboard'> & { version: number }): Promise<Dashboard> =>
+export const saveDashboard = (name: string, body: Partial<Content> & { version: number }): Promise<Dashboard> =>
   request('PUT /api/v1/dashboards/{name}', { params: { name }, body });
 
 export const deleteDashboard = (name: string): Promise<unknown> =>

@@ -25,7 +25,9 @@ import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { onlyAdmin } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from '../dashboards/chosen-hosts.tsx';
+import { createExploreVariables } from '../dashboards/explore-variables.ts';
 import { SavePanel } from '../dashboards/save-panel.tsx';
+import { VariableBar } from '../dashboards/variable-bar.tsx';
 import { Builder, exampleQuery } from './builder.tsx';
 import { choiceOf } from './choice.ts';
 import { Download } from './download.tsx';
@@ -50,12 +52,13 @@ export function Explore() {
     }),
   );
   const hosts = createChosenHosts();
+  const variables = createExploreVariables(view, hosts);
   const hasVariable = () => spec().queries.some(({ promql }) => usesHosts(promql));
-  const filled = createMemo(() => ({ ...spec(), queries: hosts.fill(spec().queries) }));
+  const filled = createMemo(() => ({ ...spec(), queries: variables.fill(spec().queries) }));
   const data = createPanelData(
     filled,
     view,
-    createMemo(() => !hasVariable() || hosts.isReady()),
+    createMemo(() => variables.knowsAllIn(spec().queries)),
   );
   const [isSaving, setSaving] = createSignal(false);
   /** Empty queries at the end are not in the address. */
@@ -87,7 +90,7 @@ export function Explore() {
     setRowsWanted(Math.max(1, others.length));
   }
   const errorOf = (text: string) =>
-    data.answer()?.results.find(({ promql }) => promql === hosts.fillQuery(text))?.problem ?? '';
+    data.answer()?.results.find(({ promql }) => promql === variables.fillQuery(text))?.problem ?? '';
   /** An example must not lose the dashboard to which a panel is being added. */
   const ofDashboard = () =>
     query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
@@ -100,7 +103,7 @@ export function Explore() {
     <div class="explore">
       <Show when={rule()}>{(start) => <RuleDialog start={start()} onClose={() => setRule(null)} />}</Show>
       <Show when={isSaving()}>
-        <SavePanel spec={spec()} view={view} onClose={() => setSaving(false)} />
+        <SavePanel spec={spec()} view={view} variables={variables} onClose={() => setSaving(false)} />
       </Show>
       <div class="head">
         <h1>Explore</h1>
@@ -111,6 +114,7 @@ export function Explore() {
           <TimeControls view={view} />
         </div>
       </div>
+      <VariableBar variables={variables} />
       <section class="card queries" aria-label="Queries">
         <Index each={rows()}>
           {(row, at) => (
@@ -136,7 +140,7 @@ export function Explore() {
                   disabled={row().promql.trim() === ''}
                   onClick={() =>
                     setRule({
-                      promql: withoutSteps(hosts.fillQuery(row().promql)),
+                      promql: withoutSteps(variables.fillQuery(row().promql)),
                       isFilter: readQuery(row().promql).isFilter,
                     })
                   }

@@ -1,0 +1,142 @@
+// Adds a variable to a dashboard, or changes one.
+import { createSignal, Show } from 'solid-js';
+import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { Field, FormDialog } from '../../parts/form-dialog.tsx';
+import { Check, Choice } from './fields.tsx';
+import { changed } from './fill-panel.ts';
+import { type Dashboard, saveDashboard } from './stored.ts';
+import { type Option, textOf } from './variable-options.ts';
+
+const KINDS = [
+  ['query', 'From a query'],
+  ['list', 'List'],
+  ['interval', 'Interval'],
+  ['constant', 'Constant'],
+  ['text', 'Text'],
+] as const;
+const SORTS = [
+  ['', 'as the query answers'],
+  ['text', 'A to Z'],
+  ['text-desc', 'Z to A'],
+  ['number', 'by number, rising'],
+  ['number-desc', 'by number, falling'],
+] as const;
+const AUTO: Option = { value: '$__auto', text: 'auto' };
+
+const isAuto = ({ value }: Option): boolean => value.includes('__auto');
+
+/** Grafana's form: `text : value`, separated by commas. A comma in a value is `\,`. */
+const optionsText = (options: readonly Option[] = []): string =>
+  options
+    .map((one) => (isAuto(one) || one.text === undefined ? textOf(one) : `${one.text} : ${one.value}`))
+    .map((item) => item.replaceAll(',', '\\,'))
+    .join(', ');
+
+function optionsIn(written: string, { kind, options = [] }: Variable): Option[] {
+  return written.split(/(?<!\\),/).flatMap((item): Option | [] => {
+    const [text = '', value] = item
+      .trim()
+      .replaceAll('\\,', ',')
+      .split(/ : (.*)/);
+    if (kind === 'interval' && text === 'auto') return options.find(isAuto) ?? AUTO;
+    return text === '' ? [] : value === undefined ? { value: text } : { value, text };
+  });
+}
+
+/** Leaves out the fields of the other kinds. */
+function ofKind(variable: Variable): Variable {
+  const is = (...kinds: Variable['kind'][]) => kinds.includes(variable.kind);
+  return changed(variable, {
+    ...(!is('query') && { query: undefined, regex: undefined, sort: undefined }),
+    ...(!is('list', 'interval') && { options: undefined }),
+    ...(!is('query', 'list') && { multiple: undefined, all: undefined, allValue: undefined }),
+  });
+}
+
+export function VariableDialog(props: {
+  before: Dashboard;
+  variable: Variable | undefined;
+  /** The values that it has on the page. */
+  chosen: readonly string[];
+  onClose: () => void;
+}) {
+  const { before, variable, chosen } = props;
+  const [draft, setDraft] = createSignal<Variable>(variable ?? { name: '', kind: 'query' });
+  const [options, setOptions] = createSignal(optionsText(variable?.options));
+  const change = (changes: Parameters<typeof changed<Variable>>[1]) => setDraft(changed(draft(), changes));
+  const is = (...kinds: Variable['kind'][]) => kinds.includes(draft().kind);
+  const text = (field: 'name' | 'label' | 'query' | 'regex' | 'allValue') => ({
+    value: draft()[field] ?? '',
+    onInput: (value: string) => change({ [field]: value }),
+  });
+
+  async function save(): Promise<string[]> {
+    if (options() !== optionsText(variable?.options)) change({ options: optionsIn(options(), draft()) });
+    const [all, next] = [before.variables ?? [], draft().kind === variable?.kind ? draft() : ofKind(draft())];
+    const variables = variable === undefined ? [...all, next] : all.with(all.indexOf(variable), next);
+    await saveDashboard(before.name, { ...before, variables });
+    return [];
+  }
+
+  return (
+    <FormDialog
+      title={variable ? 'Change the variable' : 'Add a variable'}
+      action="Save"
+      save={save}
+      onClose={props.onClose}
+    >
+      <div class="pair">
+        <Field label="Name" hint="job, for $job" required {...text('name')} />
+        <Field label="Label" hint="By default, its name" {...text('label')} />
+      </div>
+      <Choice label="Kind" choices={KINDS} value={draft().kind} onInput={(kind) => change({ kind })} />
+      <Show when={is('query')}>
+        <Field label="Query" hint="label_values(up, job)" required {...text('query')} />
+        <div class="pair">
+          <Field label="Regular expression" hint="/([^:]+):.*/" {...text('regex')} />
+          <Choice
+            label="Order"
+            choices={SORTS}
+            value={draft().sort ?? ''}
+            onInput={(sort) => change({ sort: sort || undefined })}
+          />
+        </div>
+      </Show>
+      <Show when={is('list', 'interval')}>
+        <Field
+          label="Values"
+          hint={is('list') ? 'web, db, Mail servers : mail' : 'auto, 1m, 10m, 1h'}
+          required
+          value={options()}
+          onInput={setOptions}
+        />
+      </Show>
+      <Show
+        when={is('constant', 'text')}
+        fallback={
+          <Show when={chosen.length > 0}>
+            <Check
+              label="Open with the choice that the page has now"
+              value={draft().selected === chosen}
+              onInput={(isOn) => change({ selected: isOn ? chosen : variable?.selected })}
+            />
+          </Show>
+        }
+      >
+        <Field
+          label="Value"
+          value={draft().selected?.[0] ?? ''}
+          onInput={(value) => change({ selected: value === '' ? [] : [value] })}
+        />
+      </Show>
+      <Show when={is('query', 'list')}>
+        <Check label="Allow several values" value={draft().multiple} onInput={(multiple) => change({ multiple })} />
+        <Check label="Offer “All”" value={draft().all} onInput={(all) => change({ all })} />
+        <Show when={draft().all}>
+          <Field label="“All” stands for" hint="the list of all values; or .+" {...text('allValue')} />
+        </Show>
+      </Show>
+      <Check label="Hide its field" value={draft().hidden} onInput={(hidden) => change({ hidden })} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,107 @@
+// Asks the brokers for the options of a variable, and keeps them up to date with its query and the time range.
+import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
+import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { fillMacros } from '../../../../src/core/dashboards/variables.ts';
+import type { Range, TimeView } from '../../charts/time-view.ts';
+import { isTransient, messageOf, request } from '../../parts/api.ts';
+import { type Option, optionsOf, type Question, questionOf, seriesText } from './variable-options.ts';
+
+/** As in the lists of Explore. */
+const LISTED_MAX = 20_000;
+/** A proxy in front of the dashboard commonly refuses a request line of more than 8 KiB. */
+const IN_URL_MAX = 6_000;
+const REFRESH_MS = 60_000;
+const RETRY_MS = 5_000;
+
+interface Texts {
+  readonly data: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+async function ask(question: Question, [from, to]: Range): Promise<Texts> {
+  const [limit, end] = [`${LISTED_MAX}`, `${Math.ceil(to)}`];
+  const selector = 'selector' in question ? question.selector : '';
+  const form = { limit, start: `${Math.floor(from)}`, end, ...(selector !== '' && { 'match[]': selector }) };
+  const valuesOf = (name: string) =>
+    request('GET /prometheus/api/v1/label/{name}/values', { params: { name }, query: form });
+  switch (question.of) {
+    case 'labels':
+      return request('POST /prometheus/api/v1/labels', { form });
+    case 'metrics': {
+      const [pattern, answer] = [new RegExp(question.pattern), await valuesOf('__name__')];
+      return { ...answer, data: answer.data.filter((name) => pattern.test(name)) };
+    }
+    case 'result': {
+      const asked = { query: question.promql, time: end, limit };
+      const { data, ...rest } = await request('POST /prometheus/api/v1/query', { form: asked });
+      if (data.resultType === 'matrix') throw new Error('query_result needs a query without a range at its end');
+      if (data.resultType !== 'vector') return { ...rest, data: [data.result[1]] };
+      const lines = data.result.map(({ metric, value }) => `${seriesText(metric)} ${value[1]} ${value[0] * 1000}`);
+      return { ...rest, data: lines };
+    }
+    default: {
+      // The values of a label cannot be asked for with POST, but series can.
+      if (question.of === 'values' && encodeURIComponent(selector).length <= IN_URL_MAX)
+        return valuesOf(question.label);
+      const answer = await request('POST /prometheus/api/v1/series', { form });
+      if (question.of !== 'values') return { ...answer, data: answer.data.map(seriesText) };
+      return { ...answer, data: answer.data.flatMap((labels) => labels[question.label] ?? []).sort() };
+    }
+  }
+}
+
+export interface List {
+  /** Null if the query has failed. */
+  readonly options: readonly Option[] | null;
+  /** An error, or the reason why the list is not whole. */
+  readonly problem: string;
+}
+
+const CUT = `The list is cut at ${LISTED_MAX.toLocaleString('en')} results. Narrow its query.`;
+
+/**
+ * Returns null until the answer to the current query has arrived. A list of another time range stays until the new one is there.
+ * @param filled the query and the regex with the other variables filled in; null while those are unknown.
+ */
+export function createList(
+  filled: Accessor<readonly [query: string, regex: string] | null>,
+  sort: Variable['sort'],
+  view: TimeView,
+): Accessor<List | null> {
+  const key = createMemo(() => JSON.stringify(filled()));
+  const when = createMemo(() => String(view.isLive() ? view.window() : view.range()));
+  const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
+  const [loaded, setLoaded] = createSignal<(List & { key: string }) | null>(null, { equals: isSame });
+
+  createEffect(() => {
+    const [asked, [query, regex] = []] = [key(), untrack(filled) ?? undefined, when()];
+    if (query === undefined) return;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let isOver = false;
+    onCleanup(() => {
+      isOver = true;
+      clearTimeout(timer);
+    });
+    const load = async (): Promise<void> => {
+      const [from, to] = view.range();
+      const stepSeconds = Math.max(15, Math.round((to - from) / 480));
+      const question = questionOf(fillMacros(query, { stepSeconds, rangeSeconds: to - from, endMs: to * 1000 }));
+      let pauseMs = view.isLive() ? REFRESH_MS : null;
+      let list: List;
+      try {
+        const { data, warnings = [] } = await ask(question, [from, to]);
+        const problem = warnings.map((text) => (text.startsWith('results truncated') ? CUT : text)).join(' ');
+        list = { options: optionsOf(data, regex ?? '', sort), problem };
+      } catch (error) {
+        if (isTransient(error)) pauseMs = RETRY_MS;
+        const options = loaded()?.key === asked ? (loaded()?.options ?? null) : null;
+        list = { options, problem: `Its query failed: ${messageOf(error)}` };
+      }
+      if (isOver) return;
+      setLoaded({ ...list, key: asked });
+      if (pauseMs !== null) timer = setTimeout(() => void load(), pauseMs);
+    };
+    void untrack(load);
+  });
+  return createMemo(() => (loaded()?.key === key() ? loaded() : null));
+}

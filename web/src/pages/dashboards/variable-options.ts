@@ -1,0 +1,117 @@
+// The options of a variable, and which of them are chosen. The rules are Grafana's, so that its dashboards and links show the same.
+import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { ALL, variablesIn } from '../../../../src/core/dashboards/variables.ts';
+
+export type Option = NonNullable<Variable['options']>[number];
+
+export type Question =
+  | { readonly of: 'values'; readonly label: string; readonly selector: string }
+  | { readonly of: 'labels' | 'series'; readonly selector: string }
+  | { readonly of: 'metrics'; readonly pattern: string }
+  | { readonly of: 'result'; readonly promql: string };
+
+/** Reads the query of a variable, after the other variables were filled in. */
+export function questionOf(query: string): Question {
+  const [, name, inner = ''] = /^(label_values|label_names|metrics|query_result)\s*\((.*)\)$/s.exec(query.trim()) ?? [];
+  const text = inner.trim();
+  if (name === undefined) return { of: 'series', selector: query };
+  if (name === 'metrics') return { of: 'metrics', pattern: text };
+  if (name === 'query_result') return { of: 'result', promql: text };
+  if (name === 'label_names')
+    return { of: 'labels', selector: text === '' || text.endsWith('}') ? text : `{__name__=~".*${text}.*"}` };
+  const comma = text.lastIndexOf(',');
+  const selector = text.slice(0, Math.max(0, comma)).trim();
+  const label = text.slice(comma + 1).replace(/^\s*"?|"$/g, '');
+  return { of: 'values', label, selector: /^\{\s*\}$/.test(selector) ? '' : selector };
+}
+
+/** The text of a series to which the `regex` of a variable applies. Its values are not escaped. */
+export function seriesText({ __name__: name = '', ...labels }: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([label, value]) => `${label}="${value}"`);
+  return `${name}{${pairs.join(',')}}`;
+}
+
+/** `/…/` may match a part of a text, and have flags. Anything else must match all of it. @throws SyntaxError */
+function patternOf(regex: string): RegExp {
+  const [, source, flags] = /^\/(.*)\/([gimsy]*)$/s.exec(regex) ?? [];
+  return source === undefined ? new RegExp(`^${regex}$`) : new RegExp(source, flags);
+}
+
+function optionsIn(text: string, pattern: RegExp): Option[] {
+  pattern.lastIndex = 0;
+  const matches = pattern.global ? [...text.matchAll(pattern)] : [pattern.exec(text) ?? []].filter((one) => 0 in one);
+  const named = (group: string) =>
+    (matches as RegExpExecArray[]).map(({ groups }) => groups?.[group]).find((found) => found);
+  const [value, shown] = [named('value') ?? named('text'), named('text')];
+  if (value !== undefined) return [{ value, ...(shown !== undefined && { text: shown }) }];
+  return matches.map((match) => ({ value: match.length > 1 ? (match[1] ?? '') : text }));
+}
+
+export const textOf = ({ value, text }: Option): string => text ?? value;
+
+/** @param regex that of the variable, with other variables filled in. @throws SyntaxError if it is invalid. */
+export function optionsOf(texts: readonly string[], regex: string, sort: Variable['sort']): Option[] {
+  const pattern = regex === '' ? null : patternOf(regex);
+  const found = new Map<string, Option>();
+  for (const text of texts)
+    for (const option of pattern === null ? [{ value: text }] : optionsIn(text, pattern))
+      if (!found.has(option.value)) found.set(option.value, option);
+  const options = [...found.values()];
+  if (sort === undefined) return options;
+  const keyOf = (option: Option) =>
+    sort.startsWith('text') ? textOf(option) : Number(/\d+/.exec(textOf(option))?.[0] ?? -1);
+  const keyed = options.map((option) => ({ option, key: keyOf(option) }));
+  const sorted = keyed.sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key)).map(({ option }) => option);
+  return sort.endsWith('-desc') ? sorted.reverse() : sorted;
+}
+
+/** Turns what an address or a file names into values. Both may name the text of an option, and Grafana has several names for "All" and "auto". */
+export function valuesOf(variable: Variable, named: readonly string[], options: readonly Option[]): string[] {
+  const known = new Set(options.map(({ value }) => value));
+  const values = named.map((name) => {
+    if (known.has(name)) return name;
+    if (variable.all && (name === 'All' || name === variable.allValue)) return ALL;
+    const isAuto = name.startsWith('$__auto');
+    return options.find(({ value, text }) => (isAuto ? value.includes('__auto') : text === name))?.value ?? name;
+  });
+  if (variable.all && values.includes(ALL)) return [ALL];
+  return [...new Set(values)].filter((value) => value !== ALL).slice(0, variable.multiple ? undefined : 1);
+}
+
+/** Returns those values of the first wish that exist. If no wish has any, it returns "All" or the first option. */
+export function existing(
+  variable: Variable,
+  wishes: readonly (readonly string[])[],
+  options: readonly Option[],
+): string[] {
+  const known = new Set([ALL, ...options.map(({ value }) => value)]);
+  for (const wish of wishes) {
+    const values = valuesOf(variable, wish, options).filter((value) => known.has(value));
+    if (values.length > 0) return values;
+  }
+  return variable.all ? [ALL] : options.slice(0, 1).map(({ value }) => value);
+}
+
+/** The names in a variable's definition, without its own. */
+export function namesUsedBy({ name, kind, query, regex, allValue, options = [], selected = [] }: Variable): string[] {
+  const texts = [
+    query,
+    regex,
+    allValue,
+    ...options.map(({ value }) => value),
+    ...(kind === 'constant' ? selected : []),
+  ];
+  return variablesIn(texts.join(' ')).filter((used) => used !== name);
+}
+
+/** In `ordered`, each variable comes after those that it uses. `circular` has those for which there is no such order. */
+export function inOrderOfUse(variables: readonly Variable[]): { ordered: Variable[]; circular: Variable[] } {
+  const ordered: Variable[] = [];
+  const left = new Map(variables.map((variable) => [variable.name, variable]));
+  for (;;) {
+    const free = [...left.values()].filter((variable) => !namesUsedBy(variable).some((name) => left.has(name)));
+    if (free.length === 0) return { ordered, circular: [...left.values()] };
+    for (const { name } of free) left.delete(name);
+    ordered.push(...free);
+  }
+}
