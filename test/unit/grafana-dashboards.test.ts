@@ -100,6 +100,7 @@ test('a panel that would show something else says why, and costs only itself', (
     targets: sources.map((datasource) => ({ expr: 'up', datasource })),
   });
   const list = [
+    { name: 'by', type: 'textbox' },
     { name: 'app', type: 'query', datasource: 'My Loki', query: 'label_values(app)' },
     { name: 'pod', type: 'query', query: 'label_values(up{app="$app"}, pod)' },
   ];
@@ -122,6 +123,10 @@ test('a panel that would show something else says why, and costs only itself', (
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'influxdb', uid: 'b' }), /asks InfluxDB/],
     [mixed({ type: 'prometheus', uid: 'a' }, { type: 'prometheus', uid: 'b' }), /several data sources/],
     [{ timeShift: '1d' }, /time range/],
+    [{ timeFrom: '1d' }, /time range/],
+    [{ maxDataPoints: 1, targets: [{ expr: 'increase(a[$__interval])' }] }, /a limit of 1 point/],
+    [{ transformations: [{ id: 'joinByField', options: { byField: '$by' } }] }, /\$by in a transformation/],
+    [{ transformations: [{ id: 'calculateField', options: { mode: 'unary' } }] }, /mode "unary"/],
     [{ transformations: [{ id: 'regression' }] }, /transformation "regression"/],
     [{ transformations: [{ id: 'merge', options: { ofTomorrow: true } }] }, /"merge" with "ofTomorrow"/],
     [{ options: { ofTomorrow: 2 } }, /option "ofTomorrow"/],
@@ -141,10 +146,33 @@ test('a panel that would show something else says why, and costs only itself', (
   const { dashboard } = translate({ templating: { list: withAll }, panels: [] });
   assert.equal(
     dashboard.variables?.map(({ name, kind }) => `${name}: ${kind}`),
-    ['app: list', 'pod: query'],
+    ['by: text', 'app: list', 'pod: query'],
   );
   const filter = { name: 'f', type: 'adhoc', filters: [{ key: 'a', operator: '=', value: 'b' }] };
   assert.is(translate({ templating: { list: [filter] }, panels: [UP] }).drawn, 0);
+});
+
+test('calculated columns get the names that Grafana gives them', () => {
+  const binary = { left: { matcher: { id: 'byName', options: 'a' } }, operator: '/', right: '100' };
+  const transformations = [
+    { id: 'calculateField', options: { mode: 'binary', binary } },
+    { id: 'calculateField', options: { replaceFields: true } },
+    { id: 'reduce', options: { reducers: ['lastNotNull', 'max'] } },
+  ];
+  assert.equal(
+    translate({ panels: [{ ...UP, type: 'table', transformations }] }).dashboard.panels[0]?.transformations,
+    [
+      { kind: 'calculate', title: 'a / 100', by: '/', of: ['a', '100'] },
+      { kind: 'calculate', title: 'Total', by: 'sum', alone: true },
+      {
+        kind: 'reduce',
+        columns: [
+          ['Last *', 'lastNotNull'],
+          ['Max', 'max'],
+        ],
+      },
+    ],
+  );
 });
 
 test('a panel gets the queries of a library panel or of another panel, and saved copies are left out', () => {
@@ -161,6 +189,31 @@ test('a panel gets the queries of a library panel or of another panel, and saved
     dashboard.panels.map(({ title, queries }) => `${title}: ${queries[0]?.promql}`),
     ['Shared: up', 'Own: up', 'Borrowed: up'],
   );
+});
+
+test('a small file cannot stand for endless work', () => {
+  const list = [{ name: 'a', type: 'constant', query: 'x'.repeat(200_000) }];
+  const rename = { id: 'renameByRegex', options: { regex: `//${'g'.repeat(300_000)}!` } };
+  const mappings = Array(2_000).fill({ type: 'range', options: { from: 1 } });
+  const overrides = Array(2_000).fill({ properties: [{ id: 'noValue', value: 'a' }] });
+  const panels = [
+    { ...UP, targets: [{ expr: `up{a="${'$a'.repeat(10_000)}"}` }] },
+    { ...UP, transformations: [rename] },
+    { ...UP, fieldConfig: { defaults: { mappings }, overrides } },
+    {
+      ...UP,
+      fieldConfig: {
+        overrides: [{ matcher: { id: 'byRegexp', options: '(a+)+$' }, properties: [{ id: 'min', value: 1 }] }],
+      },
+    },
+  ];
+  const { dashboard } = translate({ templating: { list }, panels });
+  assert.equal(
+    dashboard.panels.map(({ undrawn }) => undrawn === undefined),
+    [true, false, false, true],
+  );
+  const __elements = [{ uid: 'a', model: { ...UP, description: 'x'.repeat(500_000) } }];
+  assert.throws(() => translate({ __elements, panels: Array(2_000).fill({ libraryPanel: { uid: 'a' } }) }), /split it/);
 });
 
 test('any title gives a valid name, and our own dashboards are not taken for those of Grafana', () => {

@@ -204,6 +204,15 @@ test('transformations give the rows and the names of columns that Grafana gives'
   const series = framesOf([result({}, [{ pod: 'a' }, 1], [{ pod: 'b' }, 2])], true);
   const { frames } = transform(series, [{ kind: 'labels' }, { kind: 'merge' }]);
   assert.equal(rowsOf(frames[0]), ['Time,Value,pod', '0,1,a', '0,2,b']);
+  const named = framesOf([result({ name: '{{pod}}' }, [{ pod: 'a' }, 1, 3], [{ pod: 'b' }, 2, 4])], true);
+  const ofSeries = (...steps: Transformation[]) => rowsOf(transform(named, steps).frames[0]);
+  assert.equal(ofSeries({ kind: 'calculate', title: 'All', by: 'sum', alone: true }), ['Time,All', '0,3', '1,7']);
+  assert.equal(ofSeries({ kind: 'calculate', title: 'c', by: '/', of: ['b', '4'] }, { kind: 'limit', rows: 1 }), [
+    'Time,a,b,c',
+    '0,1,2,0.5',
+  ]);
+  assert.equal(ofSeries({ kind: 'reduce', columns: [['Mean', 'mean']] }), ['Field,Mean', 'a,2', 'b,3']);
+  assert.equal(ofSeries({ kind: 'labels', names: ['other'] }), ['Time,Value', '0,1', '1,3']);
 });
 
 test('a heat map has the counts of single buckets, or counts the values itself', () => {

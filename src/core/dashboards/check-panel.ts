@@ -1,11 +1,12 @@
 // Checks the queries and regular expressions of a dashboard before it is stored. Only browsers run the regular expressions.
 import { describeError, invalidArgument, VedetteError } from '../errors.ts';
+import { limits } from '../limits.ts';
 import { parseQuery } from '../promql/parse.ts';
 import { HOUR_MS, MINUTE_MS } from '../units.ts';
 import type { Work } from '../work.ts';
 import type { Panel, Variable } from './model.ts';
 import { mistakeAt, wrong } from './readers.ts';
-import { ALL, chosenOf, fillMacros, fillVariables, type Values } from './variables.ts';
+import { ALL, fillMacros, fillVariables, type Values } from './variables.ts';
 
 /** A comment, or a string with the operator before it. */
 const STRINGS = /#[^\r\n]*|(?:(=~|!~|!=|=)\s*)?("(?:\\[^]|[^"\\])*"?|'(?:\\[^]|[^'\\])*'?|`[^`]*`?)/g;
@@ -16,14 +17,19 @@ const TIMES = { stepSeconds: 60, rangeSeconds: 3_600, endMs: HOUR_MS };
 /** The value of a variable may be known only later. A query is right if it parses with one of these: a number, a name, a matcher, or nothing. */
 const STAND_INS = ['1', 'x', 'x="x"', '', '1m'];
 
+/** A longer value gets a stand-in, too: a query may repeat its variable thousands of times. */
+const VALUE_LENGTH_MAX = 200;
+const { lengthMax } = limits.promql;
+
 export type QueryCheck = (promql: string) => Work<void>;
 
 function standIns(variables: readonly Variable[], standIn: string): Values {
   return new Map(
     variables.map((variable) => {
       const own = variable.selected?.find((value) => value !== ALL) ?? variable.options?.[0]?.value;
-      const isKnown = variable.kind !== 'query' && own !== undefined && own !== '';
-      return [variable.name, { ...chosenOf(variable, [isKnown ? own : standIn]), isPattern: false }];
+      const isKnown = variable.kind !== 'query' && own !== undefined && own !== '' && own.length <= VALUE_LENGTH_MAX;
+      const value = isKnown ? own : standIn;
+      return [variable.name, { values: [value], text: value, isPattern: false }];
     }),
   );
 }
@@ -34,6 +40,8 @@ export function queryCheck(variables: readonly Variable[] = []): QueryCheck {
   const known = variables.map(({ name }) => `$${name}`).join(', ');
   const advice = known === '' ? `add it to variables, or ${RIGHT_USE}` : `the dashboard has ${known}`;
   return function* (promql) {
+    if (promql.length > lengthMax)
+      throw invalidArgument('query', `the query has ${promql.length} characters; the limit is ${lengthMax}`);
     const errors = new Map<string, unknown>();
     for (const values of attempts) {
       const filled = fillMacros(fillVariables(promql, values, 'query'), TIMES);
@@ -71,10 +79,12 @@ function checkUnfilled(query: string, advice: string): void {
   );
 }
 
-/** Checks only the syntax, which takes a time in proportion to the length. */
+/** Checks only the syntax. Running a regular expression of JavaScript can take any time. */
 export function checkRegex(regex: string | undefined, path: string): void {
+  if (regex === undefined) return;
+  if (regex.length > lengthMax) wrong(path, regex, `at most ${lengthMax} characters long`);
   try {
-    RegExp(regex ?? '');
+    RegExp(regex);
   } catch (error) {
     wrong(path, regex, `a regular expression of JavaScript (${describeError(error).split(': ').at(-1)})`);
   }

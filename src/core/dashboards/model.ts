@@ -137,8 +137,20 @@ export interface Override extends Look {
 
 export type Transformation =
   | { readonly kind: 'merge' }
-  /** Gives each label of a series a column. */
-  | { readonly kind: 'labels' }
+  /** Gives each label of a series a column, or only those with these names. */
+  | { readonly kind: 'labels'; readonly names?: readonly string[] }
+  | { readonly kind: 'limit'; readonly rows: number }
+  /** Gives one table, with a row for each series or column. Its name is in the column `Field`. */
+  | { readonly kind: 'reduce'; readonly columns: readonly (readonly [title: string, reduce: string])[] }
+  /** Adds a column. `by` is `+`, `-`, `*` or `/` of two columns or numbers, or a reducer of some columns; by default of all with numbers. */
+  | {
+      readonly kind: 'calculate';
+      readonly title: string;
+      readonly by: string;
+      readonly of?: readonly string[];
+      /** True if only the time stays beside it. */
+      readonly alone?: boolean;
+    }
   /** Keeps the columns that have one of these names, or match. */
   | { readonly kind: 'keep'; readonly names?: readonly string[]; readonly regex?: string }
   /** Replaces the match in each name. In `to`, `$1` stands for the first group. */

@@ -55,6 +55,10 @@ const pairs = (second: Reader<string>, right: string): Reader<readonly (readonly
     return [name(value[0], `${path}[0]`), required(second, right)(value[1], `${path}[1]`)] as const;
   }, itemsMax);
 
+const reducedPairs = pairs(choice(REDUCERS), 'a pair such as ["Value", "sum"]');
+
+const whole = (low: number, high: number) => required(integer(low, high), `a whole number from ${low} to ${high}`);
+
 const countOf = (...fields: unknown[]): number => fields.filter((field) => field !== undefined).length;
 
 const threshold = object<NonNullable<Panel['thresholds']>[number]>('threshold', {
@@ -98,10 +102,22 @@ const override = object<Override>(
   (read) => countOf(read.name, read.regex, read.query) !== 1 && 'an override needs one of name, regex or query',
 );
 
+const OPERATORS = ['+', '-', '*', '/'];
+
 type Step<Kind> = Extract<Transformation, { kind: Kind }>;
 const TRANSFORMATIONS: { readonly [Kind in Transformation['kind']]: Reader<Step<Kind>> } = {
   merge: object('merge', { kind: () => 'merge' }),
-  labels: object('labels step', { kind: () => 'labels' }),
+  labels: object('labels step', { kind: () => 'labels', names }),
+  limit: object('limit', { kind: () => 'limit', rows: whole(0, 1_000_000) }),
+  reduce: object('reduce step', { kind: () => 'reduce', columns: required(reducedPairs, 'a list of pairs') }),
+  calculate: object<Step<'calculate'>>(
+    'calculation',
+    {
+      ...{ kind: () => 'calculate', title: name },
+      ...{ by: required(choice([...OPERATORS, ...REDUCERS]), 'an operator such as "/"'), of: names, alone: flag },
+    },
+    ({ by, of = [] }) => OPERATORS.includes(by) && of.length !== 2 && `of has ${of.length} items; "${by}" needs two`,
+  ),
   keep: object('keep step', { kind: () => 'keep', names, regex: exact }),
   rename: object('rename step', { kind: () => 'rename', regex: name, to: name }),
   sort: object('sort step', { kind: () => 'sort', by: name, descending: flag }),
@@ -112,7 +128,7 @@ const TRANSFORMATIONS: { readonly [Kind in Transformation['kind']]: Reader<Step<
   }),
   group: object('group step', {
     ...{ kind: () => 'group', by: withDefault(names, []) },
-    aggregate: withDefault(pairs(choice(REDUCERS), 'a pair such as ["Value", "sum"]'), []),
+    aggregate: withDefault(reducedPairs, []),
   }),
 };
 const STEP_KINDS = Object.keys(TRANSFORMATIONS) as Transformation['kind'][];
@@ -129,8 +145,6 @@ const query = object<Query>('query', {
   ...{ promql: withDefault(text(), ''), name: title, id: title, instant: flag, format: choice(['table', 'heatmap']) },
   stepMin: checked(title, isStep, 'a duration such as 1m, or a variable'),
 });
-
-const whole = (low: number, high: number) => required(integer(low, high), `a whole number from ${low} to ${high}`);
 
 const place = object<NonNullable<Panel['place']>>(
   'place',

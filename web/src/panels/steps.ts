@@ -41,7 +41,10 @@ export function gridFor(panel: PanelSettings, range: Range, leastStep = 1): Grid
     return { start: end, end, step: 0, seconds };
   // Shorter steps would only repeat the samples of an exporter.
   const usual = likeGrafana ? Math.min(FAST_SCRAPE, seconds / 60) : 1;
-  return { ...gridOf(range, Math.max(leastStep, usual, ...queries.map(leastStepOf))), seconds };
+  // The choice "auto" of an interval is a macro.
+  const times = { stepSeconds: usual, rangeSeconds: seconds };
+  const own = queries.map((query) => leastStepOf({ ...query, stepMin: fillMacros(query.stepMin ?? '', times) }));
+  return { ...gridOf(range, Math.max(leastStep, usual, ...own)), seconds };
 }
 
 /** `$__rate_interval` has two samples of a slow scrape, even if one is late, and leaves out no growth between two steps. */

@@ -97,18 +97,55 @@ function group(frame: Frame, { by, aggregate }: Step<'group'>): Frame {
   ];
 }
 
-function withLabels(one: Column): Column[] {
+function summary(frames: readonly Frame[], { columns }: Step<'reduce'>): readonly Frame[] {
+  const all = frames.flat().filter(({ type }) => type !== 'time');
+  const [first] = all;
+  if (first === undefined) return [];
+  const of = (title: string, type: Column['type'], cell: (one: Column) => Cell) =>
+    column(first.result, title, type, all.map(cell));
+  const reduced = columns.map(([title, reducer]) => of(title, 'number', ({ cells }) => reduce(cells, reducer)));
+  return [[of('Field', 'text', ({ title }) => title), ...reduced]];
+}
+
+const OPERATORS = new Map<string, (a: number, b: number) => number>([
+  ['+', (a, b) => a + b],
+  ['-', (a, b) => a - b],
+  ['*', (a, b) => a * b],
+  ['/', (a, b) => a / b],
+]);
+
+function calculated(frame: Frame, { title, by, of, alone }: Step<'calculate'>): Frame {
+  const operator = OPERATORS.get(by);
+  const chosen = frame.filter((one) => of?.some((name) => isCalled(name)(one)) ?? one.type === 'number');
+  const [first] = chosen;
+  if (first === undefined) return alone ? [] : frame;
+  const operands = of?.map((name) => frame.find(isCalled(name))?.cells ?? Number(name)) ?? [];
+  const cells = rowsOf(frame).map((row) => {
+    if (operator === undefined)
+      return reduce(
+        chosen.map((one) => one.cells[row] ?? null),
+        by,
+      );
+    const [a = null, b = null] = operands.map((one) => (typeof one === 'number' ? one : one[row]));
+    return a === null || b === null ? null : operator(Number(a), Number(b));
+  });
+  return [...frame.filter(({ type }) => !alone || type === 'time'), column(first.result, title, 'number', cells)];
+}
+
+function withLabels(one: Column, names?: readonly string[]): Column[] {
   if (one.labels === undefined) return [one];
-  const labels = Object.entries(one.labels).map(([name, value]) =>
-    column(one.result, name, 'text', new Array<Cell>(one.cells.length).fill(value)),
-  );
+  const labels = Object.entries(one.labels)
+    .filter(([name]) => names?.includes(name) ?? true)
+    .map(([name, value]) => column(one.result, name, 'text', new Array<Cell>(one.cells.length).fill(value)));
   return [{ ...one, title: one.name, labels: undefined }, ...labels];
 }
 
-function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'join'>>): Frame {
+function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'join' | 'reduce'>>): Frame {
   if (step.kind === 'organize') return organize(frame, step);
   if (step.kind === 'group') return group(frame, step);
-  if (step.kind === 'labels') return frame.flatMap(withLabels);
+  if (step.kind === 'labels') return frame.flatMap((one) => withLabels(one, step.names));
+  if (step.kind === 'limit') return frame.map((one) => ({ ...one, cells: one.cells.slice(0, step.rows) }));
+  if (step.kind === 'calculate') return calculated(frame, step);
   if (step.kind === 'sort') {
     const by = frame.find(isCalled(step.by));
     const rows = by === undefined ? rowsOf(frame) : sortedRows(by.cells, step.descending);
@@ -126,9 +163,14 @@ export function transform(
 ): { readonly frames: readonly Frame[]; readonly notes: readonly string[] } {
   const notes: string[] = [];
   let frames = given;
-  for (const step of steps)
+  for (const step of steps) {
+    // A calculation needs the series side by side.
+    if (step.kind === 'calculate' && frames.every((frame) => frame.some(({ type }) => type === 'time')))
+      frames = join(frames, { kind: 'join', by: '' }, notes);
     if (step.kind === 'merge') frames = merge(frames);
     else if (step.kind === 'join') frames = join(frames, step, notes);
+    else if (step.kind === 'reduce') frames = summary(frames, step);
     else frames = frames.map((frame) => changed(frame, step)).filter((frame) => frame.length > 0);
+  }
   return { frames, notes };
 }

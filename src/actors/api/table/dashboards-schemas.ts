@@ -44,7 +44,10 @@ const override = z.object({
 
 const transformation = z.union([
   z.object({ kind: z.literal('merge') }),
-  z.object({ kind: z.literal('labels') }),
+  z.object({ kind: z.literal('labels'), names: texts.exactOptional() }),
+  z.object({ kind: z.literal('limit'), rows: count }),
+  z.object({ kind: z.literal('reduce'), columns: pairs }),
+  z.object({ kind: z.literal('calculate'), title: text, by: text, ...optional({ of: texts, alone: flag }) }),
   z.object({ kind: z.literal('keep'), ...optional({ names: texts, regex }) }),
   z.object({ kind: z.literal('rename'), regex, to: text }),
   z.object({ kind: z.literal('sort'), by: text, descending: flag.exactOptional() }),

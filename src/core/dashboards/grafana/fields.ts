@@ -1,4 +1,5 @@
 // Translates a panel's `fieldConfig`: units, thresholds, mappings and overrides.
+import { limits } from '../../limits.ts';
 import { unitFromGrafana } from '../units.ts';
 import {
   checkKnown,
@@ -11,6 +12,7 @@ import {
   numberIn,
   objectAt,
   objectsIn,
+  refuse,
   regexOf,
   textIn,
   textsIn,
@@ -151,6 +153,10 @@ export function translateFields(config: Json, drawing: Drawing): Record<string, 
     ...standard,
     ...Object.fromEntries(Object.entries(objectAt(custom)).map(([id, value]) => [`custom.${id}`, value])),
   };
+  // Each override may get a copy of the panel's settings.
+  const { length } = objectsIn(config['overrides']);
+  if (length * JSON.stringify(defaults).length > 4 * limits.dashboards.bytesMax)
+    refuse(`has too many overrides: ${length}`);
   const look = lookOf(defaults, defaults, drawing);
   const stackOf = (settings: Json) => {
     const { mode, group = 'A' } = objectAt(settings, 'custom.stacking');

@@ -1,8 +1,8 @@
 // Translates one panel. It knows what is translated, and what changes only the looks. Anything else makes the panel `undrawn`.
 import { VedetteError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { durationOf } from '../../units.ts';
-import type { Work } from '../../work.ts';
+import { countText, durationOf } from '../../units.ts';
+import { SLICE, type Work } from '../../work.ts';
 import { checkPanel, type QueryCheck } from '../check-panel.ts';
 import type { Panel } from '../model.ts';
 import { parsePanel } from '../parse.ts';
@@ -70,7 +70,7 @@ const OTHER_QUERIES = ['rawSql', 'query', 'target', 'measurement', 'metricName',
 function stepOf(written: unknown, { usable }: Surroundings): string {
   const step = textIn(written).replace(/[<>\s]/g, '');
   const [name] = variablesIn(step);
-  if (name !== undefined) return usable.has(name) || name === '__rate_interval' ? step : '';
+  if (name !== undefined) return usable.has(name) ? step : '';
   return /^\d+$/.test(step) ? `${step}s` : durationOf(step) === null ? '' : step;
 }
 
@@ -168,6 +168,24 @@ function textOf({ content, mode }: Json, note: Note): string {
     .trim();
 }
 
+/** All panels share the range and choose their own steps. That must not change a figure. */
+function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
+  const { timeFrom, timeShift, maxDataPoints } = panel;
+  const names = targets.flatMap(({ expr }) => variablesIn(textIn(expr)));
+  const isInstant = targets.every(({ instant }) => instant === true);
+  const readsRange = !isInstant || names.some((name) => name.startsWith('__'));
+  if (isSet(timeShift) || (isSet(timeFrom) && readsRange)) refuse('has a time range of its own');
+  const calcs = textsIn(objectAt(panel, 'options', 'reduceOptions')['calcs']);
+  const addsUp = !isInstant && panel['type'] !== 'timeseries' && calcs.some((id) => /^(?:sum|total|count)$/.test(id));
+  const usesStep = names.some((name) => /^__(?:rate_)?interval/.test(name));
+  // Without this setting, Grafana asks for a point for each pixel. Only far fewer points are meant to change the figures.
+  const points = numberIn(maxDataPoints) || Number.POSITIVE_INFINITY;
+  if (points < 100 && addsUp !== usesStep)
+    refuse(`depends on a limit of ${countText(points, 'point')}, which vedette does not have`);
+  if (addsUp && !names.includes('__interval'))
+    note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
+}
+
 function contentOf(written: Json, around: Surroundings, note: Note): object {
   if (!isSet(written['type']) && isSet(written['libraryPanel']))
     refuse('is a library panel that is not in the file; export the dashboard for sharing externally');
@@ -179,7 +197,7 @@ function contentOf(written: Json, around: Surroundings, note: Note): object {
   const kind = KINDS.get(type) ?? refuse(`is of the type "${shortened(type, 50)}", which vedette does not have`);
   if (targets.length === 0) refuse('has no query');
   if (around.obstacle !== undefined) refuse(around.obstacle);
-  if (isSet(panel['timeFrom']) || isSet(panel['timeShift'])) refuse('has a time range of its own');
+  checkTimes(panel, targets, note);
   return {
     ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
     ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note }),
@@ -188,7 +206,11 @@ function contentOf(written: Json, around: Surroundings, note: Note): object {
   };
 }
 
-function checkVariables({ queries }: Panel, repeat: string, { unusable }: Surroundings): void {
+function checkVariables(panel: Panel, repeat: string, { usable, unusable }: Surroundings): void {
+  const { queries, transformations, columns, overrides } = panel;
+  const unfilled = JSON.stringify([transformations, columns, overrides?.map(({ regex }) => regex)]);
+  for (const name of variablesIn(unfilled))
+    if (usable.has(name)) lacks(`the variable $${name} in a transformation or a pattern`);
   const text = queries.map(({ promql, name }) => `${promql} ${name}`).join(' ');
   for (const name of [repeat, ...variablesIn(fillMacros(text, { stepSeconds: 1, rangeSeconds: 1, endMs: 0 }))]) {
     if (unusable.has(name)) refuse(`uses the variable $${name}, which ${unusable.get(name)}`);
@@ -207,6 +229,7 @@ export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel
   };
   if (type === 'row')
     return { panel: parsePanel({ ...frame, kind: 'row', folded: collapsed === true }, 'row'), notes: [] };
+  yield SLICE;
   const notes = new Set<string>();
   const sideBySide = repeatDirection === 'v' ? 1 : clamp(numberIn(maxPerRow) || 4, 1, 24);
   const placed = {

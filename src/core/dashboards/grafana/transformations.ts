@@ -68,9 +68,46 @@ function filterFields({ include, exclude }: Json): object[] {
 }
 
 function rename({ regex = '(.*)', renamePattern = '$1' }: Json): object[] {
-  if (/^\/.*\/\w*g\w*$/s.test(textIn(regex))) lacks('a renaming with the flag g');
+  if (/^\/.*\/[imsy]{0,4}g[imsy]{0,4}$/s.test(textIn(regex))) lacks('a renaming with the flag g');
   return [{ kind: 'rename', regex: regexOf(regex), to: textIn(renamePattern) }];
 }
+
+/** Grafana names a column after its reducer. */
+const TITLES = new Map([
+  ...Object.entries({ lastNotNull: 'Last *', firstNotNull: 'First *', sum: 'Total', diff: 'Difference' }),
+  ...Object.entries({ changeCount: 'Change count', distinctCount: 'Distinct count' }),
+]);
+const titleOf = (reducer: string): string => TITLES.get(reducer) ?? reducer.charAt(0).toUpperCase() + reducer.slice(1);
+
+function reduce({ mode, reducers = 'max' }: Json): object[] {
+  if (isSet(mode) && mode !== 'seriesToRows') lacks(`the transformation "reduce" of the mode "${textIn(mode)}"`);
+  return [{ kind: 'reduce', columns: textsIn(reducers).map((id) => [titleOf(reducerOf(id)), reducerOf(id)]) }];
+}
+
+function operandOf(written: unknown): string {
+  const { id, options } = objectAt(written, 'matcher');
+  if (id !== undefined && id !== 'byName') lacks('a calculation with all columns of a type');
+  return textIn(options ?? objectAt(written)['fixed'] ?? written);
+}
+
+function calculate(options: Json): object[] {
+  const { mode = 'reduceRow', alias, replaceFields, timeSeries } = options;
+  const step = { kind: 'calculate', alone: replaceFields === true };
+  if (timeSeries === false) lacks('a calculation that is not by time');
+  if (mode === 'binary') {
+    const { left, operator = '+', right } = objectAt(options, 'binary');
+    const of = [left, right].map(operandOf);
+    return [{ ...step, title: textIn(alias) || of.join(` ${textIn(operator)} `), by: operator, of }];
+  }
+  if (mode !== 'reduceRow') lacks(`a calculation of the mode "${textIn(mode)}"`);
+  checkKnown(objectAt(options, 'reduce'), words('reducer include'), 'a calculation with');
+  const { reducer, include } = objectAt(options, 'reduce');
+  const by = reducerOf(textIn(reducer) || 'sum');
+  return [{ ...step, title: textIn(alias) || titleOf(by), by, of: textsIn(include) }];
+}
+
+const labels = ({ mode, keepLabels }: Json): object[] =>
+  mode === 'rows' ? lacks('labels as rows') : [{ kind: 'labels', names: textsIn(keepLabels) }];
 
 /** Each has the options that it knows, and its translation. */
 const STEPS = new Map<string, readonly [options: string, translate: (options: Json) => object[]]>([
@@ -81,7 +118,10 @@ const STEPS = new Map<string, readonly [options: string, translate: (options: Js
   ['groupBy', ['fields', group]],
   ['filterFieldsByName', ['include exclude', filterFields]],
   ['renameByRegex', ['regex renamePattern', rename]],
-  ['labelsToFields', ['mode', ({ mode }) => (mode === 'rows' ? lacks('labels as rows') : [{ kind: 'labels' }])]],
+  ['labelsToFields', ['mode keepLabels', labels]],
+  ['limit', ['limitField', ({ limitField = 10 }) => [{ kind: 'limit', rows: limitField }]]],
+  ['reduce', ['mode reducers includeTimeField', reduce]],
+  ['calculateField', ['mode alias replaceFields timeSeries binary reduce unary cumulative window index', calculate]],
   [
     'sortBy',
     [
