@@ -59,8 +59,8 @@ const NAME_PARTS = /\$\{__field\.labels\.([^}]+)\}|\$\{__(?:field|series)\.(name
 
 function fieldOf(column: Column, panel: PanelSettings): Field {
   const { decimals, min, max, thresholds, mappings, displayName } = panel;
-  // In our own tables, the settings of the panel are for its values. Grafana also applies the mappings to labels.
-  const isValue = column.type === 'number';
+  // The settings of a panel are for its values, which may be a label. Grafana also applies the mappings to all labels.
+  const isValue = column.type === 'number' || (column.type === 'text' && panel.columns !== undefined);
   const own = isValue ? { decimals, min, max, thresholds, mappings, displayName } : panel.likeGrafana && { mappings };
   let look = { ...own } as Override;
   for (const override of panel.overrides ?? []) {
@@ -116,13 +116,14 @@ function rangeOf(thresholds: Look['thresholds'] = [], value: number, scale: Valu
   return { tone: toneOf(thresholds[at]?.color), why: at < 0 ? '' : ends.filter(Boolean).join(', ') };
 }
 
-export function show({ look, scale, type }: Pick<Field, 'look' | 'scale' | 'type'>, cell: Cell): Shown {
+export function show({ look, scale, type, unit }: Pick<Field, 'look' | 'scale' | 'type' | 'unit'>, cell: Cell): Shown {
   if (type === 'time')
     return { text: cell === null ? '' : dayAndSecond(Number(cell) * 1000), tone: undefined, why: '' };
   const mapping = look.mappings?.find((one) => maps(one, cell));
   const number = asNumber(cell);
-  // A label stays as it is written, unless an override gives it a unit.
-  const isText = typeof cell === 'string' && (Number.isNaN(number) || look.unit === undefined);
+  // A label stays as it is written unless it has a unit: the version 1.10 is not 1.1.
+  const isText =
+    typeof cell === 'string' && (Number.isNaN(number) || /^(?:plain|none|short|string|locale)?$/.test(unit));
   const plain = isText ? cell : cell === null && type === 'text' ? '' : scale.format(cell === null ? null : number);
   const { regex, text: mapped, color } = mapping ?? {};
   const text = regex !== undefined && mapped ? String(cell).replace(regexOf(regex), mapped) : mapped || plain;

@@ -85,7 +85,7 @@ const Notes = (props: { notes: readonly Note[] }) => (
 /** A mapping may say what it means that there is no value. */
 function Nothing(props: { panel: PanelSettings }) {
   const { mappings = [] } = props.panel;
-  const shown = show({ look: { mappings }, scale: scaleOf(''), type: 'text' }, null);
+  const shown = show({ look: { mappings }, scale: scaleOf(''), type: 'text', unit: '' }, null);
   return (
     <p class="result-nothing muted" data-tone={shown.tone}>
       <ToneMark shown={shown} />

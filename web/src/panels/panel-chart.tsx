@@ -31,6 +31,9 @@ export interface OverTime {
   readonly notes: JSX.Element;
 }
 
+/** A mirrored chart has areas, as on the page of a host. More of them would hide each other. */
+const AREAS_MAX = 4;
+
 const THRESHOLD_COLOURS: Readonly<Record<Tone, readonly [string, string]>> = {
   ok: ['--ok-dot', '--ok'],
   warn: ['--warn-dot', '--warn'],
@@ -110,7 +113,7 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
   return (
     <LineChart
       title={props.title}
-      form="lines"
+      form={lines().length <= AREAS_MAX && lines().some((line) => line.isMirrored) ? 'mirrored' : 'lines'}
       scale={scale()}
       axes={axes()}
       asShares={asShares()}

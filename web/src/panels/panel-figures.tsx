@@ -26,12 +26,15 @@ export const ToneMark = (props: { shown: Shown }) => (
   </Show>
 );
 
-/** The size of its font follows from `--length`, so that it fits. */
+/** All figures of a panel have the size of font at which the longest fits. */
+const fitting = ({ figures, panel }: FiguresProps) => ({
+  '--length': Math.max(
+    ...figures.map(({ name, text, tone }) => (panel.shows === 'name' ? name : text).length + (tone ? 1.5 : 0)),
+  ),
+});
+
 const Value = (props: { figure: Figure; text?: string }) => (
-  <b
-    title={[props.figure.value, props.figure.why].filter((part) => part !== null && part !== '').join(' · ')}
-    style={{ '--length': (props.text ?? props.figure.text).length + (props.figure.tone ? 1.5 : 0) }}
-  >
+  <b title={[props.figure.value, props.figure.why].filter((part) => part !== null && part !== '').join(' · ')}>
     <ToneMark shown={props.figure} />
     {props.text ?? props.figure.text}
   </b>
@@ -58,7 +61,7 @@ function sparkPath(cells: readonly Cell[]): string {
 }
 
 export const PanelNumbers = (props: FiguresProps) => (
-  <div class="result-numbers">
+  <div class="result-numbers" style={fitting(props)}>
     <Index each={props.figures}>
       {(figure) => (
         <p data-tone={figure().tone} data-named={areNamed(props)}>
@@ -94,7 +97,7 @@ export function PanelGauges(props: FiguresProps) {
       path: arc(48, place()(figure, from), at + 1 < all.length ? place()(figure, all[at + 1]?.from) : 1),
     }));
   return (
-    <div class="result-gauges">
+    <div class="result-gauges" style={fitting(props)} data-named={areNamed(props)}>
       <Index each={props.figures}>
         {(figure) => (
           <div data-tone={figure().tone}>
