@@ -102,7 +102,8 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
       fired: [0, 0],
     });
     if (props.threshold !== undefined) return [mark(props.threshold.value, props.threshold.text)];
-    return ((!asShares() && leaders()[0]?.look.thresholds) || []).flatMap(({ from, color }) => {
+    // The highest comes first, because a label that finds its place taken moves down.
+    return ((!asShares() && leaders()[0]?.look.thresholds) || []).toReversed().flatMap(({ from, color }) => {
       const tone = toneOf(color);
       return from === undefined || tone === undefined
         ? []

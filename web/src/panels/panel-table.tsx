@@ -1,5 +1,5 @@
 // The table of a panel. If its queries give several tables, the viewer chooses one.
-import { createMemo, createSignal, Index, Show } from 'solid-js';
+import { createMemo, createSignal, Index, onCleanup, Show } from 'solid-js';
 import { type Frame, lengthOf, sortedRows } from './frames.ts';
 import { type Field, fieldsOf, show } from './look.ts';
 import { ToneMark } from './panel-figures.tsx';
@@ -7,6 +7,9 @@ import type { PanelSettings } from './panel-spec.ts';
 
 /** More rows are shown on request. */
 const ROWS = 1_000;
+/** A long table begins with the rows that fit on a screen, so that it does not hold up the other panels. */
+const FIRST_ROWS = 60;
+const REST_AFTER_MS = 1_000;
 
 function Cell(props: { field: Field; row: number }) {
   const cell = () => props.field.cells[props.row] ?? null;
@@ -28,6 +31,9 @@ export function PanelTable(props: { frames: readonly Frame[]; panel: PanelSettin
   const [place, setPlace] = createSignal(0);
   const [chosen, setChosen] = createSignal<PanelSettings['sortBy']>();
   const [shownMax, setShownMax] = createSignal(ROWS);
+  const [isNew, setNew] = createSignal(true);
+  const timer = setTimeout(() => setNew(false), REST_AFTER_MS);
+  onCleanup(() => clearTimeout(timer));
   const frames = createMemo(() => props.frames.filter((frame) => lengthOf(frame) > 0));
   const fields = createMemo(() => fieldsOf(frames()[place()] ?? frames()[0] ?? [], { ...props.panel, kind: 'table' }));
   const order = createMemo(() => {
@@ -66,7 +72,7 @@ export function PanelTable(props: { frames: readonly Frame[]; panel: PanelSettin
             </tr>
           </thead>
           <tbody>
-            <Index each={rows().slice(0, shownMax())}>
+            <Index each={rows().slice(0, isNew() ? FIRST_ROWS : shownMax())}>
               {(row) => (
                 <tr>
                   <Index each={fields()}>{(field) => <Cell field={field()} row={row()} />}</Index>
