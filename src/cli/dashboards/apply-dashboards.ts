@@ -36,7 +36,8 @@ async function forEach(
     const { name, panels, drawn, notes } = one;
     const outcome = await act(one).catch((error: unknown) => {
       if (!(error instanceof VedetteError && REFUSALS.includes(error.code))) throw error;
-      return void hint(error.message);
+      hint(error.message);
+      return undefined;
     });
     if (outcome === undefined) continue;
     outcomes.push({ name, outcome, panels, drawn, notes });

@@ -12,7 +12,7 @@ type Readers<T> = { readonly [Field in keyof T]-?: Reader<T[Field]> };
 export const mistakeAt = (place: string, message: string): VedetteError =>
   invalidArgument(/^\w*/.exec(place)?.[0] ?? '', `${place}: ${message}`);
 
-export function mistakeIn(path: string, rest: string): VedetteError {
+function mistakeIn(path: string, rest: string): VedetteError {
   const dot = path.lastIndexOf('.');
   const message = `${path.slice(dot + 1)} ${rest}`;
   return dot < 0 ? invalidArgument(path.replace(/\[.*/, ''), message) : mistakeAt(path.slice(0, dot), message);
