@@ -282,7 +282,10 @@ test('old samples go before their rollups, and answers say what is missing', asy
   const directory = tempDirectory('history-retention');
   const store = open(directory, { retention: { rawMs: 2 * HOUR, minuteMs: 4 * HOUR, bytesMax: 1e15 } });
   for (let part = 1; part <= 6; part++) await storePart(store, part);
+  const before = store.usage();
   await store.tidy(START + 6 * HOUR);
+  assert.equal([before.removedBeforeMs, store.usage().removedBeforeMs], [0, START + 4 * HOUR]);
+  assert.ok(store.usage().bytes > 0 && store.usage().bytes < before.bytes);
   // Hours five and six are left as samples, and hours three to six as rollups.
   const byHour = queryFor('count', HOUR);
   const result = finish(merge(byHour.request, [await store.reduce(byHour)]));

@@ -188,6 +188,8 @@ test('an import that was killed continues, and a further one changes nothing', a
     assert.is(ours.length, 2);
     assert.equal(rows(ours), rows(theirs), 'external labels are not added, and equal labels of a series stay');
   }
+  const { retention } = (await cluster.json('/api/v1/cluster/status')) as { retention: { bytesUsed?: number } };
+  assert.ok(retention.bytesUsed, 'the status has the size of the files');
   const busy = await ask(
     'avg_over_time(system_cpu_utilization_ratio{instance="dead:9100", vedette_derived_from!=""}[9d])',
   );

@@ -245,6 +245,10 @@ export function createMemoryHistory(
     },
     missing: () => ({ damaged: [], accepted: [], expired: null }),
     acceptLoss: async () => 0,
+    usage: () => ({
+      bytes: parts.flatMap(sizedFileOf).reduce((sum, { bytes }) => sum + bytes, 0),
+      removedBeforeMs: Math.max(0, ...parts.flatMap(({ expiredMs }) => (expiredMs === undefined ? [] : expiredMs + 1))),
+    }),
     timeUntilFull(now) {
       const retention = { rawMs: retentionMs, minuteMs: retentionMs, bytesMax: Number.POSITIVE_INFINITY };
       const roomBytes = freeBytes() - limits.log.reserveBytes;

@@ -327,7 +327,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     storage: storage.status,
     isDiskFull: raft.isDiskFull,
     events: clusterEvents.all,
-    retention: ports.history?.retention ?? null,
+    history: ports.history ?? null,
     certificateExpiresMs: ports.certificateExpiresMs ?? (() => null),
     lostDisks,
     links: links.status,

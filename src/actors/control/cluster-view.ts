@@ -1,6 +1,6 @@
 // The state of the cluster as this broker sees it, in the JSON format of /api/v1/cluster/….
 import type { AgreedEvent } from '../../core/control/agreed-events.ts';
-import type { Retention } from '../../core/history/retention.ts';
+import type { Retention, Usage } from '../../core/history/retention.ts';
 import type { BrokerId, Millis, ShardId } from '../../core/ids.ts';
 import { isMemberOf, isVoterIn, membersOf } from '../../machines/raft/membership.ts';
 import type { Directory } from '../shard/directory.ts';
@@ -31,7 +31,7 @@ export interface ClusterViewPorts {
   readonly storage: () => ClusterStatus['storage'];
   readonly isDiskFull: (broker: BrokerId) => boolean;
   readonly events: () => readonly AgreedEvent[];
-  readonly retention: Retention | null;
+  readonly history: { readonly retention: Retention | null; usage(): Usage } | null;
   readonly certificateExpiresMs: () => Millis | null;
   /** The latest report of a shard's leader, with the shard's members and load. */
   readonly claimOf: ShardLeaders['claimOf'];
@@ -53,7 +53,7 @@ export function createClusterView({
   storage,
   isDiskFull,
   events,
-  retention,
+  history,
   certificateExpiresMs,
   claimOf,
   lostDisks,
@@ -151,15 +151,7 @@ export function createClusterView({
         ...(gaps.length === 0 ? {} : { missingHistory: gaps }),
         ringVersion: layouts.current.version,
         formats: formats(),
-        ...(retention === null
-          ? {}
-          : {
-              retention: {
-                samplesMs: retention.rawMs,
-                minutesMs: retention.minuteMs,
-                bytesMax: Number.isFinite(retention.bytesMax) ? retention.bytesMax : 0,
-              },
-            }),
+        ...(history?.retention ? { retention: shownRetention(history.retention, history.usage()) } : {}),
         ...(expires === null ? {} : { certificateExpiresMs: expires }),
       };
     },
@@ -172,3 +164,11 @@ export function createClusterView({
     },
   };
 }
+
+const shownRetention = ({ rawMs, minuteMs, bytesMax }: Retention, usage: Usage): Json<'Retention'> => ({
+  samplesMs: rawMs,
+  minutesMs: minuteMs,
+  bytesMax: Number.isFinite(bytesMax) ? bytesMax : 0,
+  ...(usage.bytes > 0 ? { bytesUsed: usage.bytes } : {}),
+  ...(usage.removedBeforeMs > 0 ? { removedBeforeMs: usage.removedBeforeMs } : {}),
+});

@@ -17,7 +17,7 @@ import type {
   SeriesSelection,
   TooMany,
 } from '../../core/history/found-series.ts';
-import type { Retention } from '../../core/history/retention.ts';
+import type { Retention, Usage } from '../../core/history/retention.ts';
 import type { HostId, LogIndex, Millis, ShardId } from '../../core/ids.ts';
 import type { SeriesGroup } from '../../core/series/series-index.ts';
 import type { WindowRead } from '../shard/shard.ts';
@@ -114,6 +114,7 @@ export interface ShardProgress {
 export interface HistoryStore {
   /** Null if everything is kept. */
   readonly retention: Retention | null;
+  usage(): Usage;
   /** The last log entry of the shard whose rows are stored; 0 if there is none. */
   storedThrough(shard: ShardId): LogIndex;
   progress(shard: ShardId): ShardProgress;

@@ -15,7 +15,7 @@ import type { FileTimes, HistoryFile, Part } from '../../core/history/files.ts';
 import type { FoundSeries, TooMany } from '../../core/history/found-series.ts';
 import { timeUntilFull } from '../../core/history/growth.ts';
 import { mergedTimes, planMerge, type SizedFile } from '../../core/history/merge-plan.ts';
-import { expiredFiles, type Retention, withExpiryTimes } from '../../core/history/retention.ts';
+import { expiredFiles, type Retention, type Usage, withExpiryTimes } from '../../core/history/retention.ts';
 import { cached } from '../../core/cached.ts';
 import { VedetteError } from '../../core/errors.ts';
 import type { Millis, ShardId } from '../../core/ids.ts';
@@ -230,6 +230,7 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
 
   return {
     retention,
+    usage: () => usageOf([...shards.values()]),
     storedThrough,
     progress: foldersOf,
     async store(shard, part, rows, copy) {
@@ -360,6 +361,13 @@ export function createParquetStore({ disk, directory, engine, retention, ...port
     stop: () => engine.stop(),
   };
 }
+
+const usageOf = (shards: readonly ShardFiles[]): Usage => ({
+  bytes: shards
+    .flatMap(({ raw, minute }) => [...raw.files, ...minute.files])
+    .reduce((sum, { bytes }) => sum + bytes, 0),
+  removedBeforeMs: Math.max(0, ...shards.map((files) => files.keptFrom('raw'))),
+});
 
 /** The damaged files that retention would remove. Like the others, they go in the order of their entries. */
 function expiredLosses({ files, missing }: HistoryFolder, isOld: (file: HistoryFile) => boolean): HistoryFile[] {

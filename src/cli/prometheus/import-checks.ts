@@ -49,7 +49,10 @@ async function estimateSamples(from: Prometheus, { fromMs, toMs }: Range): Promi
 
 const refused = (field: string, message: string) => new VedetteError('FAILED_PRECONDITION', message, { field });
 
-/** @throws VedetteError FAILED_PRECONDITION, which names the setting to change. */
+/**
+ * @param range the samples that are still to be copied.
+ * @throws VedetteError FAILED_PRECONDITION, which names the setting to change.
+ */
 export async function checkCluster(values: Values, status: vedette.v1.ClusterStatus, from: Prometheus, range: Range) {
   if (status.formats?.enabled?.includes('imports') !== true) throw needsFormat('imports', 'brokers', 'an import');
   const found = await retentions(values, status);
@@ -66,16 +69,23 @@ export async function checkCluster(values: Values, status: vedette.v1.ClusterSta
         `Start the brokers with --retention ${needed}${rollups} or more (for vedette up, VEDETTE_RETENTION=${needed}), or import less with --since ${durationText(keptMs)}`,
     );
   }
+  const removedBeforeMs = Math.max(0, ...all.map(({ retention }) => retention.removedBeforeMs ?? 0));
+  if (removedBeforeMs > range.fromMs)
+    hint(
+      `warning: retention has already removed the samples before ${new Date(removedBeforeMs).toISOString()}. ` +
+        'Queries of that time will get one value a minute from the import, and a warning.',
+    );
   const limited = all.filter(({ retention }) => (retention.bytesMax ?? 0) > 0);
   if (limited.length === 0) return;
   const samples = await estimateSamples(from, range);
   for (const { id, retention } of limited) {
     const held = status.shards.filter(({ replicas }) => found.length === 0 || replicas?.includes(id));
     const bytes = Math.round((samples * SAMPLE_BYTES * held.length) / status.shards.length);
-    if (bytes > (retention.bytesMax ?? 0))
+    const [used, max] = [retention.bytesUsed ?? 0, retention.bytesMax ?? 0];
+    if (used + bytes > max)
       throw refused(
         'retention-bytes',
-        `retention would delete imported samples: they take about ${sizeText(bytes)} at ${id}, but its history may take only ${sizeText(retention.bytesMax ?? 0)}. ` +
+        `retention would delete samples: the import takes about ${sizeText(bytes)} at ${id}, whose history has ${sizeText(used)} and may take only ${sizeText(max)}. ` +
           'Start the brokers with a larger --retention-bytes, or import less with --since',
       );
   }

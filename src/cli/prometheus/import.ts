@@ -54,7 +54,11 @@ async function runImport(values: Values, client: AdminClient) {
   const isKept = values.switch('keep-external-labels');
   const passes = await passesWithout(isKept ? {} : (await settingsOf(from)).external, from);
   const fromMs = (await startOfData(from, values, now)) ?? now;
-  await checkCluster(values, status, from, { fromMs, toMs: now });
+  const file = openStateFile([from.name, status.clusterId, isKept]);
+  const saved = file.read();
+  // The search for the oldest sample ends within a minute of it, but not always at the same time.
+  const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
+  await checkCluster(values, status, from, { fromMs: earlier?.nextMs ?? fromMs, toMs: now });
   const store = (body: Uint8Array) =>
     client.ask(monitorDefinition.Import, { body }, { attemptMs: MINUTE_MS, deadlineMs: storeMs });
   // An empty request shows at once whether the caller may import.
@@ -65,10 +69,6 @@ async function runImport(values: Values, client: AdminClient) {
     hint('The last 5 minutes are left out, because your alert rules would take their samples for current ones.');
   const toMs = Math.max(fromMs, isWatched ? now - LOOKBACK_MS : now);
 
-  const file = openStateFile([from.name, status.clusterId, isKept]);
-  const saved = file.read();
-  // The search for the oldest sample ends within a minute of it, but not always at the same time.
-  const earlier = saved !== null && saved.fromMs <= fromMs + MINUTE_MS && saved.nextMs > fromMs ? saved : null;
   if (earlier !== null) hint(`An earlier import stopped at ${timeText(earlier.nextMs)}. This one continues it.`);
   const tally: Tally = earlier?.tally ?? { samples: 0, scrapedByVedette: 0, leftOut: {} };
   const range = { fromMs: earlier?.fromMs ?? fromMs, toMs };

@@ -12,6 +12,14 @@ export interface Retention {
   readonly bytesMax: number;
 }
 
+/** What retention has left. */
+export interface Usage {
+  /** The size of all files together. */
+  readonly bytes: number;
+  /** Samples before this time have been removed from some shard; 0 if none have. */
+  readonly removedBeforeMs: Millis;
+}
+
 export interface KeptFiles<File extends SizedFile = SizedFile> {
   /** Files with samples. */
   readonly raw: readonly File[];

@@ -50,6 +50,8 @@ const Retention = z.object({
   samplesMs: z.number(),
   minutesMs: z.number(),
   bytesMax: z.number().describe('The disk space for both; 0 if there is no limit.'),
+  bytesUsed: z.number().exactOptional().describe('The size of the files. Missing if there are none.'),
+  removedBeforeMs: time.exactOptional().describe('Samples before this time have been removed. Missing if none have.'),
 });
 
 const MissingHistory = z.object({
