@@ -43,7 +43,6 @@ scrape_configs:
 `;
 const RULES = `groups:
   - name: all
-    interval: 5s
     rules:
       - { record: 'instance:cpu:rate', expr: 'sum by (instance) (rate(node_cpu_seconds_total[10s]))' }
       - { record: 'all:up:count', expr: count(up) }
@@ -209,7 +208,11 @@ test('an import that was killed continues, and a further one changes nothing', a
 const compare = async () => {
   const { code, stdout, stderr } = await move('compare', '--json');
   assert.ok(code === 0 || code === 1, stderr);
-  const result = JSON.parse(stdout) as { compared: Record<string, number>; differences: Record<string, string>[] };
+  const result = JSON.parse(stdout) as {
+    compared: Record<string, number>;
+    differences: Record<string, string>[];
+    notes: string[];
+  };
   return {
     code,
     ...result,
@@ -218,7 +221,8 @@ const compare = async () => {
 };
 
 test('after the steps of the guide, nothing differs', async () => {
-  assert.is((await vedette('prometheus', 'check', path('prometheus.yml'))).code, 0);
+  const check = await vedette('prometheus', 'check', path('prometheus.yml'));
+  assert.is(check.code, 0);
   // The agent gets a copy, so that a difference can be planted in it.
   writeFileSync(path('agent.yml'), CONFIG);
   const agent = ['--host-id', 'scraper', '--data', path('agent'), '--scrape-config', path('agent.yml')];
@@ -227,7 +231,8 @@ test('after the steps of the guide, nothing differs', async () => {
   const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
   await until('the agent scrapes', async () => (await ask(scraped)).length === 3, 30_000);
   assert.match((await move('import', '--since', '1h')).stdout, 'were not needed');
-  assert.is((await vedette('alerts', 'apply', path('rules.yml'), ...brokers())).code, 0);
+  const apply = /vedette (alerts apply .*)/.exec(check.stdout)?.[1] ?? '';
+  assert.is((await vedette(...apply.split(' '), ...brokers())).code, 0);
   const { code, lines, compared } = await compare();
   assert.is(code, 0, lines);
   assert.equal([compared['targets'], compared['rules'], compared['alerts']], [3, 4, 1]);
@@ -254,8 +259,14 @@ test('compare finds a missing target, a dropped series, a changed rule, a lost a
     value,
   }));
   await send(`${cluster.url}/prometheus`, { labels, samples: [{ timestamp: OLD_MS, value: 42 }] });
-  const { code, lines } = await compare();
+  const sent = Object.entries({ __name__: 'node_load1', env: 'prod', instance: NODE, job: 'node', site: 'lab' });
+  // Prometheus's remote write adds the external labels.
+  const samples = Array.from({ length: 120 }, (_, second) => ({ timestamp: Date.now() + 1000 * second, value: 0 }));
+  await send(`${cluster.url}/prometheus`, { labels: sent.map(([name, value]) => ({ name, value })), samples });
+  const { code, lines, notes } = await compare();
   assert.is(code, 1);
+  assert.match(notes.join(), 'Sums count such a series twice');
+  assert.match(lines, /rules record all:up:count: it runs every 1 s in Prometheus, and every 60 s in vedette/);
   assert.match(lines, /targets .*"127.0.0.1:1".*: only Prometheus scrapes it/);
   assert.match(lines, /series node_load5.*: only Prometheus has it/);
   assert.match(lines, /rules alert Load: its query is .*1000 in Prometheus, and .*2e3 in vedette/);

@@ -110,6 +110,10 @@ test('targets follow the file, one that leaves it ends, and a broken file change
   assert.ok(scraper.configProblem().startsWith(problem), scraper.configProblem());
   assert.deepEqual(firing(cluster), [`The --scrape-config of scraper-1 has a problem: ${scraper.configProblem()}`]);
   assert.deepEqual(await ask(cluster, 'sum(count_over_time(orders_total[20s]))'), [' 8']);
+  files[FILE] = '\n';
+  await cluster.advance(25_000);
+  assert.match(scraper.configProblem(), /the file is empty/);
+  assert.deepEqual(await ask(cluster, 'sum(count_over_time(orders_total[20s]))'), [' 8']);
   files[FILE] = good;
   await cluster.advance(100_000);
   assert.deepEqual([scraper.configProblem(), firing(cluster)], ['', []]);

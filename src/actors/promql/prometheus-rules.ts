@@ -103,11 +103,13 @@ export function createPrometheusRules(sources: () => RuleSources): PrometheusRul
       cached(byKey, groupKey(rule.prometheus ?? rule.otherwise), () => ({ first: rule, all: [] })).all.push(rule);
     return [...byKey.values()].map(({ first, all }) => {
       const { file, group } = first.prometheus ?? first.otherwise;
+      // Its alert rules may run more often, but only the interval of its recording rules shows in the data.
+      const { everyMs } = all.find(({ shape }) => shape.type === 'recording') ?? first;
       const rules = all
         .sort((a, b) => (a.prometheus?.place ?? 0) - (b.prometheus?.place ?? 0))
         .map(({ shape }) => shape);
       return {
-        ...{ name: group, file, interval: first.everyMs / 1000, limit: first.prometheus?.limit ?? 0, rules },
+        ...{ name: group, file, interval: everyMs / 1000, limit: first.prometheus?.limit ?? 0, rules },
         evaluationTime: rules.reduce((sum, rule) => sum + rule.evaluationTime, 0),
         lastEvaluation: rules.reduce((last, rule) => (rule.lastEvaluation > last ? rule.lastEvaluation : last), NEVER),
       };

@@ -42,6 +42,11 @@ export const alertsCommand: Command = {
       help: 'test: length of the time range before now, or its start, such as -6h',
     },
     prune: { help: 'apply: delete the rules that these files of Prometheus no longer have' },
+    'evaluation-interval': {
+      value: 'DURATION',
+      default: '1m',
+      help: "apply: interval of Prometheus's recording rules whose group has none",
+    },
     ...silenceFlags,
     json: { help: 'print JSON, as the HTTP API does' },
   },

@@ -84,7 +84,7 @@ function readGroup(written: unknown, file: string) {
 /** Prometheus 3 has renamed this function. The first alternative skips strings. */
 const OLD_FUNCTION = /("(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'|`[^`]*`|#.*)|(?<![\w:])holt_winters(?=\s*\()/g;
 
-function readRule(written: unknown, group: ReturnType<typeof readGroup>, place: number): ImportedRule {
+function readRule(written: unknown, group: ReturnType<typeof readGroup>, place: number, usualMs: number): ImportedRule {
   const json = checkFields(written, RULE_FIELDS, 'rule');
   const [alert, record] = [textOf(json, 'alert'), textOf(json, 'record')];
   if (alert === '' && record === '') throw invalidArgument('alert', 'a rule needs a name: set "alert" or "record"');
@@ -115,7 +115,7 @@ function readRule(written: unknown, group: ReturnType<typeof readGroup>, place: 
       ([, value]) => value > 0,
     ) ?? [];
   if (wrong !== undefined) throw invalidArgument(wrong, `a recording rule has no field "${wrong}"`);
-  const every = durationText(Math.max(recordEveryMinMs, group.intervalMs || 60_000));
+  const every = durationText(Math.max(recordEveryMinMs, group.intervalMs || usualMs));
   const rule = parseStoredRecordingRule('rule', { promql, every, labels, prometheus: common });
   return { kind: 'recording', body: recordingJson(rule), prometheus: rule.prometheus as PrometheusFields };
 }
@@ -126,6 +126,7 @@ export function fromPrometheus(
   base: Path,
   file: string,
   { attempt, note, warn }: Reporter,
+  usualMs: number,
 ): ImportedRule[] {
   const imported: ImportedRule[] = [];
   for (const [at, writtenGroup] of (attempt(base, 'groups', () => itemsOf(holder, 'groups')) ?? []).entries()) {
@@ -147,7 +148,7 @@ export function fromPrometheus(
       const shown = typeof name === 'string' ? name : 'rule';
       attempt(path, shown, () => {
         try {
-          const rule = readRule(written, group, place);
+          const rule = readRule(written, group, place, usualMs);
           const problem = checkPromql(String(rule.body['promql']), true);
           const { lengthMax } = limits.control.documents;
           if (JSON.stringify(rule.body).length > lengthMax - 1_000)

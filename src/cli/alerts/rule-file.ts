@@ -30,6 +30,8 @@ const SECTIONS = Object.keys(KINDS) as readonly Section[];
 /** The contents of one or more files. */
 export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>>> {
   readonly imported: ImportedRule[];
+  /** The interval of recording rules whose group has none. */
+  readonly recordEveryMs: number;
   /** The files and resources with groups of Prometheus, as the stored rules name them. */
   readonly sources: Set<string>;
   /** `FILE:LINE: what is wrong`. */
@@ -43,7 +45,8 @@ export interface RuleFile extends Readonly<Record<Section, Map<string, RuleJson>
 const MEASURED = { metrics: [...Object.keys(hostMetrics), ...BUILT_IN_METRICS] };
 const EXPECTED = 'a file has rules and receivers, the groups of a Prometheus rule file, or a PrometheusRule';
 
-export const emptyRuleFile = (): RuleFile => ({
+export const emptyRuleFile = (recordEveryMs = 60_000): RuleFile => ({
+  recordEveryMs,
   ...{ rules: new Map(), receivers: new Map(), recording: new Map(), imported: [], sources: new Set() },
   ...{ problems: [], warnings: [], ignored: [] },
 });
@@ -106,7 +109,7 @@ function addDocument(file: RuleFile, content: unknown, base: Path, source: strin
   const { attempt, note } = reporter;
   function addGroups(holder: RuleJson, path: Path, name: string): void {
     file.sources.add(name);
-    for (const rule of fromPrometheus(holder, path, name, reporter)) file.imported.push(rule);
+    for (const rule of fromPrometheus(holder, path, name, reporter, file.recordEveryMs)) file.imported.push(rule);
   }
   if (content === null) return;
   attempt(base, '', () => {

@@ -6,8 +6,8 @@ import { readTextFile } from '../common/read-file.ts';
 import { emptyRuleFile, parseRuleFile, type RuleFile } from './rule-file.ts';
 
 /** @throws VedetteError INVALID_ARGUMENT if a file cannot be read, or a folder has no rule file. */
-export function readRuleFiles(paths: readonly string[]): RuleFile {
-  const file = emptyRuleFile();
+export function readRuleFiles(paths: readonly string[], recordEveryMs?: number): RuleFile {
+  const file = emptyRuleFile(recordEveryMs);
   const search: FileSearch = {
     endings: ['.yml', '.yaml', '.rules'],
     warn: (message) => file.ignored.push(message),

@@ -4,7 +4,7 @@ import { hideSecrets } from '../../core/secrets.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { countText } from '../../core/units.ts';
+import { countText, parseDuration } from '../../core/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { printList } from '../common/document-actions.ts';
@@ -68,9 +68,9 @@ export async function exportAll(values: Values, words: readonly string[]): Promi
   return printSections(values, ['rules', 'recording', 'receivers']);
 }
 
-function filesOf(words: readonly string[], action: string): RuleFile {
+function filesOf(values: Values, words: readonly string[], action: string): RuleFile {
   if (words.length === 0) throw invalidArgument('words', `vedette alerts ${action} takes files or folders with rules`);
-  const file = readRuleFiles(words);
+  const file = readRuleFiles(words, parseDuration(values.text('evaluation-interval'), 'evaluation-interval'));
   for (const problem of file.problems) hint(hideSecrets(problem));
   for (const warning of file.ignored) hint(`${warning} (warning)`);
   return file;
@@ -94,8 +94,8 @@ function countsText(file: RuleFile): string {
   return `${countText(count('rules'), 'alert rule')}${recording}, ${countText(file.receivers.size, 'receiver')}`;
 }
 
-export async function check(_: Values, words: readonly string[]): Promise<number> {
-  const file = filesOf(words, 'check');
+export async function check(values: Values, words: readonly string[]): Promise<number> {
+  const file = filesOf(values, words, 'check');
   // The other actions print the warnings of the brokers, which know more.
   for (const warning of file.warnings) hint(`${warning} (warning)`);
   if (file.problems.length > 0) return 1;
@@ -119,7 +119,7 @@ async function store(ask: AskBrokers, stored: StoredSection, name: string, body:
 }
 
 export async function apply(values: Values, words: readonly string[]): Promise<number> {
-  const file = filesOf(words, 'apply');
+  const file = filesOf(values, words, 'apply');
   if (file.problems.length > 0) return 1;
   if (file.receivers.size + file.rules.size + file.recording.size + file.imported.length === 0)
     hint(`${words.join(', ')}: there is no rule and no receiver (warning)`);
@@ -151,7 +151,7 @@ export async function test(values: Values, words: readonly string[]): Promise<nu
     throw invalidArgument('words', 'vedette alerts test takes a file with rules, or the name of a rule');
   // If a directory has this name, the rule is meant.
   const isFile = statSync(name, { throwIfNoEntry: false })?.isDirectory() === false;
-  const file = isFile ? filesOf(words, 'test') : null;
+  const file = isFile ? filesOf(values, words, 'test') : null;
   if (file !== null && file.problems.length > 0) return 1;
   const ask = await findBrokers(values);
   const stored = async () => (await ask('GET /api/v1/alerts/rules/{name}', { params: { name } })).rule;

@@ -78,10 +78,11 @@ function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: 
   const receivers = config.alertmanagers.map(
     (url, at) => `alertmanager${at === 0 ? '' : `-${at + 1}`}: { url: ${JSON.stringify(`${url}/api/v2/alerts`)} }`,
   );
+  const interval = config.evaluationMs === 60_000 ? '' : ` --evaluation-interval ${durationText(config.evaluationMs)}`;
   return [
-    `vedette agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
+    `sudo vedette install agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
     'vedette prometheus import http://localhost:9090',
-    ...(ruleFiles.length > 0 ? [`vedette alerts apply ${ruleFiles.map(word).join(' ')}`] : []),
+    ...(ruleFiles.length > 0 ? [`vedette alerts apply${interval} ${ruleFiles.map(word).join(' ')}`] : []),
     ...(receivers.length > 0
       ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | vedette alerts apply -`]
       : []),

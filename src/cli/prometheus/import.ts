@@ -52,6 +52,10 @@ async function runImport(values: Values, client: AdminClient) {
   const from = openPrometheus(values);
   const status = await client.ask(adminDefinition.GetStatus, {});
   const isKept = values.switch('keep-external-labels');
+  if (isKept)
+    hint(
+      'warning: agents do not add external labels, so their series continue the imported ones only if the jobs set these labels.',
+    );
   const passes = await passesWithout(isKept ? {} : (await settingsOf(from)).external, from);
   const fromMs = (await startOfData(from, values, now)) ?? now;
   const file = openStateFile([from.name, status.clusterId, isKept]);
@@ -131,10 +135,11 @@ async function copyWithRetries(copy: Copy, startMs: Millis, endMs: Millis): Prom
   }
 }
 
-function resultText({ fromMs, toMs, samples, scrapedByVedette, leftOut, seconds, samplesPerSecond }: Result): string {
-  const took = `in ${ageText(1000 * seconds)}, ${numberText(samplesPerSecond)} a second`;
+function resultText(result: Result): string {
+  const { fromMs, toMs, resumedAtMs, samples, scrapedByVedette, leftOut, seconds, samplesPerSecond } = result;
+  const took = `${resumedAtMs === null ? ' in' : '. This run took'} ${ageText(1000 * seconds)}, ${numberText(samplesPerSecond)} a second`;
   const lines = [
-    `Imported ${numberText(samples)} samples from ${timeText(fromMs)} to ${timeText(toMs)} ${took}.`,
+    `Imported ${numberText(samples)} samples from ${timeText(fromMs)} to ${timeText(toMs)}${took}.`,
     ...(scrapedByVedette === 0
       ? []
       : [

@@ -74,8 +74,17 @@ export function openPrometheus(values: Values): Prometheus {
     ...{ ...given, timeoutMs: answerMs, keepAlive: true },
     headers: { ...given.headers, ...headers },
   }));
-  const failed = (error: unknown) =>
-    error instanceof VedetteError ? error : unavailable(`Prometheus at ${name}: ${describeError(error)}`);
+  const login =
+    url.username === '' && values.optional('prometheus-token-file') === undefined
+      ? 'Put a login into the URL, or use --prometheus-token-file'
+      : 'It has refused the login';
+  function failed(error: unknown): VedetteError {
+    if (error instanceof VedetteError) return error;
+    const advice = /self-signed|unable to (?:verify|get)/.test(describeError(error))
+      ? '. Name its authority with --prometheus-ca'
+      : '';
+    return unavailable(`Prometheus at ${name}: ${describeError(error)}${advice}`);
+  }
 
   async function call(path: string, options = forGet, body?: string | Uint8Array): Promise<HttpResponse> {
     const request = { method: body === undefined ? 'GET' : 'POST', url: new URL(`api/v1/${path}`, url).href, body };
@@ -84,7 +93,7 @@ export function openPrometheus(values: Values): Prometheus {
     const { status, headers } = response;
     const text = (await beginningOf(response, 300)).trim();
     const advice = [401, 403].includes(status)
-      ? 'Put a login into the URL, or use --prometheus-token-file'
+      ? login
       : headers.location === undefined
         ? text
         : `It has moved to ${headers.location}`;

@@ -20,6 +20,7 @@ export interface Config {
   /** Paths with wildcards. */
   readonly jobFiles: readonly string[];
   readonly ruleFiles: readonly string[];
+  readonly evaluationMs: number;
   /** URLs without logins. */
   readonly alertmanagers: readonly string[];
 }
@@ -77,19 +78,12 @@ export function readConfig(file: string, document: ConfigDocument, context: Conf
   return readFields(file, document, context.findings, (top) => {
     const fields = top.map('global');
     const global = readShared(fields, null, context);
-    const everyMs = fields.duration('evaluation_interval', 60_000);
-    if (everyMs !== 60_000 && top.texts('rule_files').length > 0)
-      fields.report(
-        'note',
-        'evaluation_interval',
-        'evaluation_interval is not used: recording rules run once a minute, unless their group has an interval',
-      );
     fields.mention('note', ['query_log_file'], 'is not written');
     fields.mention('unsupported', ['rule_query_offset'], 'is not supported: set query_offset in each group of rules');
     top.mention(
       'unsupported',
       ['remote_write'],
-      'is not read from this file: start the brokers with --remote-write URL, or remove it if it leads to vedette',
+      'is not read from this file: start the brokers with --remote-write URL, or, if it leads to vedette, remove it as docs/from-prometheus.md says',
     );
     top.mention('unsupported', ['remote_read'], 'is not supported: copy the data with "vedette prometheus import"');
     top.mention(
@@ -108,6 +102,7 @@ export function readConfig(file: string, document: ConfigDocument, context: Conf
       jobs: readJobs(top, global, [], context),
       jobFiles: paths('scrape_config_files'),
       ruleFiles: paths('rule_files'),
+      evaluationMs: fields.duration('evaluation_interval', 60_000),
       alertmanagers: readAlertmanagers(top.map('alerting')),
     };
   });

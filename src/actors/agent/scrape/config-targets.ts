@@ -21,7 +21,7 @@ import { sleep } from '../../../streams/sleep.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ConfigPorts } from './config-ports.ts';
 import { createHttpAccess, type HttpAccess } from './http-access.ts';
-import { type LoadedConfig, loadConfig, md5, readTexts } from './load-config.ts';
+import { type LoadedConfig, loadConfig, md5, readTexts, type Texts } from './load-config.ts';
 import type { ScrapedTarget } from './running-target.ts';
 import { type Found, openSource } from './sources.ts';
 
@@ -66,6 +66,15 @@ function serially(task: () => Promise<void>, failed: (error: unknown) => void): 
       .catch(failed);
   };
 }
+
+/** A template that fails leaves an empty file. That is valid, but nobody has asked to end its jobs. */
+const emptied = (texts: Texts, good: Config | null) =>
+  texts
+    .filter(
+      ([file, text]) =>
+        typeof text === 'string' && text.trim() === '' && good?.jobs.some(({ place }) => place.file === file),
+    )
+    .map(([file]) => ({ file, line: 1, message: 'the file is empty; write "scrape_configs: []" to end its jobs' }));
 
 function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarget, count: number): ScrapedTarget {
   const { timeoutMs } = target;
@@ -147,19 +156,22 @@ export function watchConfig(ports: ConfigPorts, changed: (targets: readonly Scra
   let fileProblems: readonly string[] = [];
   let isAsked = false;
 
+  const reportProblems = () => report(jobs.problems().slice(0, 5).join('; '));
   const update = serially(async () => {
+    // Relabelling may take longer than the problem of a source lasts.
+    reportProblems();
     await jobs.relabel(signal);
     if (signal.aborted) return;
     changed(jobs.results().flatMap(({ targets }) => targets));
-    report(jobs.problems().slice(0, 5).join('; '));
+    reportProblems();
   }, failed);
   const jobs = createJobs(ports, update);
 
-  function take({ config, findings }: LoadedConfig): void {
-    const errors = findings.filter(({ kind }) => kind === 'error');
+  function take({ config, findings, texts }: LoadedConfig): void {
+    const errors = [...findings.filter(({ kind }) => kind === 'error'), ...emptied(texts, good)];
     if (config === null || errors.length > 0) {
       fileProblems = errors.map(
-        (error) => `${findingText(error)}${good === null ? '' : '. The last good file stays in use'}`,
+        (error) => `${findingText(error)}${good === null ? '' : ' (the last good file stays in use)'}`,
       );
       for (const problem of fileProblems.slice(0, 10)) ports.warn(problem);
       return;

@@ -1,6 +1,7 @@
 // Compares the rules of both systems, their results, and their alerts.
 import { cached } from '../../../core/cached.ts';
 import { describeError } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
 import { promqlNumber } from '../../../core/promql/literals.ts';
 import { labelsText } from '../../../core/promql/samples.ts';
 import { countText } from '../../../core/units.ts';
@@ -24,6 +25,8 @@ interface Rule {
   readonly labels?: Labels;
   /** `for`, in seconds. */
   readonly duration?: number;
+  /** That of its group, in seconds. */
+  readonly interval: number;
   readonly health: string;
   readonly lastError?: string;
 }
@@ -39,7 +42,8 @@ const [STEPS, STEADY] = [20, 3];
 const TOLERANCE = 0.1;
 
 export async function rulesOf(api: Api): Promise<Rule[]> {
-  return (await api<{ groups: { rules: Rule[] }[] }>('rules')).data.groups.flatMap(({ rules }) => rules);
+  const { data } = await api<{ groups: { rules: Rule[]; interval: number }[] }>('rules');
+  return data.groups.flatMap(({ rules, interval }) => rules.map((rule) => ({ ...rule, interval })));
 }
 
 const identityOf = ({ type, name, labels = {} }: Rule): string =>
@@ -66,6 +70,8 @@ function problemOf(theirs: Rule, ours: Rule): string {
   if (ours.health === 'err' && theirs.health !== 'err') return `it fails in vedette: ${ours.lastError}`;
   if ((theirs.duration ?? 0) !== (ours.duration ?? 0))
     return `its "for" is ${theirs.duration} s in Prometheus, and ${ours.duration} s in vedette`;
+  if (theirs.type === 'recording' && ours.interval > Math.max(theirs.interval, limits.promql.recordEveryMinMs / 1000))
+    return `it runs every ${theirs.interval} s in Prometheus, and every ${ours.interval} s in vedette; apply it with --evaluation-interval ${theirs.interval}s`;
   return '';
 }
 

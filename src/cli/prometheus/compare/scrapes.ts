@@ -90,6 +90,10 @@ export async function compareTargets(systems: Systems): Promise<Findings> {
 /** vedette adds it to the series of a scrape that has failed. */
 const OWN_METRIC = 'scrape_error';
 
+const SENT =
+  "vedette has series with Prometheus's external labels, but agents do not add these. Sums count such a series twice, " +
+  'and queries with these labels will find nothing new when Prometheus is off. See "If Prometheus sends to vedette" in docs/from-prometheus.md.';
+
 /** For each series of a target, the value that must be the same in both systems; '' for nearly all. */
 async function currentSeries(
   systems: Systems,
@@ -115,6 +119,8 @@ async function currentSeries(
       }),
     );
   const expected = current(theirs, new Set(), keyOf);
+  const isSent = ({ labels }: (typeof ours.series)[number]) => keyAmong(expected, labels, systems) !== keyOf(labels);
+  if (ours.series.some(isSent) && !findings.notes.includes(SENT)) findings.notes.push(SENT);
   return [expected, current(ours, copied, (labels) => keyAmong(expected, labels, systems))] as const;
 }
 

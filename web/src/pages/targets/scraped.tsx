@@ -58,6 +58,8 @@ const Nothing = (props: { isDropped: boolean }) => (
   </section>
 );
 
+const inOrder = new Intl.Collator('en', { numeric: true }).compare;
+
 function List(props: { state: 'active' | 'dropped' }) {
   const data = createTargetsData(props.state);
   const [limit, setLimit] = createSignal(JOBS_SHOWN);
@@ -70,7 +72,9 @@ function List(props: { state: 'active' | 'dropped' }) {
   const jobs = createMemo(() => {
     const [byJob, wanted] = [new Map<string, Target[]>(), health()];
     const shown = wanted === null ? found() : withHealth(found(), wanted);
-    for (const target of shown.toSorted((a, b) => rankOf(a) - rankOf(b)))
+    for (const target of shown.toSorted(
+      (a, b) => rankOf(a) - rankOf(b) || inOrder(a.labels['instance'] ?? '', b.labels['instance'] ?? ''),
+    ))
       cached(byJob, target.scrapePool, () => []).push(target);
     return byJob;
   });
