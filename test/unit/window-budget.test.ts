@@ -169,6 +169,17 @@ function brokerWith(limit: () => number) {
   return { budget, window, report, jobOf, rowsOf };
 }
 
+test('the schemas of a host whose series change with each row count against the limit', () => {
+  const { budget, window } = brokerWith(() => MEMORY);
+  for (let second = 0; second < 4_000; second++) {
+    const schema = schemaOf([...AGENT.series, series(`program${second}`)]);
+    const values = schema.series.map(() => 1);
+    window.add(hostRows(H0, schema, [T0 + 1_000 * second], values));
+  }
+  const kept = budget.read(0, Number.MAX_SAFE_INTEGER).schemas.filter(Boolean).length;
+  assert.ok(kept > 500 && budget.used + kept * 24 * AGENT.series.length <= MEMORY, `${kept} schemas`);
+});
+
 test('when memory is short, packed rows give the same answers as plain ones', () => {
   const [short, ample] = [brokerWith(() => MEMORY), brokerWith(() => 1e9)];
   for (const { report, window } of [short, ample]) {

@@ -32,6 +32,12 @@ const FILL_MS = MINUTE_MS;
 /** The plain bytes that are packed for one new chunk, in a few milliseconds. If the limit has shrunk by more, chunks are evicted. */
 const PACK_BYTES_MAX = 1024 * 1024;
 
+/**
+ * The heap that a schema takes for each of its series, whose definitions it shares with other schemas. In `bench agents`, the heap grows by
+ * about 4 KB for each new schema of 185 series.
+ */
+const schemaBytesOf = ({ series }: Schema): number => 24 * series.length;
+
 /** The shared memory that one query reads. */
 export interface WindowMemory {
   /** Slabs with rows in the requested range, oldest first. */
@@ -103,7 +109,7 @@ class Tier {
 export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): WindowBudget {
   const activeReads = createActiveReads();
   const [plain, packed] = [new Tier(), new Tier()];
-  let slabBytes = 0;
+  let [slabBytes, schemaBytes] = [0, 0];
   const spare: SlabInUse[] = [];
   const schemas: (KnownSchema | undefined)[] = [];
   const byHash = new Map<string, KnownSchema>();
@@ -127,6 +133,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
       entry = { schema, number: freeIndex < 0 ? schemas.length : freeIndex, chunks: 0 };
       schemas[entry.number] = entry;
       byHash.set(schema.hash, entry);
+      schemaBytes += schemaBytesOf(schema);
     }
     return entry;
   }
@@ -153,6 +160,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     if (--entry.chunks === 0) {
       byHash.delete(schema.hash);
       schemas[entry.number] = undefined;
+      schemaBytes -= schemaBytesOf(schema);
     }
     leaveSlab(tierOf(chunk), chunk);
   }
@@ -171,7 +179,7 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     const limitBytes = limit();
     // A smaller limit cannot spare the slabs that packed chunks need.
     let toPack = limitBytes > SLACK_SLABS * slabSize ? PACK_BYTES_MAX : 0;
-    while (plain.bytes + packed.bytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
+    while (plain.bytes + packed.bytes + schemaBytes > limitBytes || slabBytes > limitBytes + SLACK_SLABS * slabSize) {
       const next = plain.oldest ?? newest;
       const oldest = packed.oldest ?? next;
       if (oldest === newest) return;
