@@ -252,6 +252,7 @@ test('compare finds a missing target, a dropped series, a changed rule, a lost a
     async () => !JSON.stringify(await cluster.json('/prometheus/api/v1/alerts')).includes('ProbeFails'),
     40_000,
   );
+  await until('the series has ended', async () => (await ask('count_over_time(node_load5[5s])')).length === 0, 20_000);
   const set = await vedette('cluster', 'config', 'set', `frames.pastMaxMs=${9 * DAY_MS}`, ...brokers());
   assert.is(set.code, 0, set.stderr);
   const labels = Object.entries({ __name__: 'wild', instance: 'dead:9100', job: 'node' }).map(([name, value]) => ({
