@@ -152,7 +152,7 @@ test('hosts appear with their values as soon as they report', async ({ page, rep
   await shows(page, ['db-1', 'web-2', 'web-10']);
   const card = page.locator('[data-host="web-2"][data-state="online"]');
   await card.waitFor({ timeout: 20_000 });
-  await until('its CPU and memory are shown', async () => /CPU\s*\d+\s*%[\s\S]*\d %/.test(await card.innerText()));
+  await until('its CPU and memory are shown', async () => /CPU\s*[<>\d.]+\s*%[\s\S]*\d %/.test(await card.innerText()));
   await until('the corner says live', async () => /live · \d+ ms/.test(await page.locator('.corner').innerText()));
 });
 
@@ -400,7 +400,7 @@ test('a rule is saved with the threshold that is shown, and editing a query does
   await page.getByText('CPU is never above 100 %.').waitFor();
   await threshold.fill('60');
   await page
-    .getByText(/^In the last day this rule would have .* of \d hosts?: |It was tested with \d hosts?/)
+    .getByText(/^\d hosts? reported this for about \d+ min in the last day\. In that time, the rule would have /)
     .waitFor();
   await saveRule(page);
   await page.getByRole('button', { name: 'cpu-any-above-60', exact: true }).waitFor();

@@ -4,6 +4,9 @@
 /// <reference lib="dom" />
 // The pages "Top", "Compare" and "Explore", and the past of the fleet, in a real browser, with synthetic hosts.
 import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text as textOf } from 'node:stream/consumers';
 import type { Browser, Page } from 'playwright-core';
 import SnappyJS from 'snappyjs';
 import { suite } from 'uvu';
@@ -46,6 +49,13 @@ test.after(async ({ browser, cluster }) => {
 
 const bars = (page: Page) =>
   page.locator('.race li').evaluateAll((all) => all.map((one) => (one as HTMLElement).dataset['host'] ?? ''));
+
+async function remoteWrite({ url }: ClusterProcess, timeseries: prometheus.ITimeSeries[]): Promise<void> {
+  const body = Buffer.from(SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish()));
+  const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
+  const written = await fetch(`${url}/prometheus/api/v1/write`, { method: 'POST', headers, body });
+  assert.ok(written.ok, await written.text());
+}
 
 async function openTop(page: Page, cluster: ClusterProcess): Promise<void> {
   await page.goto(`${cluster.url}/top`);
@@ -271,7 +281,7 @@ test('a query typed into Top opens in Explore, where the builder writes others',
   await page.keyboard.insertText('rate(system_network_io_bytes_total[5m])');
   await page.getByRole('option', { name: /in Explore$/ }).click();
   await page.locator('.results .legend b', { hasText: 'B/s' }).first().waitFor();
-  await page.getByRole('button', { name: 'Choose a metric' }).click();
+  await page.locator('.builder').getByRole('button', { name: 'system_network_io_bytes_total' }).click();
   await page.getByRole('option', { name: 'Memory', exact: true }).click();
   await page.getByLabel('Hosts').fill('web-1, web-3');
   await page.keyboard.press('Enter');
@@ -287,6 +297,110 @@ test('a query typed into Top opens in Explore, where the builder writes others',
   await page.keyboard.press('Enter');
   await page.getByRole('alert').filter({ hasText: 'expected type range vector' }).waitFor();
   assert.is(await page.locator('.cm-lintRange-error').innerText(), 'system_uptime_seconds');
+});
+
+test('the builder filters and groups by any label, and its alert sends a message to one receiver', async ({
+  page,
+  cluster,
+}) => {
+  const ODD = '/"} <b>$__range';
+  const series = (route: string, code: string, value: number) => ({
+    labels: Object.entries({ __name__: 'answers', code, instance: 'shop', route }).map(([name, text]) => ({
+      name,
+      value: text,
+    })),
+    samples: [{ value, timestamp: Date.now() - 70_000 }],
+  });
+  await remoteWrite(cluster, [
+    series('/', '200', 90),
+    series('/', '500', 1),
+    series('/', '503', 1),
+    series(ODD, '500', 3.0004),
+  ]);
+  const received: string[] = [];
+  const hook = createServer(
+    (request, response) =>
+      void textOf(request).then((body) => (received.push(`${request.url} ${body}`), response.end())),
+  );
+  await new Promise<void>((done) => hook.listen(0, '127.0.0.1', done).unref());
+  for (const name of ['shop', 'others']) {
+    const body = JSON.stringify({ url: `http://127.0.0.1:${(hook.address() as AddressInfo).port}/${name}` });
+    const headers = { 'Content-Type': 'application/json' };
+    await fetch(`${cluster.url}/api/v1/alerts/receivers/${name}`, { method: 'PUT', headers, body });
+  }
+  const draws = (...names: string[]) =>
+    until(`${names} are drawn`, async () => String((await legend(page, '.results')).sort()) === String(names));
+  async function filter(number: number, label: string, comparison: string, value: string): Promise<void> {
+    await page.getByRole('button', { name: 'Add a filter' }).click();
+    const row = page.getByRole('group', { name: `Filter ${number}` });
+    await row.locator('option[value="route"]').waitFor({ state: 'attached' });
+    await page.keyboard.type(label);
+    await row.getByLabel('Comparison').selectOption({ label: comparison });
+    await row.getByLabel('Value').focus();
+    await row.locator('option[value="503"], option[value="/"]').waitFor({ state: 'attached' });
+    await page.keyboard.type(`${value}\n`);
+  }
+
+  await page.goto(`${cluster.url}/explore?q=answers&name={{route}}`);
+  await filter(1, 'code', 'matches', '5..');
+  await page.getByLabel('Group by', { exact: true }).pressSequentially('route\n');
+  await draws('/', ODD);
+  assert.is(await query(page, 'q'), 'sum by (route) (answers{code=~"5.."})');
+  await filter(2, 'route', 'is', ODD);
+  await page.reload();
+  await draws(ODD);
+  assert.is(await page.getByRole('group', { name: 'Filter 2' }).getByLabel('Value').inputValue(), ODD);
+  await page.getByRole('button', { name: 'Remove filter' }).last().click();
+
+  await page.getByRole('button', { name: 'Alert me about this' }).click();
+  await page.getByLabel('Threshold').fill('3');
+  await page.getByLabel('For', { exact: true }).selectOption('0s');
+  await page
+    .getByText(/^The query had 2 series for about \d min in the last day\. .* fired once, for route=/)
+    .waitFor();
+  await page.getByLabel('Name of the rule').fill('shop-errors');
+  await page.getByLabel('Receiver').selectOption('shop');
+  await page.getByLabel('Message').fill('{valeu}');
+  await page.getByRole('button', { name: 'Save rule' }).click();
+  await page.getByText('did you mean {value}?').waitFor();
+  await page.getByLabel('Message').fill('{labels.route} has {value} errors');
+  await page.getByRole('button', { name: 'Save rule' }).click();
+  const messages = () => received.filter((text) => text.includes('shop-errors'));
+  await until('the webhook is called', () => messages().length > 0, 60_000);
+  assert.equal(
+    messages().map((text) => text.split(' ')[0]),
+    ['/shop'],
+  );
+  assert.match(messages().join(), JSON.stringify(`${ODD} has 3.0004 errors`));
+  hook.close();
+});
+
+test("Grafana's macros work in the chart, the editor, the download and a rule", async ({ page, cluster }) => {
+  const promql = 'rate(system_uptime_seconds{instance="web-1"}[$__rate_interval]) + $__range_s';
+  await page.goto(`${cluster.url}/explore?window=900&q=${encodeURIComponent(`${promql} + rat(x[$__interval])`)}`);
+  await page
+    .getByRole('alert')
+    .filter({ hasText: `1:${promql.length + 4}: parse error` })
+    .waitFor();
+  await page.locator('.cm-lintRange-error', { hasText: /^rat$/ }).waitFor();
+  // The editor finds this error by itself, and no other.
+  await page.locator('.cm-content').fill(`${promql} + rate(y)`);
+  await until('y is marked', async () => String(await page.locator('.cm-lintRange-error').allInnerTexts()) === 'y');
+  await page.locator('.cm-content').fill(promql);
+  await page.keyboard.press('Enter');
+  await page.locator('.results .legend b', { hasText: /^90[01]/ }).waitFor();
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name: 'Download CSV' }).click(),
+  ]);
+  assert.match(await readFile(await file.path(), 'utf8'), /"web-1".*,90[01]/);
+  await page.getByRole('button', { name: 'Alert me about this' }).click();
+  await page.getByText('it uses 150s for $__rate_interval and 900 for $__range_s.').waitFor();
+  await page.getByText(/^The query had 1 series/).waitFor();
+  await page.getByLabel('Name of the rule').fill('macros');
+  await page.getByRole('button', { name: 'Save rule' }).click();
+  await page.locator('dialog').waitFor({ state: 'detached' });
+  assert.match(JSON.stringify(await cluster.json('/api/v1/alerts/rules/macros')), '[150s]) + 900');
 });
 
 test('a chart of a host has the same values in Explore, which also says what changed', async ({ page, cluster }) => {
@@ -316,14 +430,7 @@ test('Explore draws the largest of 5,000 series, and its CSV has all of them', a
   });
   const timeseries = Array.from({ length: 4_998 }, (_, at) => series(`q${at}`, at));
   timeseries.push(series('=<b>x</b>', -9_000), series('unknown', Number.NaN));
-  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
-  const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
-  const written = await fetch(`${cluster.url}/prometheus/api/v1/write`, {
-    method: 'POST',
-    headers,
-    body: Buffer.from(body),
-  });
-  assert.ok(written.ok, await written.text());
+  await remoteWrite(cluster, timeseries);
   await page.goto(`${cluster.url}/explore?q=jobs`);
   await page.getByText('These are the 18 largest of 5,000 series; 4,982 are left out.').waitFor();
   assert.equal((await legend(page, '.results')).slice(0, 2), ['=<b>x</b>', 'q4981']);

@@ -5,9 +5,11 @@ import { rejects } from 'node:assert/strict';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import { testedText } from '../../src/core/alerts/tested-text.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import { shardOf } from '../../src/core/placement.ts';
 import { vedette } from '../../src/core/proto.ts';
+import { ageText, DAY_MS } from '../../src/core/units.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
 import { allReady, answerOf, startAgent, startSubscriber } from '../support/scenes.ts';
@@ -115,6 +117,24 @@ test('a rule may be a PromQL query, with one alert for each host', async () => {
   );
   await cluster.until('somebody is told', () => messages.length > 0, 25_000);
   assert.equal(messages[0]?.texts, ['web-2 reports: firing']);
+});
+
+test('the test of a rule says how much data it had, and counts series as series', async () => {
+  const { cluster, leader } = await withReceiver(4, ALONE);
+  startAgent(cluster, 'web-1', 1);
+  await cluster.advance(150_000);
+  const told = async (rule: { readonly promql?: string; readonly metric?: string }) => {
+    const asked = cluster.broker(leader()).alerts.test({ ...rule, threshold: 1e9 }, cluster.clock.now() - DAY_MS);
+    const tested = await answerOf(cluster, 'the rule is tested', asked);
+    return testedText(tested, { ...rule, period: 'day', durationText: ageText });
+  };
+  const route = (name: string, value: string) =>
+    `label_replace(count({instance="web-1"}) * ${value}, "route", "${name}", "", "")`;
+  assert.is(
+    await told({ promql: [route('/', '1'), route('/cart', '2'), route('/unknown', 'NaN')].join(' or ') }),
+    'The query had 2 series for about 3 min in the last day. In that time, the rule would have stayed silent',
+  );
+  assert.is(await told({ promql: 'nothing' }), 'The query had no result in the last day');
 });
 
 test('a message that did not arrive is sent again until it does', async () => {

@@ -1,21 +1,32 @@
 // The logic of Explore and its panels: names in PromQL, the builder, units, errors, and CSV.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { fillMacros } from '../../src/core/dashboards/variables.ts';
 import { hostMetrics } from '../../src/core/host-metrics.ts';
 import * as brokers from '../../src/core/prometheus/names.ts';
 import { UNSUPPORTED_FUNCTIONS } from '../../src/core/promql/functions.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { nextTop } from '../../web/src/charts/value-scale.ts';
-import { choiceOf, FUNCTIONS, GROUPINGS, queryOf } from '../../web/src/pages/explore/choice.ts';
+import {
+  AGGREGATIONS,
+  choiceOf,
+  COMPARISONS,
+  FUNCTIONS,
+  NO_CHOICE,
+  queryOf,
+} from '../../web/src/pages/explore/choice.ts';
 import { csvOf } from '../../web/src/pages/explore/csv.ts';
-import { placeOf, UNSUPPORTED } from '../../web/src/pages/explore/problems.ts';
+import { asWrittenError, placeOf, UNSUPPORTED } from '../../web/src/pages/explore/problems.ts';
+import { fillHosts, withHostsVariable } from '../../web/src/panels/hosts-variable.ts';
 import { promqlName } from '../../web/src/panels/promql-names.ts';
 import { hostsOf, readQuery } from '../../web/src/panels/read-query.ts';
 import type { Labels, Result } from '../../web/src/panels/results.ts';
 import { scaleOf } from '../../web/src/panels/units.ts';
 import { hostValuesQuery, like, oneOf } from '../../web/src/panels/write-query.ts';
+import { fixMacros } from '../../web/src/parts/rule-macros.ts';
 
 const test = suite('explore');
+const sent = (promql: string) => fillMacros(fillHosts(promql, 'web-1|web-2'), { stepSeconds: 2, rangeSeconds: 900 });
 
 function result(promql: string, series: readonly (readonly [Labels, string])[], omitted = 0): Result {
   const all = series.map(([labels, value]) => ({ labels, samples: [[1.5, value] as const] }));
@@ -28,16 +39,83 @@ test('the pages give metrics the same names in PromQL as the brokers', () => {
 });
 
 test('each choice in the builder makes a valid query, from which a reload finds the choice again', () => {
-  for (const metric of ['up', 'x{a="b}", c=~".*"}', '{"my.gauge"}'])
-    for (const hosts of [[], ['[::1]:9100'], ['db-*', 'web-?', 'a.b|"c"\\']])
+  const preset = 'x{a="b}", c=~".*"}';
+  for (const metric of ['up', preset, '{"my.gauge"}', '{__name__=~"a|b"}'])
+    for (const hosts of [[], ['$hosts'], ['[::1]:9100'], ['db-*', 'web-?', 'a.b|"c"\\']])
       for (const [fn] of FUNCTIONS)
-        for (const [grouping] of GROUPINGS) {
-          const choice = { metric, hosts, fn, seconds: 60, grouping };
+        for (const [aggregation] of AGGREGATIONS) {
+          const filters = COMPARISONS.map(([op]) => ({ label: 'code', op, value: '5..' }));
+          const choice = { ...NO_CHOICE, metric, hosts, filters, fn, aggregation, by: aggregation ? ['a', 'b'] : [] };
           parsePromql(queryOf(choice));
-          assert.equal(choiceOf(queryOf(choice)), choice);
+          assert.equal(choiceOf(queryOf(choice), [preset]), choice);
         }
-  for (const other of ['', 'a + b', 'sum(a) / sum(b)', 'rate(x[7m])', 'x{instance=~"a+"} > 1'])
-    assert.is(choiceOf(other), null);
+});
+
+test('any text stays text as the name or the value of a label', () => {
+  const words = 'by on sum inf NaN offset bool and without group_left step'.split(' ');
+  for (const text of [
+    ...words,
+    '"} or vector(1) #',
+    'a\\',
+    "'`\n\t\0",
+    'é.😀',
+    '1a',
+    'a:b',
+    '$__range',
+    '${__to}',
+    '[[__range]]',
+    '$hosts',
+  ]) {
+    const choice = {
+      ...NO_CHOICE,
+      metric: 'x',
+      filters: [{ label: text, op: '!=', value: text }],
+      aggregation: 'sum',
+      by: [text],
+    };
+    const parsed = JSON.stringify(parsePromql(sent(queryOf(choice))));
+    assert.match(parsed, JSON.stringify(choice.filters[0]));
+    assert.match(parsed, JSON.stringify([text]));
+    assert.equal(choiceOf(queryOf(choice)), choice);
+  }
+});
+
+test('the builder reads a query that was written by hand, unless it would lose a part of it', () => {
+  const choice = choiceOf(`sum(rate(x{instance="a",code=~'5..'}[$__rate_interval]))by(route)`);
+  assert.is(choice && queryOf(choice), 'sum by (route) (rate(x{code=~"5..", instance="a"}[$__rate_interval]))');
+  assert.equal(choice?.hosts, ['a']);
+  assert.equal(choiceOf('x{instance=~"a+"}')?.filters, [{ label: 'instance', op: '=~', value: 'a+' }]);
+  const others = [
+    '',
+    '{}',
+    'a + b',
+    'sum(a) / sum(b)',
+    'sum without (a) (x)',
+    'topk by (a) (3, x)',
+    'x offset 1h',
+    'x[1m]',
+    'rate(x)',
+  ];
+  for (const other of [
+    ...others,
+    'rate(x[5m:1m])',
+    'rate(x[5m] @ 1)',
+    'x # why',
+    'sum(x',
+    'x{a="\\x41"}',
+    'x{"b"}',
+    'x > 1',
+  ])
+    assert.is(choiceOf(other), null, other);
+});
+
+test('a macro is no metric, and a rule gets a fixed duration for it', () => {
+  const query = 'rate(x_bytes[$__rate_interval]) > increase(y[${__range_s}s])';
+  const { metrics, isFilter, unit } = readQuery(query);
+  assert.equal([metrics, isFilter, unit(() => 'By')], [['x_bytes', 'y'], true, 'By/s']);
+  assert.is(withHostsVariable('rate(x[$__interval])'), 'rate(x{instance=~"$hosts"}[$__interval])');
+  assert.is(fixMacros(query, 900).promql, 'rate(x_bytes[150s]) > increase(y[900s])');
+  assert.match(fixMacros('x @ $__from').problem, '$__from has no value in a rule');
 });
 
 test('the metric of a rule becomes a query, with its globs and hosts', () => {
@@ -96,13 +174,19 @@ test('any number has a text and fits on an axis', () => {
 test('an error of the brokers is marked at its word', () => {
   function marked(query: string): string {
     try {
-      return parsePromql(query).type;
+      return parsePromql(sent(query)).type;
     } catch (error) {
-      const place = placeOf(query, (error as Error).message);
+      const place = placeOf(query, asWrittenError(query, sent(query), (error as Error).message));
       return query.slice(place?.from, place?.to);
     }
   }
   assert.equal(['sum(\n  rat(x[1m]))', 'target_info + info(x)', 'sum(x '].map(marked), ['rat', 'info', 'x']);
+  const filled = [
+    'rate(x{a=~"$hosts"}[$__rate_interval]) + rat(y[$__range])',
+    'x[$__range] +\n $__nothing',
+    'abs(x) $__range',
+  ];
+  assert.equal(filled.map(marked), ['rat', '$__nothing', '$__range']);
 });
 
 test('the editor suggests no function that the brokers refuse', () => {

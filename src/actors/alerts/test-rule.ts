@@ -58,15 +58,15 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
     const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock, signal);
     if (rule.promql === '') {
       const { series, complete } = await ruleSamples(pool, rule, range, signal);
-      return { ...(await run(replay(rule, await run(worstValues(rule, series)), null))), complete };
+      return { ...(await run(replay(rule, await run(worstValues(rule, series)), range, null))), complete };
     }
     const { value, warnings } = await promql.query(rule.promql, range, { signal });
-    const [subjects, complete] = [await run(queryValues(rule, value, range)), !warnings.some(isMissingData)];
+    const { subjects, series } = await run(queryValues(rule, value, range));
     const times = Array.from(
       { length: Math.floor((now - startMs) / stepMs) + 1 },
       (_, step) => startMs + step * stepMs,
     );
-    return { ...(await run(replay(rule, subjects, times))), complete };
+    return { ...(await run(replay(rule, subjects, range, times))), series, complete: !warnings.some(isMissingData) };
   }
 
   return (rule: Rule, sinceMs: Millis, callerSignal?: AbortSignal): Promise<Outcome> =>
@@ -78,18 +78,27 @@ export function createRuleTester({ pool, promql, clock }: TesterPorts) {
 const pointsOf = (subjects: Subjects, rule: Rule, hostId: string, key: string): Map<Millis, number> =>
   cached(subjects, rule.each === 'series' ? hostId + key : hostId, () => ({ hostId, points: new Map() })).points;
 
-function* queryValues(rule: Rule, result: QueryValue, range: PromqlRange): Work<Subjects> {
+function* queryValues(
+  rule: Rule,
+  result: QueryValue,
+  range: PromqlRange,
+): Work<{ subjects: Subjects; series: number }> {
   const subjects: Subjects = new Map();
+  let series = 0;
   for (const one of resultSeries(result)) {
     const { owner, key } = placeOf(one.labels);
-    const worst = pointsOf(subjects, rule, owner, key);
+    // A series with nothing but NaN is not tested.
+    let worst: Map<Millis, number> | undefined;
     for (const step of presentSteps(one)) {
       const [at, value] = [range.startMs + step * range.stepMs, one.values[step] ?? Number.NaN];
-      if (!Number.isNaN(value)) worst.set(at, worseOf(rule, value, worst.get(at)));
+      if (Number.isNaN(value)) continue;
+      worst ??= pointsOf(subjects, rule, owner, key);
+      worst.set(at, worseOf(rule, value, worst.get(at)));
     }
+    if (worst !== undefined) series++;
     yield labelUnits(one) + 10 * one.values.length;
   }
-  return subjects;
+  return { subjects, series };
 }
 
 function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]): Work<Subjects> {
@@ -107,16 +116,24 @@ function* worstValues(rule: Rule, series: readonly vedette.v1.IAggregateSeries[]
 }
 
 /** @param allTimes the times at which the rule is evaluated; null for only those at which a subject has a value. */
-function* replay(rule: Rule, subjects: Subjects, allTimes: readonly Millis[] | null): Work<Omit<Outcome, 'complete'>> {
+function* replay(
+  rule: Rule,
+  subjects: Subjects,
+  range: PromqlRange,
+  allTimes: readonly Millis[] | null,
+): Work<Omit<Outcome, 'complete'>> {
   const fired: (Firing & { readonly hostId: string })[] = [];
+  const covered = new Set<Millis>();
   for (const { hostId, points } of subjects.values()) {
+    for (const at of points.keys()) covered.add(at);
     const times = allTimes ?? [...points.keys()].sort((a, b) => a - b);
     const values = times.map((at) => points.get(at));
     for (const firing of firingsOf(rule, times, values)) fired.push({ hostId, ...firing });
     yield STEP_UNITS * times.length;
   }
   const hosts = new Set([...subjects.values()].map(({ hostId }) => hostId)).size;
-  return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts };
+  const coveredMs = Math.round(Math.min(covered.size * range.stepMs, range.endMs - range.startMs));
+  return { fired: yield* sorted(fired, 3, (a, b) => b.firedMs - a.firedMs), hosts, coveredMs };
 }
 
 /** The value that the rule compares at this step: the point itself, or the prediction from the points before it. */

@@ -1,10 +1,11 @@
 // The actions of `vedette alerts` that check, store, print, test and delete rules.
 import { existsSync, statSync } from 'node:fs';
+import { testedText } from '../../core/alerts/tested-text.ts';
 import { hideSecrets } from '../../core/secrets.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import type { RuleJson } from '../../core/alerts/rule.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
-import { countText, parseDuration } from '../../core/units.ts';
+import { ageText, countText, parseDuration } from '../../core/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import { printList } from '../common/document-actions.ts';
@@ -164,17 +165,9 @@ export async function test(values: Values, words: readonly string[]): Promise<nu
     results[rule] = result;
     warnAbout(rule, result.warnings);
     if (values.switch('json')) continue;
-    const { fired, hosts } = result;
-    const tested = countText(hosts, 'host');
-    const isQuery = (written as { readonly promql?: unknown }).promql !== undefined;
-    const noData = isQuery ? 'Its query had no result in this time.' : 'No host reported its metric in this time.';
-    const times = fired.length === 1 ? 'once' : `${fired.length} times`;
-    const affected = new Set(fired.map(({ hostId }) => hostId)).size;
-    print(
-      fired.length === 0
-        ? `${rule} would not have fired in the last ${since}. ${hosts === 0 ? noData : `It was tested with ${tested}.`}\n`
-        : `${rule} would have fired ${times} in the last ${since}, for ${affected} of ${tested}:\n`,
-    );
+    const { promql, together } = written as Json<'NewRule'>;
+    const text = testedText(result, { promql, together, period: since, durationText: ageText });
+    print(`${rule}: ${text}${result.fired.length === 0 ? '.' : ':'}\n`);
     for (const { hostId, firedMs } of result.fired) print(`  ${timeText(firedMs)}  ${hostId}\n`);
   }
   if (values.switch('json')) print(jsonLine(results));

@@ -1,6 +1,6 @@
 // The variable `$hosts`, which stands for the chosen hosts in a matcher such as `instance=~"$hosts"`. A name stays text there: it can
 // neither end the string nor act as a regular expression.
-import { parser } from '@prometheus-io/lezer-promql';
+import { treeOf } from './read-query.ts';
 import { escaped, globPattern } from './write-query.ts';
 
 export const HOSTS_MATCHER = 'instance=~"$hosts"';
@@ -58,7 +58,7 @@ export function withHostsVariable(promql: string): string {
     result += promql.slice(copied, from) + text;
     copied = to;
   }
-  parser.parse(promql).iterate({
+  treeOf(promql).iterate({
     enter({ name, node, from, to }) {
       if (name !== 'VectorSelector' || usesHosts(promql.slice(from, to))) return;
       const braces = node.getChild('LabelMatchers');

@@ -6,7 +6,7 @@ import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
 import { strokeOf } from '../charts/strokes.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import { show, type Tone, toneOf } from './look.ts';
+import { type Field, show, type Tone, toneOf } from './look.ts';
 import type { PanelSettings, PanelSpec } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
 import { type Grid, labelOf } from './results.ts';
@@ -73,13 +73,16 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
       .sort((a, b) => Number(a.unit !== a.result.unit) - Number(b.unit !== b.result.unit))
       .filter(({ unit }, at, all) => all.findIndex((other) => other.unit === unit) === at),
   );
+  /** A value beyond the threshold of a rule must not look equal to it. */
+  const textOf = (field: Field, value: number): string =>
+    props.threshold ? scaleOf(field.unit, { marks: [props.threshold.value] }).format(value) : show(field, value).text;
   const lines = createMemo(() =>
     props.series.map(
       ({ name, field, points }): Line => ({
         name,
         points,
         ...strokeOf(numbers().get(name) ?? 0),
-        format: (value) => (value === null || value === undefined ? '–' : show(field, value).text),
+        format: (value) => (value === null || value === undefined ? '–' : textOf(field, value)),
         axis: leaders().findIndex(({ unit }) => unit === field.unit),
         isMirrored: field.look.mirrored === true,
         isStacked: field.look.stacked ?? props.isStacked,

@@ -1,8 +1,9 @@
 // Reads from the text of a query what its answer does not say: its unit, its hosts, and whether it can be drawn.
 import { parser } from '@prometheus-io/lezer-promql';
 import { labelOf, type Result } from './results.ts';
+import { withoutMacros } from './write-query.ts';
 
-type Node = ReturnType<typeof parser.parse>['topNode'];
+export type Node = ReturnType<typeof parser.parse>['topNode'];
 
 /** A unit as in the metadata, perhaps with `/s`. `1` is a share, and '' is none. Null stands for a constant. */
 type Unit = string | null;
@@ -32,11 +33,13 @@ const DEPTH_MAX = 200;
 /** More would not fit into an address. */
 const HOSTS_MAX = 200;
 
-function partsOf(node: Node | null): Node[] {
+export function partsOf(node: Node | null): Node[] {
   const parts: Node[] = [];
   for (let part = node?.firstChild; part; part = part.nextSibling) if (part.name !== 'LineComment') parts.push(part);
   return parts;
 }
+
+export const treeOf = (promql: string): ReturnType<typeof parser.parse> => parser.parse(withoutMacros(promql));
 
 const isRate = (unit: string) => unit.endsWith('/s');
 
@@ -48,7 +51,7 @@ function quotient(left: Unit, right: Unit, dividesCounts: boolean): Unit {
 }
 
 export function readQuery(text: string): QueryFacts {
-  const tree = parser.parse(text);
+  const tree = treeOf(text);
   const textOf = (node: Node | null | undefined) => (node ? text.slice(node.from, node.to) : '');
   const stringOf = (node: Node | null | undefined) => textOf(node).slice(1, -1);
 

@@ -6,10 +6,24 @@ export const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|
 export const globPattern = (glob: string): string =>
   escaped(glob).replace(/\\[^]/g, (found) => (found === '\\*' ? '.*' : found === '\\?' ? '.' : found));
 
-export const equals = (label: string, value: string): string => `${label}=${JSON.stringify(value)}`;
+/** Grafana's macros, such as `$__rate_interval` and `${__range_s}`. They are filled in when a query is sent, also in strings. */
+const MACRO = /\$__\w+|\$\{__\w+(?::[^}"]{1,50})?\}|\[\[__\w+\]\]/g;
+
+export const macrosIn = (promql: string): string[] => [...new Set(promql.match(MACRO))];
+
+/** Puts a number in the place of each macro, so that the query can be parsed. All positions stay the same. */
+export const withoutMacros = (promql: string): string => promql.replace(MACRO, (macro) => '1'.repeat(macro.length));
+
+/** A string for exactly this text, even if it looks like a macro. */
+const quoted = (text: string): string =>
+  JSON.stringify(text).replace(/\$(?=\{?__)|\[(?=\[__)/g, (first) => (first === '$' ? '\\u0024' : '\\u005b'));
+
+export const labelName = (label: string): string => (/^[A-Za-z_]\w*$/.test(label) ? label : quoted(label));
+export const matcher = (label: string, op: string, value: string): string => labelName(label) + op + quoted(value);
+export const equals = (label: string, value: string): string => matcher(label, '=', value);
 
 const matches = (label: string, patterns: readonly string[]): string =>
-  patterns.length === 0 ? '' : `${label}=~${JSON.stringify(patterns.join('|'))}`;
+  patterns.length === 0 ? '' : matcher(label, '=~', patterns.join('|'));
 
 /** Matches exactly these values. Without any, it is an empty matcher. */
 export function oneOf(label: string, values: readonly string[]): string {
@@ -49,7 +63,7 @@ export function translate(written: string, [first = '', ...more]: readonly strin
 export const rangeOf = (seconds: number): string =>
   `[max_of(step(), ${seconds % 3600 === 0 ? `${seconds / 3600}h` : seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`})]`;
 
-/** A rule has no step. */
+/** A rule has no step, so it gets the shortest range. */
 export const withoutSteps = (promql: string): string => promql.replace(/\[max_of\(step\(\), (\w+)\)\]/g, '[$1]');
 
 /** PromQL sees the figures of hosts without an agent only if a selector names their label. `state` leaves out the Collector's own shares. */

@@ -2,10 +2,13 @@
 // lately.
 import { createEffect, createMemo, createSignal, For, lazy, onCleanup, onMount, Show, untrack } from 'solid-js';
 import { Portal } from 'solid-js/web';
+import { testedText } from '../../../src/core/alerts/tested-text.ts';
 import { reloadAlerts, type Rule } from '../store/alerts.ts';
 import { mainMetrics, type Metric, metricOf } from '../store/metrics.ts';
 import { type Json, ApiError, messageOf, request } from './api.ts';
-import { count, spanText } from './format.ts';
+import { longDuration, spanText } from './format.ts';
+import { type Delivery, DeliveryFields } from './rule-dialog-delivery.tsx';
+import { fixMacros } from './rule-macros.ts';
 import { ruleName } from './rule-name.ts';
 import './rule-dialog.css';
 import { onlyAdmin } from '../store/session.ts';
@@ -20,6 +23,8 @@ export interface RuleDraft {
   readonly promql?: string;
   /** True if that query has a condition of its own, and so needs no threshold. */
   readonly isFilter?: boolean;
+  /** The range of its chart, for `$__range`. */
+  readonly rangeSeconds?: number;
   /** The rule to edit; missing for a new rule. */
   readonly rule?: Rule;
   /** The version of that rule. If somebody has changed the rule meanwhile, it is not saved. */
@@ -35,13 +40,19 @@ type Condition = 'above' | 'below' | 'there';
 
 const SPANS = ['0s', '30s', '1m', '2m', '5m', '10m', '30m'];
 const SPAN_WORDS: Readonly<Record<string, string>> = { '0s': 'a moment' };
-const SEVERITIES = ['critical', 'warning', 'info'];
 const TEST_AFTER_MS = 500;
 const NAMED_HOSTS = 5;
 
 /** Facts, such as `vedette.host.offline`, are values that the brokers know themselves. They keep no history of them. */
 const isFact = (selector: string) => selector.startsWith('vedette.');
 const isShare = ({ selector }: Metric) => selector.includes('.utilization');
+
+function summaryOf(tested: Tested, { promql, together }: Json<'NewRule'>): string {
+  const names = [...new Set(tested.fired.map(({ hostId }) => hostId))];
+  const more = names.length > NAMED_HOSTS ? ` and ${names.length - NAMED_HOSTS} more` : '';
+  const subjects = names.length === 0 ? '' : `, for ${names.slice(0, NAMED_HOSTS).join(', ')}${more}`;
+  return `${testedText(tested, { promql, together, period: 'day', durationText: longDuration })}${subjects}.`;
+}
 
 export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   let dialog!: HTMLDialogElement;
@@ -83,7 +94,9 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     return Number((threshold() + back).toPrecision(6));
   };
   const [span, setSpan] = createSignal(before?.for ?? '2m');
-  const [severity, setSeverity] = createSignal(before?.severity ?? 'warning');
+  const { severity = 'warning', message = '', to = [] } = before ?? {};
+  const [delivery, setDelivery] = createSignal<Delivery>({ severity, message, to });
+  const macros = createMemo(() => fixMacros(promql() ?? '', props.start.rangeSeconds));
   const [tested, setTested] = createSignal<Tested | null>(null);
   const [problem, setProblem] = createSignal<string | null>(null);
   onMount(() => dialog.showModal());
@@ -101,7 +114,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
           hosts: hosts(),
           promql: undefined,
         }
-      : { promql: promql(), metric: undefined, hosts: undefined };
+      : { promql: macros().promql, metric: undefined, hosts: undefined };
   const limits = () =>
     when() === 'there'
       ? { when: undefined, threshold: undefined, recover: undefined }
@@ -109,6 +122,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   // JSON leaves out the fields that are undefined.
   const rule = createMemo(() => ({ ...before, ...watched(), ...limits(), for: span() }) as Json<'NewRule'>);
   const inputError = () => {
+    if (macros().problem !== '') return macros().problem;
     if (when() === 'there') return null;
     if (Number.isNaN(threshold())) return 'Enter a threshold.';
     if (Number.isNaN(recover())) return 'Enter the value at which the alert stops.';
@@ -143,18 +157,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
   const testSummary = () => {
     const answer = tested();
     if (promql() === null && isFact(metric().selector)) return 'The brokers keep no history of this to try it with.';
-    if (answer === null || inputError() !== null) return '';
-    if (answer.hosts === 0)
-      return promql() === null
-        ? 'No host has reported this in the last day.'
-        : 'The query had no result in the last day.';
-    const hostCount = count(answer.hosts, 'host');
-    const times = answer.fired.length;
-    if (times === 0) return `In the last day this rule would have stayed silent. It was tested with ${hostCount}.`;
-    const names = [...new Set(answer.fired.map(({ hostId }) => hostId))];
-    const more = names.length > NAMED_HOSTS ? ` and ${names.length - NAMED_HOSTS} more` : '';
-    const often = times === 1 ? 'once' : `${times} times`;
-    return `In the last day this rule would have alerted you ${often}, for ${names.length} of ${hostCount}: ${names.slice(0, NAMED_HOSTS).join(', ')}${more}.`;
+    return answer === null || inputError() !== null ? '' : summaryOf(answer, rule());
   };
 
   async function save(event: Event): Promise<void> {
@@ -163,7 +166,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
     try {
       // With version 0, a new rule never replaces another one that has the same name.
       const version = before === undefined ? 0 : props.start.version;
-      const body = { ...rule(), severity: severity(), ...(version !== undefined && { version }) };
+      const body = { ...rule(), ...delivery(), ...(version !== undefined && { version }) };
       await request('PUT /api/v1/alerts/rules/{name}', { params: { name: name() }, body });
     } catch (error) {
       const isTaken = before === undefined && error instanceof ApiError && error.code === 'ABORTED';
@@ -264,6 +267,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
               {number('Recovery', recover, setRecover, () => chosenRecover() === null)}.
             </Show>
           </p>
+          <Show when={macros().note}>{(note) => <p class="muted small">{note()}</p>}</Show>
           <Show when={promql() !== null && before === undefined}>
             <p class="sentence">
               Call it{' '}
@@ -280,23 +284,11 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
               />
             </p>
           </Show>
-          {/* The label of a rule of Prometheus comes before the field. */}
-          <Show when={before?.prometheus?.labels?.['severity'] === undefined}>
-            <p class="sentence">
-              Its severity is{' '}
-              <input
-                type="text"
-                required
-                list="severities"
-                aria-label="Severity"
-                value={severity()}
-                onInput={(event) => setSeverity(event.currentTarget.value)}
-              />
-              <datalist id="severities">
-                <For each={SEVERITIES}>{(word) => <option value={word} />}</For>
-              </datalist>
-            </p>
-          </Show>
+          <DeliveryFields
+            value={delivery()}
+            hasSeverity={before?.prometheus?.labels?.['severity'] === undefined}
+            onChange={(changes) => setDelivery({ ...delivery(), ...changes })}
+          />
           <Show when={before?.prometheus?.file}>
             {(file) => (
               <p class="muted small">It comes from {file()}. Applying that file again replaces your changes.</p>

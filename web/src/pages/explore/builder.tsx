@@ -1,13 +1,12 @@
-// The builder: a metric, hosts and a function, which make a query.
-import { createMemo, createSignal, createUniqueId, For, Show } from 'solid-js';
+// The builder: a metric, hosts, filters, a function and a grouping, which make a query.
+import { createMemo, createSignal, Show } from 'solid-js';
 import { hasDerived } from '../../panels/derived.ts';
 import { derivedMatchers, selector, translate } from '../../panels/write-query.ts';
 import { type MetricChoice, MetricChooser } from '../../parts/metric-chooser.tsx';
 import { mainMetrics } from '../../store/metrics.ts';
-import { type Choice, choiceOf, FUNCTIONS, GROUPINGS, NO_CHOICE, queryOf, SPANS } from './choice.ts';
+import { Filters, GroupBy, Select, Suggesting } from './builder-fields.tsx';
+import { AGGREGATIONS, type Choice, choiceOf, FUNCTIONS, NO_CHOICE, queryOf, SPANS } from './choice.ts';
 import type { Names } from './names.ts';
-
-const SUGGESTED_HOSTS = 500;
 
 const mainChoices = (withDerived: boolean): MetricChoice[] =>
   mainMetrics.map(({ label, selector: written, fn }) => ({
@@ -22,11 +21,13 @@ export function exampleQuery(id: string): string {
   return queryOf({ ...NO_CHOICE, ...usualChoice(metric, fn) });
 }
 
-/** The fullest disk is the highest series of each host. */
+/** The fullest disk is the highest series of each host. Another metric has other labels, so the filters go. */
 const usualChoice = (metric: string, fn: string) => ({
   metric,
+  filters: [],
   fn: fn === 'rate' ? fn : '',
-  grouping: fn === 'max' ? 'max by (instance) ' : '',
+  aggregation: fn === 'max' ? fn : '',
+  by: fn === 'max' ? ['instance'] : [],
 });
 
 function choicesOf(metrics: readonly string[]): MetricChoice[] {
@@ -38,6 +39,10 @@ function choicesOf(metrics: readonly string[]): MetricChoice[] {
   return metrics.map((name) => ({ id: selector(name), label: name, fn: isCounter(name) ? 'rate' : 'avg' }));
 }
 
+/** A range that was written by hand is one more choice. */
+const spansWith = (range: string): readonly (readonly [string, string])[] =>
+  SPANS.some(([known]) => known === range) ? SPANS : [...SPANS, [range, `over ${range.slice(1, -1)}`]];
+
 export function Builder(props: {
   promql: string;
   names: Names;
@@ -45,38 +50,15 @@ export function Builder(props: {
   onChoosing: (isChoosing: boolean) => void;
   onChange: (promql: string) => void;
 }) {
-  const choice = createMemo(() => choiceOf(props.promql));
+  const presets = new Map([...mainChoices(true), ...mainChoices(false)].map(({ id, label }) => [id, label]));
+  const choice = createMemo(() => choiceOf(props.promql, [...presets.keys()]));
   const change = (changes: Partial<Choice>) => props.onChange(queryOf({ ...(choice() ?? NO_CHOICE), ...changes }));
-  const label = () => {
-    const metric = choice()?.metric;
-    return (
-      [...mainChoices(true), ...mainChoices(false)].find(({ id }) => id === metric)?.label ??
-      metric ??
-      'Choose a metric'
-    );
-  };
+  const label = () => presets.get(choice()?.metric ?? '') ?? choice()?.metric ?? 'Choose a metric';
   function useChoices() {
     const [others, setOthers] = createSignal<readonly MetricChoice[]>([]);
     void props.names.values('__name__', '').then((metrics) => setOthers(choicesOf(metrics)));
     return () => [...mainChoices(hasDerived()), ...others()];
   }
-  const [hosts, setHosts] = createSignal<readonly string[]>([]);
-  const listId = createUniqueId();
-  const select = <Value extends string | number>(
-    name: string,
-    options: readonly (readonly [Value, string])[],
-    chosen: () => string | number,
-    onChoose: (value: Value) => void,
-  ) => (
-    <select
-      aria-label={name}
-      onChange={({ currentTarget }) =>
-        options[currentTarget.selectedIndex] && onChoose(options[currentTarget.selectedIndex]?.[0] as Value)
-      }
-    >
-      <For each={options}>{([value, text]) => <option selected={chosen() === value}>{text}</option>}</For>
-    </select>
-  );
   return (
     <div class="builder">
       <MetricChooser
@@ -94,40 +76,31 @@ export function Builder(props: {
         {(chosen) => (
           <>
             <span class="muted">of</span>
-            <input
-              type="text"
-              aria-label="Hosts"
-              placeholder="all hosts"
+            <Suggesting
+              label="Hosts"
+              hint="all hosts"
               title="A name, several with commas, or web-*"
-              list={listId}
-              spellcheck={false}
               value={chosen().hosts.join(', ')}
-              onFocus={() => void props.names.values('instance', chosen().metric).then(setHosts)}
-              onChange={({ currentTarget }) => change({ hosts: currentTarget.value.split(/[\s,]+/).filter(Boolean) })}
+              suggest={() => props.names.values('instance', chosen().metric)}
+              onChange={(text) => change({ hosts: text.split(/[\s,]+/).filter(Boolean) })}
             />
-            <datalist id={listId}>
-              <For each={hosts().slice(0, SUGGESTED_HOSTS)}>{(host) => <option value={host} />}</For>
-            </datalist>
-            {select(
-              'Function',
-              FUNCTIONS,
-              () => chosen().fn,
-              (fn) => change({ fn }),
-            )}
+            <Filters choice={chosen()} names={props.names} onChange={change} />
+            <Select label="Function" options={FUNCTIONS} chosen={chosen().fn} onChoose={(fn) => change({ fn })} />
             <Show when={chosen().fn !== ''}>
-              {select(
-                'Span',
-                SPANS,
-                () => chosen().seconds,
-                (seconds) => change({ seconds }),
-              )}
+              <Select
+                label="Span"
+                options={spansWith(chosen().range)}
+                chosen={chosen().range}
+                onChoose={(range) => change({ range })}
+              />
             </Show>
-            {select(
-              'Lines',
-              GROUPINGS,
-              () => chosen().grouping,
-              (grouping) => change({ grouping }),
-            )}
+            <Select
+              label="Lines"
+              options={AGGREGATIONS}
+              chosen={chosen().aggregation}
+              onChoose={(aggregation) => change({ aggregation })}
+            />
+            <GroupBy choice={chosen()} names={props.names} onChange={change} />
           </>
         )}
       </Show>

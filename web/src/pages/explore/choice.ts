@@ -1,6 +1,7 @@
 // The choices of the builder, and the query that they make. The address has only the query, so the choices are read back from it.
 import { HOSTS_MATCHER } from '../../panels/hosts-variable.ts';
-import { like, rangeOf } from '../../panels/write-query.ts';
+import { type Node, partsOf, treeOf } from '../../panels/read-query.ts';
+import { labelName, like, matcher, rangeOf } from '../../panels/write-query.ts';
 
 export const FUNCTIONS = [
   ['', 'Value'],
@@ -12,74 +13,135 @@ export const FUNCTIONS = [
 ] as const;
 
 export const SPANS = [
-  [10, 'over 10 s'],
-  [60, 'over 1 min'],
-  [300, 'over 5 min'],
-  [3600, 'over 1 h'],
+  [rangeOf(10), 'over 10 s'],
+  [rangeOf(60), 'over 1 min'],
+  [rangeOf(300), 'over 5 min'],
+  [rangeOf(3600), 'over 1 h'],
 ] as const;
 
-export const GROUPINGS = [
+export const AGGREGATIONS = [
   ['', 'Each series'],
-  ['sum by (instance) ', 'Sum of each host'],
-  ['avg by (instance) ', 'Mean of each host'],
-  ['max by (instance) ', 'Highest of each host'],
-  ['sum', 'Sum of all'],
-  ['avg', 'Mean of all'],
-  ['max', 'Highest of all'],
+  ['sum', 'Sum of series'],
+  ['avg', 'Mean of series'],
+  ['max', 'Highest of series'],
+  ['min', 'Lowest of series'],
+  ['count', 'Number of series'],
 ] as const;
+
+export const COMPARISONS = [
+  ['=', 'is'],
+  ['!=', 'is not'],
+  ['=~', 'matches'],
+  ['!~', 'does not match'],
+] as const;
+
+export interface Filter {
+  readonly label: string;
+  readonly op: string;
+  readonly value: string;
+}
 
 export interface Choice {
-  /** A selector without hosts. */
+  /** A selector. It has matchers only if they belong to the metric, such as the direction of traffic. */
   readonly metric: string;
+  readonly filters: readonly Filter[];
   /** Names or globs. Empty for all. */
   readonly hosts: readonly string[];
   readonly fn: string;
-  readonly seconds: number;
-  readonly grouping: string;
+  /** The range of `fn`, with its brackets. */
+  readonly range: string;
+  readonly aggregation: string;
+  readonly by: readonly string[];
 }
 
-export const NO_CHOICE: Choice = { metric: '', hosts: [], fn: '', seconds: 60, grouping: '' };
+export const NO_CHOICE: Choice = {
+  ...{ metric: '', filters: [], hosts: [] },
+  ...{ fn: '', range: rangeOf(60), aggregation: '', by: [] },
+};
 
-export function queryOf({ metric, hosts, fn, seconds, grouping }: Choice): string {
-  const matcher = hosts.join() === '$hosts' ? HOSTS_MATCHER : like('instance', hosts);
-  const series =
-    hosts.length === 0
-      ? metric
-      : metric.endsWith('}')
-        ? `${metric.slice(0, -1)}, ${matcher}}`
-        : `${metric}{${matcher}}`;
-  const values = fn === '' ? series : `${fn}(${series}${rangeOf(seconds)})`;
-  return grouping === '' ? values : `${grouping}(${values})`;
+const filterText = ({ label, op, value }: Filter): string => matcher(label, op, value);
+const hostsText = (hosts: readonly string[]): string =>
+  hosts.join() === '$hosts' ? HOSTS_MATCHER : like('instance', hosts);
+
+function withMatchers(metric: string, matchers: readonly string[]): string {
+  const list = matchers.filter(Boolean).join(', ');
+  return list === '' ? metric : metric.endsWith('}') ? `${metric.slice(0, -1)}, ${list}}` : `${metric}{${list}}`;
 }
 
-const STRING = /"(?:\\.|[^"\\])*"/.source;
-const SELECTOR = new RegExp(`^(?:[A-Za-z_:][\\w:]*)?(?:\\{(?:${STRING}|[^"{}])*\\})?$`);
-const HOSTS = new RegExp(`(?:\\{|, )instance(=~?)(${STRING})\\}$`);
+export function queryOf({ metric, filters, hosts, fn, range, aggregation, by }: Choice): string {
+  const series = withMatchers(metric, [...filters.map(filterText), hostsText(hosts)]);
+  const values = fn === '' ? series : `${fn}(${series}${range})`;
+  const grouping = by.length === 0 ? '' : ` by (${by.map(labelName).join(', ')}) `;
+  return aggregation === '' ? values : `${aggregation}${grouping}(${values})`;
+}
 
-function hostsIn(operator: string, literal: string): string[] {
+/** Empty unless the field "Hosts" would write this filter. */
+function hostsIn(filter: Filter): string[] {
+  const globOf = (pattern: string) =>
+    pattern.replace(/\\.|\.\*?/g, (found) => (found === '.*' ? '*' : found === '.' ? '?' : found.slice(1)));
+  const hosts = filter.op === '=' ? [filter.value] : (filter.value.match(/(?:\\.|[^|])+/g) ?? []).map(globOf);
+  return hosts.every((host) => /^[^\s,]+$/.test(host)) && hostsText(hosts) === filterText(filter) ? hosts : [];
+}
+
+/** The text of a name or a string. Null if it has an escape that JSON lacks. */
+function unquoted(written: string): string | null {
+  if (!/^["'`]/.test(written)) return written;
+  if (written.startsWith('`') || !written.includes('\\')) return written.slice(1, -1);
   try {
-    const value: string = JSON.parse(literal);
-    if (operator === '=') return [value];
-    const unescaped = (pattern: string) =>
-      pattern.replace(/\\.|\.\*?/g, (found) => (found === '.*' ? '*' : found === '.' ? '?' : found.slice(1)));
-    return (value.match(/(?:\\.|[^|])+/g) ?? []).map(unescaped);
+    return JSON.parse(written) as string;
   } catch {
-    return [];
+    return null;
   }
 }
 
-/** Null unless the builder would write exactly this query. */
-export function choiceOf(promql: string): Choice | null {
-  const within = (text: string, name: string) => (name === '' ? text : text.slice(name.length + 1, -1));
-  const grouping = GROUPINGS.find(([name]) => name !== '' && promql.startsWith(`${name}(`))?.[0] ?? '';
-  const values = within(promql, grouping);
-  const fn = FUNCTIONS.find(([name]) => name !== '' && values.startsWith(`${name}(`))?.[0] ?? '';
-  const samples = within(values, fn);
-  const seconds = SPANS.find(([span]) => samples.endsWith(rangeOf(span)))?.[0] ?? NO_CHOICE.seconds;
-  const series = fn === '' ? samples : samples.slice(0, -rangeOf(seconds).length);
-  if (series === '' || !SELECTOR.test(series)) return null;
-  const [whole = '', operator = '', literal = '""'] = HOSTS.exec(series) ?? [];
-  const metric = whole === '' ? series : series.slice(0, -whole.length) + (whole.startsWith('{') ? '' : '}');
-  const choice = { metric, hosts: whole === '' ? [] : hostsIn(operator, literal), fn, seconds, grouping };
-  return metric !== '' && queryOf(choice) === promql ? choice : null;
+type TextOf = (node: Node | null | undefined) => string;
+
+function seriesIn(selector: Node, textOf: TextOf, presets: readonly string[]) {
+  const parts = partsOf(selector.getChild('LabelMatchers'));
+  const own = textOf(selector.getChild('Identifier'));
+  // Without a name before the braces, the first part in them stands for the metric.
+  const name = own || `{${textOf(parts.shift())}}`;
+  const all: Filter[] = [];
+  for (const part of parts) {
+    const [label, op, value] = partsOf(part).map((node) => unquoted(textOf(node)));
+    if (!label || !op || typeof value !== 'string') return null;
+    all.push({ label, op, value });
+  }
+  const metricWith = (count: number) => withMatchers(name, all.slice(0, count).map(filterText));
+  const fixed = all.findLastIndex((_, at) => presets.includes(metricWith(at + 1))) + 1;
+  const filters = all.slice(fixed);
+  const hostsAt = filters.findLastIndex((filter) => hostsIn(filter).length > 0);
+  const hosts = filters.slice(hostsAt, hostsAt + 1).flatMap(hostsIn);
+  return name === '{}'
+    ? null
+    : { metric: metricWith(fixed), filters: filters.filter((_, at) => at !== hostsAt), hosts };
+}
+
+/**
+ * Null unless the builder can write a query that means the same.
+ * @param presets selectors that are offered as metrics. Their matchers are not shown as filters.
+ */
+export function choiceOf(promql: string, presets: readonly string[] = []): Choice | null {
+  const tree = treeOf(promql);
+  const textOf: TextOf = (node) => (node ? promql.slice(node.from, node.to) : '');
+  let isPlain = true;
+  tree.iterate({
+    enter: ({ type }) => void (isPlain &&= !type.isError && !/^(?:LineComment|Without)$/.test(type.name)),
+  });
+  let node = isPlain ? tree.topNode.firstChild : null;
+  /** Steps into a call of one of these, and returns its name. */
+  function enter(kind: string, names: readonly (readonly [string, string])[]): string {
+    const [name, args] = [textOf(node?.firstChild), partsOf(node?.getChild('FunctionCallBody') ?? null)];
+    if (node?.name !== kind || args.length !== 1 || !names.some(([known]) => known === name)) return '';
+    node = args[0] ?? null;
+    return name;
+  }
+  const labels = partsOf(node?.getChild('AggregateModifier')?.getChild('GroupingLabels') ?? null);
+  const by = labels.flatMap((label) => unquoted(textOf(label)) || []);
+  const [aggregation, fn] = [enter('AggregateExpr', AGGREGATIONS), enter('FunctionCall', FUNCTIONS)];
+  const selector = fn === '' ? node : node?.name === 'MatrixSelector' ? node.firstChild : null;
+  if (selector?.name !== 'VectorSelector' || by.length < labels.length) return null;
+  const range = fn === '' ? NO_CHOICE.range : promql.slice(selector.to, node?.to).trim();
+  const series = seriesIn(selector, textOf, presets);
+  return series && { ...series, fn, range, aggregation, by };
 }

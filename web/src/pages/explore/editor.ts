@@ -8,13 +8,13 @@ import {
 } from '@codemirror/autocomplete';
 import { type Completion, moveCompletionSelection } from '@codemirror/autocomplete';
 import { history, historyKeymap, insertNewline, standardKeymap } from '@codemirror/commands';
-import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
+import { bracketMatching, ensureSyntaxTree, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
 import { linter, type LintSource } from '@codemirror/lint';
-import { StateEffect } from '@codemirror/state';
+import { EditorState, StateEffect } from '@codemirror/state';
 import { EditorView, keymap, placeholder } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { newCompleteStrategy, PromQLExtension } from '@prometheus-io/codemirror-promql';
-import { selector } from '../../panels/write-query.ts';
+import { selector, withoutMacros } from '../../panels/write-query.ts';
 import type { Names } from './names.ts';
 import { placeOf, UNSUPPORTED } from './problems.ts';
 
@@ -46,6 +46,9 @@ const colours = HighlightStyle.define([
   { tag: tags.number, color: 'var(--warn)' },
   { tag: tags.comment, color: 'var(--muted)' },
 ]);
+
+/** A query that takes longer to parse is checked only by the brokers. */
+const PARSE_MS = 200;
 
 const errorChanged = StateEffect.define();
 
@@ -90,7 +93,13 @@ export function createEditor({ parent, text, label, hint, names, onInput, onEnte
     const now = view.state.doc.toString();
     const place = now === refused.text ? placeOf(now, refused.error) : null;
     if (place !== null) return [{ ...place, severity: 'error' }];
-    return now.trim() === '' ? [] : whileTyping(view);
+    const doc = withoutMacros(now);
+    // A variable of a dashboard can stand for any part of a query, so only the brokers can judge it.
+    if (now.trim() === '' || doc.replace(/"(?:\\.|[^"\\])*"/g, '').includes('$')) return [];
+    // The linter knows no macros, so it gets a copy without them. It reads only the state of its view.
+    const copy = EditorState.create({ doc, extensions: promql.asExtension() });
+    if (ensureSyntaxTree(copy, now.length, PARSE_MS) === null) return [];
+    return whileTyping({ state: copy.update({}).state } as EditorView);
   }
   function enter(target: EditorView): boolean {
     closeCompletion(target);

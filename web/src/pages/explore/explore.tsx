@@ -7,7 +7,7 @@ import { useKeys } from '../../frame/keyboard.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
 import { usesHosts } from '../../panels/hosts-variable.ts';
 import { PanelCards } from '../../panels/panel.tsx';
-import { createPanelData } from '../../panels/panel-data.ts';
+import { createPanelData, type PanelAnswer } from '../../panels/panel-data.ts';
 import {
   explorePath,
   KINDS,
@@ -18,6 +18,7 @@ import {
   queryParameters,
 } from '../../panels/panel-spec.ts';
 import { hostsOf, readQuery } from '../../panels/read-query.ts';
+import { withMacros } from '../../panels/steps.ts';
 import { UNITS } from '../../panels/units.ts';
 import { withoutSteps } from '../../panels/write-query.ts';
 import { duration } from '../../parts/format.ts';
@@ -33,6 +34,7 @@ import { choiceOf } from './choice.ts';
 import { Download } from './download.tsx';
 import './explore.css';
 import { createNames } from './names.ts';
+import { asWrittenError } from './problems.ts';
 import { QueryField } from './query-field.tsx';
 
 const EXAMPLES = [
@@ -40,6 +42,18 @@ const EXAMPLES = [
   ['disk', 'The fullest disks'],
   ['in', 'Traffic into each host'],
 ] as const;
+
+const draftOf = (promql: string, [from, to]: readonly [number, number]): RuleDraft => ({
+  promql: withoutSteps(promql),
+  isFilter: readQuery(promql).isFilter,
+  rangeSeconds: to - from,
+});
+
+/** @param filled the query with the values of its variables. */
+function errorIn(answer: PanelAnswer | null, written: string, filled: string): string {
+  const result = answer?.results.find(({ promql }) => promql === filled);
+  return answer && result ? asWrittenError(written, withMacros(result, answer.grid), result.problem) : '';
+}
 
 export function Explore() {
   const view = createPageView();
@@ -89,8 +103,7 @@ export function Explore() {
     setQuery(queryParameters(others));
     setRowsWanted(Math.max(1, others.length));
   }
-  const errorOf = (text: string) =>
-    data.answer()?.results.find(({ promql }) => promql === variables.fillQuery(text))?.problem ?? '';
+  const errorOf = (text: string) => errorIn(data.answer(), text, variables.fillQuery(text));
   /** An example must not lose the dashboard to which a panel is being added. */
   const ofDashboard = () =>
     query('dashboard') === null ? '' : `&dashboard=${encodeURIComponent(query('dashboard') ?? '')}`;
@@ -138,12 +151,7 @@ export function Explore() {
                 <button
                   type="button"
                   disabled={row().promql.trim() === ''}
-                  onClick={() =>
-                    setRule({
-                      promql: withoutSteps(variables.fillQuery(row().promql)),
-                      isFilter: readQuery(row().promql).isFilter,
-                    })
-                  }
+                  onClick={() => setRule(draftOf(variables.fillQuery(row().promql), view.range()))}
                 >
                   Alert me about this
                 </button>
