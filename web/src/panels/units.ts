@@ -40,8 +40,8 @@ function multipleOf({ form, symbol }: Unit, size: number): readonly [times: numb
     return [length, name + symbol];
   }
   if (form !== 'count' && form !== 'si' && form !== 'binary') return [1, symbol];
-  // Four digits are no longer than `2.03 k`, and may be a year or a port.
-  if (form === 'count' && size < 10_000) return [1, symbol];
+  // Four digits are no longer than `2.03 k`, and may be a year or a port. Beyond the last prefix, an exponent is enough.
+  if (form === 'count' && (size < 10_000 || size >= 1e15)) return [1, symbol];
   // There are no thousandths of a byte.
   if (form === 'si' && size > 0 && size < 0.9995 && !/^[Bb](?:\/s)?$/.test(symbol)) {
     const below = Math.min(5, Math.ceil(-Math.log10(size / 0.9995) / 3));
