@@ -72,9 +72,7 @@ function List(props: { state: 'active' | 'dropped' }) {
   const jobs = createMemo(() => {
     const [byJob, wanted] = [new Map<string, Target[]>(), health()];
     const shown = wanted === null ? found() : withHealth(found(), wanted);
-    for (const target of shown.toSorted(
-      (a, b) => rankOf(a) - rankOf(b) || inOrder(a.labels['instance'] ?? '', b.labels['instance'] ?? ''),
-    ))
+    for (const target of shown.toSorted((a, b) => rankOf(a) - rankOf(b) || inOrder(a.name, b.name)))
       cached(byJob, target.scrapePool, () => []).push(target);
     return byJob;
   });
