@@ -45,6 +45,8 @@ const PANELS: Readonly<Record<string, Omit<Panel, 'title'>>> = {
     unit: 's',
   },
   text: { kind: 'text', queries: [], text: '# Help\n<img src=x onerror=alert(1)> [more](https://example.org/)' },
+  steps: { kind: 'chart', queries: [LOAD, { promql: 'max(increase(wait_bucket[$__interval]))', name: 'more' }] },
+  mixed: { kind: 'chart', queries: [{ ...LOAD, format: 'table' }] },
   undrawn: { kind: 'chart', queries: [], undrawn: 'asks Loki' },
 };
 
@@ -154,6 +156,14 @@ test('a chart draws its series, and a rate of a scrape each minute in a second u
   assert.equal(await texts('chart', '.legend span'), ['a', 'b', 'c', 'rate']);
   assert.equal(await texts('chart', '.legend b'), [...loads.map(String), `${Math.round(rate)} req/s`]);
   await hasLinesAt('chart', loads);
+  assert.equal(await texts('chart', '.result-notes p'), ['rate: Samples are far apart, so the range is 4 min.']);
+});
+
+test('an increase over each step gets longer steps if it needs them, and series in one table are no line', async () => {
+  const [more = 0] = await answerOf('max(increase(wait_bucket[2m]))');
+  assert.equal(await figures('steps', '.legend b'), [...loads, Math.round(more)]);
+  assert.equal(await texts('steps', '.result-notes p'), ['more: Samples are far apart, so the range is 2 min.']);
+  assert.match((await texts('mixed', '[role=alert]')).join(), 'several rows for one time');
 });
 
 test('a stack adds up its series, and mirrors one', async () => {

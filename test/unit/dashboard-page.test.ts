@@ -2,6 +2,7 @@
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Panel, Variable } from '../../src/core/dashboards/model.ts';
+import { listText, questionOf, readList } from '../../src/core/dashboards/variable-syntax.ts';
 import { ALL, chosenOf } from '../../src/core/dashboards/variables.ts';
 import { fillPanel, withKind, withQueries } from '../../web/src/pages/dashboards/fill-panel.ts';
 import { added, closeGaps, moved, placeOfCopy, replaced, sectionsOf } from '../../web/src/pages/dashboards/layout.ts';
@@ -9,7 +10,6 @@ import {
   existing,
   inOrderOfUse,
   optionsOf,
-  questionOf,
   seriesText,
   valuesOf,
 } from '../../web/src/pages/dashboards/variable-options.ts';
@@ -95,6 +95,12 @@ test('the queries of variables are read as Grafana reads them', () => {
   assert.equal(questionOf('up{job="a"}'), { of: 'series', selector: 'up{job="a"}' });
 });
 
+test('adding to a list changes none of its values', () => {
+  const options = [...readList('a : b : c, d\\,e'), { value: 'f : g' }];
+  assert.equal(options.slice(0, 2), [{ value: 'c', text: 'a : b' }, { value: 'd,e' }]);
+  assert.equal(readList(`${listText(options)}, h, `, options), [...options, { value: 'h' }]);
+});
+
 test('a regex chooses and shortens the options, and each order is that of Grafana', () => {
   const values = (regex: string, sort?: Variable['sort']) =>
     optionsOf(['web-10:80', 'web-9:80', 'web-9:81', 'Db'], regex, sort).map(({ value }) => value);
@@ -107,6 +113,9 @@ test('a regex chooses and shortens the options, and each order is that of Grafan
   const series = [seriesText({ __name__: 'port', index: '3', name: 'uplink' })];
   const named = optionsOf(series, '/name="(?<text>[^"]+)|index="(?<value>[^"]+)/g', undefined);
   assert.equal(named, [{ value: '3', text: 'uplink' }]);
+  assert.equal(values('/^(?!web)(.)/'), ['D']);
+  assert.equal(optionsOf(['a'.repeat(200)], '/^(\\w+_?)*!$/', undefined), []);
+  assert.throws(() => values('(?!a)(b+)*'), /repeats a group/);
   assert.throws(() => values('('), /regular expression/);
 });
 
@@ -166,8 +175,8 @@ test('queries that come back from Explore keep their other fields, and the ids t
   );
 });
 
-test('a gauge that becomes a chart asks for the whole range', () => {
-  const gauge: Panel = { title: '', kind: 'gauge', queries: [{ promql: 'up', instant: true }] };
+test('a gauge that becomes a chart asks for series over the whole range', () => {
+  const gauge: Panel = { title: '', kind: 'gauge', queries: [{ promql: 'up', instant: true, format: 'table' }] };
   assert.equal(
     [withKind(gauge, 'chart').queries, withKind(gauge, 'bars').queries],
     [[{ promql: 'up' }], gauge.queries],

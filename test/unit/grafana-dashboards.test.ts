@@ -80,9 +80,9 @@ test('old rows, graphs, single stats and tables become those of today', () => {
   );
   assert.equal(
     [disk?.kind, disk?.unit, disk?.min, disk?.overrides],
-    ['stack', 'bytes', 0, [{ regex: 'wait', unit: 'ms', stacked: false }]],
+    ['stack', 'bytes', 0, [{ regex: 'wait', unit: 'ms', stacked: false, ownAxis: true }]],
   );
-  assert.equal([load?.kind, load?.unit, load?.reduce, load?.max], ['gauge', 'suffix: jobs', 'mean', 9]);
+  assert.equal([load?.kind, load?.suffix, load?.reduce, load?.max], ['gauge', ' jobs', 'mean', 9]);
   assert.equal(load?.thresholds, [{ color: 'green' }, { from: 5, color: 'orange' }, { from: 8, color: 'red' }]);
   assert.equal(load?.mappings, [{ special: 'null', text: 'N/A' }]);
   assert.equal(hosts?.overrides, [
@@ -135,6 +135,14 @@ test('a panel that would show something else says why, and costs only itself', (
     [override('byValue', 'unit'), /kind "byValue"/],
     [{ type: 'stat', options: { reduceOptions: { calcs: ['variance'] } } }, /calculation "variance"/],
     [{ type: 'stat', options: { reduceOptions: { fields: '/(/' } } }, /has a wrong setting: columns is "\("/],
+    [{ targets: [{ expr: 'up', format: 'table' }], transformations: [{ id: 'organize' }] }, /a table as the data/],
+    [{ type: 'heatmap', targets: [{ expr: 'up', format: 'table' }] }, /a table as the data/],
+    [{ transformations: [{ id: 'labelsToFields' }, { id: 'merge' }] }, /a table as the data/],
+    [{ type: 'stat', options: { reduceOptions: { fields: '/^(?!a)(b+)*$/' } } }, /repeats a group/],
+    [{ type: 'singlestat', valueName: 'avg', nullPointMode: 'null as zero' }, /missing values as zero/],
+    [{ type: 'heatmap', options: { cellValues: { unit: 'reqps' } } }, /unit for the cells/],
+    [{ type: 'heatmap', options: { rowsFrame: { layout: 'ge' } } }, /upper bound/],
+    [{ type: 'heatmap', dataFormat: 'tsbuckets', yBucketBound: 'lower' }, /upper bound/],
     [{ type: 'graph', xaxis: { mode: 'histogram' } }, /"histogram"/],
     [{ type: undefined, libraryPanel: { uid: 'gone' } }, /library panel/],
   ] as const) {
@@ -150,6 +158,35 @@ test('a panel that would show something else says why, and costs only itself', (
   );
   const filter = { name: 'f', type: 'adhoc', filters: [{ key: 'a', operator: '=', value: 'b' }] };
   assert.is(translate({ templating: { list: [filter] }, panels: [UP] }).drawn, 0);
+});
+
+const panelOf = (written: object) => translate({ panels: [{ ...UP, ...written }] }).dashboard.panels[0];
+
+test('an old graph keeps the ends of both axes, and a single stat its unit between its prefix and postfix', () => {
+  const yaxes = [
+    { format: 'percent', min: 0, max: 100 },
+    { format: 'ms', min: '1' },
+  ];
+  const graph = panelOf({ type: 'graph', yaxes, seriesOverrides: [{ alias: 'wait', yaxis: 2 }] });
+  assert.equal([graph?.max, graph?.overrides], [100, [{ name: 'wait', unit: 'ms', min: 1, ownAxis: true }]]);
+  const stat = panelOf({ type: 'singlestat', format: 'bytes', prefix: '~', postfix: '/day' });
+  assert.equal([stat?.prefix, stat?.unit, stat?.suffix], ['~', 'bytes', '/day']);
+});
+
+test('a panel that is not drawn keeps its unit and its valid queries of Prometheus', () => {
+  const targets = [{ expr: 'sum(' }, { expr: 'up', format: 'table', instant: true }, { expr: 'up{a="$__org"}' }];
+  const bars = panelOf({ type: 'barchart', targets, fieldConfig: { defaults: { unit: 'bytes' } } });
+  assert.equal([bars?.unit, bars?.queries], ['bytes', [{ promql: 'up', id: 'B', instant: true }]]);
+  assert.equal(panelOf({ datasource: { type: 'loki' } })?.queries, []);
+});
+
+test('queries after the 26th have ids, too', () => {
+  const ids = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'AA', 'AB', 'ZZ'];
+  const queries = panelOf({ targets: ids.map((refId) => ({ expr: 'up', refId })) })?.queries;
+  assert.equal(
+    queries?.flatMap(({ id }) => id ?? []),
+    ['ZZ'],
+  );
 });
 
 test('calculated columns get the names that Grafana gives them', () => {

@@ -11,7 +11,7 @@ import { heatRows } from '../../web/src/panels/heat-rows.ts';
 import { toneOf } from '../../web/src/panels/look.ts';
 import { htmlOf } from '../../web/src/panels/markdown.ts';
 import { notesOf } from '../../web/src/panels/notes.ts';
-import type { PanelSettings } from '../../web/src/panels/panel-spec.ts';
+import type { PanelQuery, PanelSettings } from '../../web/src/panels/panel-spec.ts';
 import { reduce } from '../../web/src/panels/reduce.ts';
 import type { Labels, Result } from '../../web/src/panels/results.ts';
 import { seriesOf } from '../../web/src/panels/series.ts';
@@ -87,6 +87,10 @@ test('an axis fits its data, and tells its labels apart', () => {
   assert.equal(labels('1', [0.9991, 0.9999]), ['99.9 %', '99.95 %', '100 %']);
   assert.equal(labels('By', [2 ** 28, 2 ** 30]), ['256 MiB', '512 MiB', '768 MiB', '1 GiB']);
   assert.equal(labels('%', [3, 4], { min: 0, max: 100 }), ['0', '50 %', '100 %']);
+  assert.equal(labels('short', [0, 9.2e18]), ['0', '5e18', '1e19']);
+  assert.equal(labels('bytes', [0, 2 ** 63]), ['0', '4 EiB', '8 EiB']);
+  assert.equal(labels('short', [0, 2e24]), ['0', '1e24', '2e24']);
+  for (const top of [1, 5]) assert.equal(labels('bool_yes_no', [0, top]), ['No', 'Yes']);
   const before = fitAxis(scaleOf(''), [[61, 74]]);
   assert.equal(fitAxis(scaleOf(''), [[66, 74]], {}, before), before);
 
@@ -235,16 +239,57 @@ test('a sum of too many series says that some are missing', () => {
   assert.is(note?.text, 'These are the 1 largest of 1,201 series; 1,200 are left out, also of sums and shares.');
 });
 
-test('at every window, the range of a rate has two samples of a scrape each minute, and leaves out none', () => {
-  for (const seconds of [60, 300, 3600, 6 * 3600, 86_400, 30 * 86_400])
-    for (const kind of ['chart', 'number'] as const)
-      for (const promql of ['rate(x[$__rate_interval])', 'increase(x[$__interval])']) {
-        const grid = gridFor({ kind, queries: [{ promql }] }, [1e9 - seconds, 1e9]);
-        const range = Number(/\[(\d+)s\]/.exec(withMacros({ promql }, grid))?.[1]);
-        const isRight = promql.startsWith('rate') ? range >= grid.step + 60 : range === (grid.step || range);
-        assert.ok(range >= 120 && isRight, `${promql} over ${seconds} s has ${range} s`);
-        assert.is(withMacros({ promql: '$__range' }, grid), `${seconds}s`);
-      }
+test('the macros have the lengths that Grafana gives them, or else those for a scrape each minute', () => {
+  const ranges = (seconds: number, own: Partial<PanelQuery> = {}, kind: 'chart' | 'number' = 'chart') => {
+    const query = { promql: '$__interval $__rate_interval $__range', ...own };
+    return withMacros(query, gridFor({ kind, queries: [query] }, [1e9 - seconds, 1e9]));
+  };
+  for (const kind of ['chart', 'number'] as const) {
+    assert.is(ranges(300, {}, kind), '15s 60s 300s');
+    assert.is(ranges(6 * 3600, {}, kind), '60s 75s 21600s');
+    assert.is(ranges(300, { stepMin: '5s' }, kind), '5s 20s 300s');
+    assert.is(ranges(300, { stepMin: '1m' }, kind), '60s 240s 300s');
+    assert.is(ranges(300, { isSlow: true }, kind), '120s 240s 300s');
+  }
+});
+
+test('a chart does not draw the rows of several series as one line', () => {
+  const lines = (...all: Labels[]) => {
+    const table = result({ format: 'table' }, ...all.map((labels) => [labels, 1, 2] as const));
+    return seriesOf(framesOf([table], true), { queries: [] }, { start: 0, end: 1, step: 1 }).length;
+  };
+  assert.equal([lines({ pod: 'a' }), lines({ pod: 'a' }, { pod: 'b' })], [1, 0]);
+});
+
+test('patterns match and replace as in JavaScript, and end even if they nest repetitions', () => {
+  const renamed = (name: string, regex: string, to: string) =>
+    transform(framesOf([result({ name }, [{}, 1])], true), [{ kind: 'rename', regex, to }]).frames[0]?.[1]?.title;
+  for (const regex of [
+    '(\\w+)-(x)?',
+    '^(?!Time)(.)',
+    '^((?!a|b).)*$',
+    '(?<n>\\d+)',
+    '(?<=-)(.*)',
+    '[^]',
+    '\\u0077',
+    '',
+  ])
+    for (const to of ['<$1|$2>', '$&$$', '$<n>', 'a\\b'])
+      assert.is(renamed('web-10', regex, to), 'web-10'.replace(new RegExp(regex), to), `${regex} to ${to}`);
+  const long = 'a'.repeat(200);
+  for (const regex of ['^(\\w+_?)*!$', '^(a|a)*!$', '^(?!b)(\\w+_?)*!$']) assert.is(renamed(long, regex, ''), long);
+});
+
+test('the series of an axis of their own lack the ends of the panel, and a figure has its prefix and suffix', () => {
+  const overrides = [{ name: 'b', ownAxis: true, max: 5 }];
+  const shown = figures(
+    { min: 0, max: 1, prefix: '~', suffix: ' free', overrides },
+    result({ name: '{{n}}', unit: 'bytes' }, [{ n: 'a' }, 1], [{ n: 'b' }, 2048]),
+  );
+  assert.equal(
+    shown.map(({ text, field: { look } }) => [text, look.min, look.max].join()),
+    ['~1 B free,0,1', '~2 KiB free,,5'],
+  );
 });
 
 test('Markdown runs nothing, loads nothing, and links only to web pages', () => {

@@ -5,6 +5,7 @@ import { parseQuery } from '../promql/parse.ts';
 import { HOUR_MS, MINUTE_MS } from '../units.ts';
 import type { Work } from '../work.ts';
 import type { Panel, Variable } from './model.ts';
+import { compilePattern, nestsRepetitions } from './patterns.ts';
 import { mistakeAt, wrong } from './readers.ts';
 import { ALL, fillMacros, fillVariables, type Values } from './variables.ts';
 
@@ -79,12 +80,13 @@ function checkUnfilled(query: string, advice: string): void {
   );
 }
 
-/** Checks only the syntax. Running a regular expression of JavaScript can take any time. */
+/** Checks the syntax, and that a page would run it. */
 export function checkRegex(regex: string | undefined, path: string): void {
   if (regex === undefined) return;
   if (regex.length > lengthMax) wrong(path, regex, `at most ${lengthMax} characters long`);
   try {
     RegExp(regex);
+    if (nestsRepetitions(regex)) compilePattern(regex);
   } catch (error) {
     wrong(path, regex, `a regular expression of JavaScript (${describeError(error).split(': ').at(-1)})`);
   }

@@ -76,6 +76,9 @@ export interface Panel extends Look {
   readonly shows?: 'value' | 'name' | 'both';
   /** True if a number has a small chart of the range behind it. It needs `reduce`. */
   readonly sparkline?: boolean;
+  /** The texts before and after each figure and its unit. */
+  readonly prefix?: string;
+  readonly suffix?: string;
   /** True if each series of a heat map is a row. Otherwise buckets are rows, and other values are counted in rows of equal height. */
   readonly seriesAsRows?: boolean;
   /** The column by which a table is sorted at first. */
@@ -99,6 +102,10 @@ export interface Query {
   /** The shortest step, as a duration or a variable. */
   readonly stepMin?: string;
 }
+
+/** The id of a query that has none of its own. As in Grafana, `AA` and `AB` follow `Z`. */
+export const queryIdAt = (at: number): string =>
+  (at < 26 ? '' : queryIdAt(Math.floor(at / 26) - 1)) + String.fromCharCode(65 + (at % 26));
 
 /** The settings that a panel has for all series and columns, and an override for some. */
 export interface Look {
@@ -133,6 +140,8 @@ export interface Override extends Look {
   /** True if the series is drawn below the axis. */
   readonly mirrored?: boolean;
   readonly stacked?: boolean;
+  /** True if the series has another axis than the others of its unit, without the `min` and `max` of the panel. */
+  readonly ownAxis?: boolean;
 }
 
 export type Transformation =

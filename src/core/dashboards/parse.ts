@@ -19,7 +19,7 @@ import {
   anyList,
   boolean,
   choice,
-  exact,
+  verbatim,
   flag,
   integer,
   list,
@@ -39,8 +39,8 @@ const UNITS = 'one of "none", "1", "%", "By", "By/s", "s", "/s", a unit of Grafa
 
 const title = text(titleLengthMax);
 const color = text(50);
-const name = required(exact, 'a string');
-const names = list(exact, itemsMax);
+const name = required(verbatim, 'a string');
+const names = list(verbatim, itemsMax);
 
 const checked =
   (read: Reader<string>, isRight: (value: string) => boolean, right: string): Reader<string> =>
@@ -79,8 +79,8 @@ const thresholds = (read: typeof list): Reader<Panel['thresholds']> => {
 const mapping = object<Mapping>(
   'mapping',
   {
-    ...{ value: exact, from: number, to: number, regex: exact, special: choice(['null', 'nan', 'null+nan']) },
-    ...{ text: exact, color },
+    ...{ value: verbatim, from: number, to: number, regex: verbatim, special: choice(['null', 'nan', 'null+nan']) },
+    ...{ text: verbatim, color },
   },
   ({ value, from, to, regex, special }) =>
     countOf(value, from ?? to, regex, special) !== 1 && 'a mapping needs one of value, from and to, regex or special',
@@ -96,8 +96,8 @@ const unit = checked(title, isKnownUnit, UNITS);
 const override = object<Override>(
   'rule in overrides',
   {
-    ...{ name: exact, regex: exact, query: title, unit, ...look(anyList) },
-    ...{ hidden: boolean, mirrored: boolean, stacked: boolean },
+    ...{ name: verbatim, regex: verbatim, query: title, unit, ...look(anyList) },
+    ...{ hidden: boolean, mirrored: boolean, stacked: boolean, ownAxis: flag },
   },
   (read) => countOf(read.name, read.regex, read.query) !== 1 && 'an override needs one of name, regex or query',
 );
@@ -118,13 +118,13 @@ const TRANSFORMATIONS: { readonly [Kind in Transformation['kind']]: Reader<Step<
     },
     ({ by, of = [] }) => OPERATORS.includes(by) && of.length !== 2 && `of has ${of.length} items; "${by}" needs two`,
   ),
-  keep: object('keep step', { kind: () => 'keep', names, regex: exact }),
+  keep: object('keep step', { kind: () => 'keep', names, regex: verbatim }),
   rename: object('rename step', { kind: () => 'rename', regex: name, to: name }),
   sort: object('sort step', { kind: () => 'sort', by: name, descending: flag }),
   join: object('join', { kind: () => 'join', by: name, inner: flag }),
   organize: object('step of the kind organize', {
     ...{ kind: () => 'organize', exclude: names, order: names },
-    rename: pairs(exact, 'a pair such as ["Value", "Load"]'),
+    rename: pairs(verbatim, 'a pair such as ["Value", "Load"]'),
   }),
   group: object('group step', {
     ...{ kind: () => 'group', by: withDefault(names, []) },
@@ -172,11 +172,11 @@ const panel = object<Panel>(
       repeat: title,
       sideBySide: integer(1, 24),
       folded: flag,
-      text: exact,
+      text: verbatim,
       reduce: choice(REDUCERS),
     },
-    ...{ likeGrafana: flag, shares: flag, eachRow: flag, columns: exact, shows: choice(['value', 'name', 'both']) },
-    ...{ sparkline: flag, seriesAsRows: flag },
+    ...{ likeGrafana: flag, shares: flag, eachRow: flag, columns: verbatim, shows: choice(['value', 'name', 'both']) },
+    ...{ sparkline: flag, prefix: verbatim, suffix: verbatim, seriesAsRows: flag },
     sortBy: object('sortBy', { column: name, descending: flag }),
     ...look(list),
     ...{ overrides: list(override, itemsMax), transformations: list(transformation, 100), undrawn: text() },
@@ -191,7 +191,7 @@ export function parsePanel(written: unknown, path: string): Panel {
   return required(panel, 'a panel, such as {"title": "Up", "query": "up"}')(fields, path);
 }
 
-const option = object<NonNullable<Variable['options']>[number]>('choice', { value: name, text: exact });
+const option = object<NonNullable<Variable['options']>[number]>('choice', { value: name, text: verbatim });
 const VARIABLE_KINDS = ['query', 'list', 'interval', 'constant', 'text'] as const;
 
 export const parseVariable = required(
@@ -203,7 +203,7 @@ export const parseVariable = required(
         'a word such as "job"',
       ),
       kind: required(choice(VARIABLE_KINDS), `one of ${VARIABLE_KINDS.join(', ')}`),
-      ...{ label: title, hidden: flag, query: text(), regex: exact },
+      ...{ label: title, hidden: flag, query: text(), regex: verbatim },
       sort: choice(['text', 'text-desc', 'number', 'number-desc']),
       options: list((value, path) => option(isObject(value) ? value : { value }, path), itemsMax),
       selected: (value, path) => names(typeof value === 'string' ? [value] : value, path),

@@ -39,12 +39,12 @@ export const withDefault =
     read(value, path) ?? preset;
 
 /** A text in which spaces count, and which may be empty. */
-export const exact = optional((value, path) => (typeof value === 'string' ? value : wrong(path, value, 'a string')));
+export const verbatim = optional((value, path) => (typeof value === 'string' ? value : wrong(path, value, 'a string')));
 
 export const text =
   (lengthMax = Number.POSITIVE_INFINITY): Reader<string> =>
   (value, path) => {
-    const trimmed = exact(value, path)?.trim() ?? '';
+    const trimmed = verbatim(value, path)?.trim() ?? '';
     if (!isLongerThan(trimmed, lengthMax)) return trimmed || undefined;
     throw mistakeIn(path, `has ${Array.from(trimmed).length} characters; the limit is ${lengthMax}`);
   };

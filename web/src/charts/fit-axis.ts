@@ -64,5 +64,7 @@ export function fitAxis(scale: ValueScale, lines: readonly Points[], fit: Fit = 
     values.some((value) => textOf(value, digits) === textOf(value + step / 2, digits));
   let digits = 3;
   while (digits < DIGITS_MAX && isCoarse(digits)) digits++;
-  return { low, high, step, marks: values.map((value) => ({ value, text: textOf(value, digits) })) };
+  const marks = values.map((value) => ({ value, text: textOf(value, digits) }));
+  // All values but zero are "Yes".
+  return { low, high, step, marks: marks.filter(({ text }, at) => text !== marks[at - 1]?.text) };
 }

@@ -157,10 +157,14 @@ export function LineChart(props: LineChartProps) {
   );
 }
 
-/** Selects the points that have no neighbour, and so no line. */
-function isolatedPoints({ data }: uPlot, series: number): number[] {
+/** Selects the points in the range that have no neighbour, and so no line. uPlot would draw one before the range over the axis. */
+function isolatedPoints({ data, scales }: uPlot, series: number): number[] {
   const points = data[series] ?? [];
-  return [...points.keys()].filter((at) => isPoint(points[at]) && !isPoint(points[at - 1]) && !isPoint(points[at + 1]));
+  const { min, max } = scales['x'] ?? {};
+  const isInRange = (time = 0) => time >= (min ?? time) && time <= (max ?? time);
+  return [...points.keys()].filter(
+    (at) => isInRange(data[0][at]) && isPoint(points[at]) && !isPoint(points[at - 1]) && !isPoint(points[at + 1]),
+  );
 }
 
 const isPoint = (value: number | null | undefined) => value !== null && value !== undefined;

@@ -4,7 +4,7 @@ import { unitOfMetric } from './metadata.ts';
 import type { PanelQuery } from './panel-spec.ts';
 import { readQuery } from './read-query.ts';
 import { type Grid, numberOf, type Result, type ResultSeries } from './results.ts';
-import { gridOf, withMacros } from './steps.ts';
+import { gridOf, leastStepOf, macroRangeOf, SLOW_RANGE, withMacros } from './steps.ts';
 import { unitOfResult } from './units.ts';
 
 const POINTS_MIN = 8;
@@ -58,10 +58,13 @@ async function askOne(query: PanelQuery, grid: Grid, { largest, isBare }: Asking
     unit: isBare ? 'plain' : unitOfResult(derived, sent, newest),
     series,
     omitted: answer.omitted ?? 0,
+    ...(query.isSlow && { isSlow: true, longerRange: macroRangeOf(query, grid) }),
     warnings: [...(answer.warnings ?? []), ...((!isBare && answer.infos) || [])],
     problem: '',
   };
 }
+
+const isEmpty = (result: Result | undefined): boolean => result?.series.length === 0 && result.problem === '';
 
 /** The brokers name this field whenever series × steps exceed a limit. */
 const hasTooManySteps = (error: unknown) => error instanceof ApiError && error.field === 'step';
@@ -92,6 +95,29 @@ export async function askLive(queries: readonly PanelQuery[], grid: Grid, asking
   const { start, end, step } = grid;
   const pastStep = step === 0 ? 0 : end % step;
   const answer = await askAll(queries, { ...grid, start: start - pastStep, end: end - pastStep }, asking);
-  const isEmpty = answer.results.every(({ series, problem }) => series.length === 0 && problem === '');
-  return isEmpty && pastStep > 0 ? askAll(queries, grid, asking) : answer;
+  return answer.results.every(isEmpty) && pastStep > 0 ? askAll(queries, grid, asking) : answer;
+}
+
+/** Asks again, as for a scrape every minute, where a macro may have been too short for two samples. Returns `first` if that finds nothing. */
+export async function askAgainIfEmpty(queries: readonly PanelQuery[], first: Answer, asking: Asking): Promise<Answer> {
+  const slow = new Map(
+    queries
+      .filter((query, at) => isEmpty(first.results[at]) && macroRangeOf(query, first.grid) < SLOW_RANGE)
+      .map((query): [PanelQuery, PanelQuery] => [query, { ...query, isSlow: true }]),
+  );
+  if (slow.size === 0) return first;
+  const { start, end, step, seconds = end - start } = first.grid;
+  const least = Math.max(...[...slow.values()].map((query) => leastStepOf(query, seconds)));
+  const grid = step > 0 && least > step ? { ...first.grid, ...gridOf([start, end], least) } : first.grid;
+  const second = await askAll([...slow.values()], grid, asking);
+  if (second.results.every(({ series }) => series.length === 0))
+    return { ...first, mayRecover: first.mayRecover || second.mayRecover };
+  // All queries of a panel have the same steps.
+  if (second.grid.step !== step && slow.size < queries.length) {
+    const all = queries.map((query) => slow.get(query) ?? query);
+    return askAll(all, second.grid, asking);
+  }
+  const again = new Map([...slow.keys()].map((query, at) => [query, second.results[at]]));
+  const results = queries.flatMap((query, at) => again.get(query) ?? first.results[at] ?? []);
+  return { grid: second.grid, results, mayRecover: first.mayRecover || second.mayRecover };
 }

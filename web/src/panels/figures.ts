@@ -1,6 +1,6 @@
 // The figures of a number, a gauge, a bar gauge or a pie: one for each series or column, or one for each row of a table.
 import type { Cell, Frame } from './frames.ts';
-import { type Field, fieldsOf, regexOf, type Shown, show } from './look.ts';
+import { type Field, fieldsOf, patternOf, type Shown, show } from './look.ts';
 import type { PanelSettings } from './panel-spec.ts';
 import { reduce } from './reduce.ts';
 
@@ -15,7 +15,7 @@ export function figuresOf(frames: readonly Frame[], panel: PanelSettings): Figur
     const all = fieldsOf(frame, panel);
     const chosen = all.filter(({ title, type, result }) =>
       panel.columns
-        ? title.search(regexOf(panel.columns)) >= 0
+        ? patternOf(panel.columns).test(title)
         : type === 'number' || (type === 'text' && result.type === 'string'),
     );
     const nameOf = (field: Field, row: number): string => {
@@ -24,7 +24,11 @@ export function figuresOf(frames: readonly Frame[], panel: PanelSettings): Figur
       return [...parts, ...(parts.length === 0 || chosen.length > 1 ? [field.title] : [])].join(' ');
     };
     return chosen.flatMap((field) => {
-      const figure = (name: string, value: Cell): Figure => ({ name, value, field, ...show(field, value) });
+      const figure = (name: string, value: Cell): Figure => {
+        const { text, ...shown } = show(field, value);
+        const [prefix = '', suffix = ''] = value === null ? [] : [panel.prefix, panel.suffix];
+        return { name, value, field, ...shown, text: prefix + text + suffix };
+      };
       if (panel.eachRow) return field.cells.map((cell, row) => figure(nameOf(field, row), cell));
       return field.cells.length === 0 ? [] : figure(field.title, reduce(field.cells, panel.reduce ?? 'last'));
     });

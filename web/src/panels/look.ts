@@ -1,5 +1,7 @@
 // How the values of a column are shown: the settings of its panel and of the overrides that choose it.
+import { cached } from '../../../src/core/cached.ts';
 import type { Look, Mapping, Override } from '../../../src/core/dashboards/model.ts';
+import { compilePattern, type Pattern } from '../../../src/core/dashboards/patterns.ts';
 import type { ValueScale } from '../charts/value-scale.ts';
 import { dayAndSecond } from '../parts/format.ts';
 import type { Cell, Column, Frame } from './frames.ts';
@@ -7,13 +9,22 @@ import type { PanelSettings } from './panel-spec.ts';
 import { labelOf } from './results.ts';
 import { scaleOf } from './units.ts';
 
-/** A wrong or missing one matches nothing. */
-export function regexOf(source = '(?!)'): RegExp {
-  try {
-    return new RegExp(source);
-  } catch {
-    return /(?!)/;
-  }
+const NOTHING: Pattern = { test: () => false, matches: () => [], replace: (text) => text };
+const PATTERNS_MAX = 1_000;
+/** Each cell of a table asks for the same few patterns. */
+const patterns = new Map<string, Pattern>();
+
+/** A missing one matches nothing, and so does one that the brokers would have refused. */
+export function patternOf(source: string | undefined): Pattern {
+  if (source === undefined) return NOTHING;
+  if (patterns.size > PATTERNS_MAX) patterns.clear();
+  return cached(patterns, source, () => {
+    try {
+      return compilePattern(source);
+    } catch {
+      return NOTHING;
+    }
+  });
 }
 
 /** Each has colours in both themes (panel.css). A colour of a dashboard only chooses among them. */
@@ -68,9 +79,11 @@ function fieldOf(column: Column, panel: PanelSettings): Field {
     const names = [column.title, look.displayName ?? column.title];
     const isChosen =
       (name !== undefined && (name === column.name || names.includes(name))) ||
-      (regex !== undefined && names.some((one) => one.search(regexOf(regex)) >= 0)) ||
+      names.some(patternOf(regex).test) ||
       (query !== undefined && query === column.result.id && isValue);
-    if (isChosen) look = { ...look, ...override };
+    if (!isChosen) continue;
+    const { min: _min, max: _max, ...withoutEnds } = look;
+    look = { ...(override.ownAxis ? withoutEnds : look), ...override };
   }
   const title = look.displayName?.replace(NAME_PARTS, (_, label?: string) =>
     label === undefined ? column.title : labelOf(column.labels ?? {}, label),
@@ -98,7 +111,7 @@ function maps({ value, from, to, regex, special }: Mapping, cell: Cell): boolean
   if (special !== undefined) return cell === null ? special !== 'nan' : Number.isNaN(cell) && special !== 'null';
   if (cell === null) return false;
   if (value !== undefined) return value === String(cell) || asNumber(value) === cell;
-  if (regex !== undefined) return String(cell).search(regexOf(regex)) >= 0;
+  if (regex !== undefined) return patternOf(regex).test(String(cell));
   return asNumber(cell) >= (from ?? Number.NEGATIVE_INFINITY) && asNumber(cell) <= (to ?? Number.POSITIVE_INFINITY);
 }
 
@@ -126,6 +139,6 @@ export function show({ look, scale, type, unit }: Pick<Field, 'look' | 'scale' |
     typeof cell === 'string' && (Number.isNaN(number) || /^(?:plain|none|short|string|locale)?$/.test(unit));
   const plain = isText ? cell : cell === null && type === 'text' ? '' : scale.format(cell === null ? null : number);
   const { regex, text: mapped, color } = mapping ?? {};
-  const text = regex !== undefined && mapped ? String(cell).replace(regexOf(regex), mapped) : mapped || plain;
+  const text = regex !== undefined && mapped ? patternOf(regex).replace(String(cell), mapped) : mapped || plain;
   return { text, ...(color ? { tone: toneOf(color), why: '' } : rangeOf(look.thresholds, number, scale)) };
 }

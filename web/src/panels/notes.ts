@@ -10,7 +10,8 @@ export interface Note {
 
 const thousands = (amount: number) => amount.toLocaleString('en');
 
-function remarksOf({ series, omitted, type, problem, promql }: Result, panel: PanelSettings): string[] {
+function remarksOf(result: Result, panel: PanelSettings): string[] {
+  const { series, omitted, type, problem, promql, longerRange } = result;
   const { kind = 'chart', likeGrafana, transformations = [] } = panel;
   const isDrawn = (kind === 'chart' || kind === 'stack' || kind === 'heatmap') && type === 'values';
   // The dashboards of Grafana ask for all that an exporter may have, and expect gaps.
@@ -25,6 +26,7 @@ function remarksOf({ series, omitted, type, problem, promql }: Result, panel: Pa
       problem === '' &&
       !likeGrafana &&
       `No series ${isDrawn ? 'in this range' : 'at this time'}.${hint}`,
+    longerRange !== undefined && series.length > 0 && `Samples are far apart, so the range is ${longerRange / 60} min.`,
     omitted > 0 &&
       `These are the ${thousands(series.length)} largest of ${thousands(series.length + omitted)} series; ${thousands(omitted)} ${omitted === 1 ? 'is' : 'are'} left out${addsUp ? ', also of sums and shares' : ''}.`,
     undrawn > 0 && `${count(undrawn, 'value is', 'values are')} NaN or infinite, and not drawn.`,

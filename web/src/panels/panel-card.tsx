@@ -16,7 +16,7 @@ import { asWritten, KINDS, type PanelSettings, type PanelSpec } from './panel-sp
 import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';
 import { labelOf, type Result } from './results.ts';
-import { seriesOf } from './series.ts';
+import { repeatsTime, seriesOf } from './series.ts';
 import { transform } from './transform.ts';
 import { scaleOf } from './units.ts';
 
@@ -32,6 +32,11 @@ export interface PanelProps extends PanelSettings {
 }
 
 const FIGURES = { number: PanelNumbers, gauge: PanelGauges, bars: PanelBars, pie: PanelPie };
+
+const MIXED: Note = {
+  kind: 'problem',
+  text: 'A table with several rows for one time is not drawn. Remove "format: table" from its query, or the transformation that merges its series.',
+};
 
 /** Returns what a card draws, as a `form` with its data. */
 function contentOf(given: readonly Result[], answer: PanelAnswer, panel: PanelSettings) {
@@ -55,6 +60,7 @@ function contentOf(given: readonly Result[], answer: PanelAnswer, panel: PanelSe
   const all: Note[] = [
     ...notesOf(results, { ...panel, kind: answer.kind }),
     ...notes.map((text) => ({ text, kind: 'remark' }) as const),
+    ...(isOverTime && frames.some(repeatsTime) ? [MIXED] : []),
   ];
   return { form, frames, series, figures, isOwn, notes: all, grid: answer.grid, isStacked: kind === 'stack' } as const;
 }

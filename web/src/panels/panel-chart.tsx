@@ -55,6 +55,9 @@ function numbered(series: readonly Series[], before: ReadonlyMap<string, number>
   return numbers;
 }
 
+const shareAxis = (a: Field, b: Field): boolean => a.unit === b.unit && !a.look.ownAxis === !b.look.ownAxis;
+const isAside = ({ unit, result, look }: Field): number => Number(unit !== result.unit || look.ownAxis === true);
+
 /** The hosts behind a sum are those that its query names, or else those of the page. */
 function hostsOf(series: readonly Series[], ofPage: readonly string[]): string[] {
   const instances = series.map(({ field }) => labelOf(field.labels ?? {}, 'instance'));
@@ -70,8 +73,8 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
   const leaders = createMemo(() =>
     props.series
       .map(({ field }) => field)
-      .sort((a, b) => Number(a.unit !== a.result.unit) - Number(b.unit !== b.result.unit))
-      .filter(({ unit }, at, all) => all.findIndex((other) => other.unit === unit) === at),
+      .sort((a, b) => isAside(a) - isAside(b))
+      .filter((field, at, all) => all.findIndex((other) => shareAxis(other, field)) === at),
   );
   /** A value beyond the threshold of a rule must not look equal to it. */
   const textOf = (field: Field, value: number): string =>
@@ -83,7 +86,7 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
         points,
         ...strokeOf(numbers().get(name) ?? 0),
         format: (value) => (value === null || value === undefined ? '–' : textOf(field, value)),
-        axis: leaders().findIndex(({ unit }) => unit === field.unit),
+        axis: leaders().findIndex((leader) => shareAxis(leader, field)),
         isMirrored: field.look.mirrored === true,
         isStacked: field.look.stacked ?? props.isStacked,
       }),

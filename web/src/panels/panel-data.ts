@@ -1,7 +1,8 @@
 // Keeps the answer of a panel up to date: with its queries, with the range, and with the time while the range is live.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
+import { queryIdAt } from '../../../src/core/dashboards/model.ts';
 import type { TimeView } from '../charts/time-view.ts';
-import { type Answer, askAll, askLive } from './ask.ts';
+import { type Answer, askAgainIfEmpty, askAll, askLive } from './ask.ts';
 import type { PanelSettings } from './panel-spec.ts';
 import { gridFor } from './steps.ts';
 
@@ -39,6 +40,8 @@ interface Loaded extends PanelAnswer {
   readonly question: string;
   /** The end of the range that was asked for. The last step may be earlier. */
   readonly end: number;
+  /** The step that the brokers could answer. That of a slow scrape may be longer, and must not become the usual one. */
+  readonly step: number;
 }
 
 export function createPanelData(
@@ -50,7 +53,7 @@ export function createPanelData(
   const [loaded, setLoaded] = createSignal<Loaded | null>(null);
   const queries = createMemo(() =>
     spec()
-      .queries.map((query, at) => ({ id: String.fromCharCode(65 + at), ...query }))
+      .queries.map((query, at) => ({ id: queryIdAt(at), ...query }))
       .filter(({ promql }) => promql.trim() !== ''),
   );
   const [turn, setTurn] = createSignal(0);
@@ -77,15 +80,18 @@ export function createPanelData(
       const { kind = 'chart', likeGrafana, reduce } = spec();
       const before = loaded()?.question === asked ? loaded() : null;
       const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
-      const grid = gridFor(spec(), [view.range()[0], end], before?.grid.step);
+      const grid = gridFor(spec(), [view.range()[0], end], before?.step);
       const beganMs = Date.now();
       if (before === null || before.mayRecover || (before.end !== grid.end && !document.hidden)) {
         // The last whole step of a month may be hours ago, which is too old for the newest value.
         const ask = view.isLive() && !reduce?.startsWith('last') ? askLive : askAll;
         const largest = limits[kind] ?? LARGEST[kind] ?? LARGEST_OTHERWISE;
-        const answer = await ask(queries(), grid, { largest, isBare: likeGrafana });
+        const [sent, asking] = [queries(), { largest, isBare: likeGrafana }];
+        const first = await ask(sent, grid, asking);
         if (isOver) return;
-        setLoaded({ ...answer, kind, question: asked, end: grid.end });
+        const answer = await askAgainIfEmpty(sent, first, asking);
+        if (isOver) return;
+        setLoaded({ ...answer, kind, question: asked, end: grid.end, step: first.grid.step });
       }
       const { mayRecover = false, results = [] } = loaded() ?? {};
       // A wrong query stays wrong.

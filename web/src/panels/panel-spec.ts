@@ -9,6 +9,8 @@ export interface PanelQuery extends Omit<Query, 'name'> {
   readonly written?: string | undefined;
   /** The name of its series, in which `{{instance}}` stands for a label. By default, the labels in which they differ. */
   readonly name?: string | undefined;
+  /** True if its macros are filled in as for a scrape every minute. */
+  readonly isSlow?: boolean;
 }
 
 export const KINDS = [

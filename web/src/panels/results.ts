@@ -16,6 +16,8 @@ export interface Result extends PanelQuery {
   readonly series: readonly ResultSeries[];
   /** The number of smaller series that are left out. */
   readonly omitted: number;
+  /** The seconds that a macro stood for, if the usual range gave no series. */
+  readonly longerRange?: number;
   readonly warnings: readonly string[];
   /** The reason why the query has failed; otherwise ''. */
   readonly problem: string;

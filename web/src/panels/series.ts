@@ -16,10 +16,18 @@ export interface Series {
 export const timesOf = ({ start, end, step }: Grid): number[] =>
   Array.from({ length: Math.round((end - start) / (step || 1)) + 1 }, (_, at) => start + at * step);
 
+/** True for a table whose rows are of several series. A line through them would mix these. */
+export function repeatsTime(frame: Frame): boolean {
+  const times = frame.find(({ type }) => type === 'time')?.cells ?? [];
+  return new Set(times).size < times.length;
+}
+
+/** Leaves out the frames that repeat a time. */
 export function seriesOf(frames: readonly Frame[], panel: PanelSettings, grid: Grid): Series[] {
   const { length } = timesOf(grid);
   const taken = new Map<string, number>();
   return frames.flatMap((frame) => {
+    if (repeatsTime(frame)) return [];
     const fields = fieldsOf(frame, panel);
     const times = fields.find(({ type }) => type === 'time')?.cells ?? [];
     return fields

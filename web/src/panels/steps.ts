@@ -1,5 +1,5 @@
 // Chooses the times at which the queries of a panel are evaluated, and fills in the macros that depend on them.
-import { fillMacros } from '../../../src/core/dashboards/variables.ts';
+import { fillMacros, type MacroTimes, variablesIn } from '../../../src/core/dashboards/variables.ts';
 import { secondsOf } from '../parts/format.ts';
 import type { PanelQuery, PanelSettings } from './panel-spec.ts';
 import type { Grid } from './results.ts';
@@ -8,9 +8,13 @@ type Range = readonly [from: number, to: number];
 
 const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400];
 const POINTS = 480;
-/** The intervals at which exporters are usually scraped. A page does not know which one a series has, so rates must work for both. */
+/** A page does not know how often a series is scraped. Like Grafana, it assumes the first of these; ask.ts tries the second if that gives nothing. */
 const FAST_SCRAPE = 15;
 const SLOW_SCRAPE = 60;
+/** For a grid without a range that is shown, as of a rule, which cannot ask again. Four of these have two slow scrapes, even if one is late. */
+const RULE_SCRAPE = (2.5 * SLOW_SCRAPE) / 4;
+/** A rate needs two samples in its range. */
+export const SLOW_RANGE = 2 * SLOW_SCRAPE;
 
 /** The last step is at most a minute before the end. */
 export function gridOf([from, to]: Range, leastStep = 1): Grid {
@@ -21,14 +25,21 @@ export function gridOf([from, to]: Range, leastStep = 1): Grid {
   return { start: end - Math.max(0, Math.ceil((end - from) / step)) * step, end, step };
 }
 
-const stepMinOf = ({ stepMin = '' }: PanelQuery): number => Number(stepMin) || secondsOf(stepMin);
+function stepMinOf({ stepMin = '' }: PanelQuery, rangeSeconds: number): number {
+  // The choice "auto" of an interval is a macro.
+  const filled = fillMacros(stepMin, { stepSeconds: FAST_SCRAPE, rangeSeconds });
+  return Number(filled) || secondsOf(filled) || 0;
+}
 
-/** A rate over one step needs two samples in each step. */
-const leastStepOf = (query: PanelQuery): number =>
-  stepMinOf(query) ||
-  (/\b(?:i?rate|increase|i?delta|deriv)\s*\(/.test(query.promql) && /\[\s*\$\{?__interval\}?\s*\]/.test(query.promql)
-    ? 2 * SLOW_SCRAPE
-    : 1);
+/** The macros of a query that depend on the step. */
+const stepMacrosIn = ({ promql }: PanelQuery): string[] =>
+  variablesIn(promql).flatMap((name) => /^__(?:rate_)?interval(?=$|_ms$)/.exec(name) ?? []);
+
+export function leastStepOf(query: PanelQuery, rangeSeconds: number): number {
+  const macros = stepMacrosIn(query);
+  const usual = stepMinOf(query, rangeSeconds) || (macros.length > 0 ? FAST_SCRAPE : 1);
+  return query.isSlow && macros.includes('__interval') ? Math.max(usual, SLOW_RANGE) : usual;
+}
 
 /** The step is 0 if the panel shows only the end of the range. */
 export function gridFor(panel: PanelSettings, range: Range, leastStep = 1): Grid {
@@ -41,21 +52,23 @@ export function gridFor(panel: PanelSettings, range: Range, leastStep = 1): Grid
     return { start: end, end, step: 0, seconds };
   // Shorter steps would only repeat the samples of an exporter.
   const usual = likeGrafana ? Math.min(FAST_SCRAPE, seconds / 60) : 1;
-  // The choice "auto" of an interval is a macro.
-  const times = { stepSeconds: usual, rangeSeconds: seconds };
-  const own = queries.map((query) => leastStepOf({ ...query, stepMin: fillMacros(query.stepMin ?? '', times) }));
+  const own = queries.map((query) => leastStepOf(query, seconds));
   return { ...gridOf(range, Math.max(leastStep, usual, ...own)), seconds };
 }
 
-/** `$__rate_interval` has two samples of a slow scrape, even if one is late, and leaves out no growth between two steps. */
-export function withMacros(query: PanelQuery, { start, end, step, seconds = end - start }: Grid): string {
-  const stepSeconds = step || gridOf([end - seconds, end], Math.max(FAST_SCRAPE, leastStepOf(query))).step;
-  // The macro is four scrapes long, or a step and a scrape.
-  const scrapeSeconds = Math.max(stepMinOf(query), stepSeconds <= SLOW_SCRAPE ? (2.5 * SLOW_SCRAPE) / 4 : SLOW_SCRAPE);
-  return fillMacros(query.promql, {
-    stepSeconds,
+function timesFor(query: PanelQuery, grid: Grid): MacroTimes {
+  const { start, end, step, seconds = end - start } = grid;
+  const scrapeSeconds = stepMinOf(query, seconds) || (grid.seconds === undefined ? RULE_SCRAPE : FAST_SCRAPE);
+  return {
+    stepSeconds: step || gridOf([end - seconds, end], leastStepOf(query, seconds)).step,
     rangeSeconds: Math.max(1, seconds),
     endMs: end * 1000,
-    scrapeSeconds,
-  });
+    scrapeSeconds: query.isSlow ? Math.max(scrapeSeconds, SLOW_SCRAPE) : scrapeSeconds,
+  };
 }
+
+export const withMacros = (query: PanelQuery, grid: Grid): string => fillMacros(query.promql, timesFor(query, grid));
+
+/** The seconds of the shorter of `$__interval` and `$__rate_interval` in a query; Infinity if it has neither. */
+export const macroRangeOf = (query: PanelQuery, grid: Grid): number =>
+  Math.min(...stepMacrosIn(query).map((name) => Number(fillMacros(`$${name}_ms`, timesFor(query, grid))) / 1000));

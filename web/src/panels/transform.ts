@@ -2,7 +2,7 @@
 import { cached } from '../../../src/core/cached.ts';
 import type { Transformation } from '../../../src/core/dashboards/model.ts';
 import { type Cell, type Column, column, type Frame, lengthOf, sortedRows } from './frames.ts';
-import { regexOf } from './look.ts';
+import { patternOf } from './look.ts';
 import { reduce } from './reduce.ts';
 
 type Step<Kind> = Extract<Transformation, { kind: Kind }>;
@@ -151,9 +151,9 @@ function changed(frame: Frame, step: Exclude<Transformation, Step<'merge' | 'joi
     const rows = by === undefined ? rowsOf(frame) : sortedRows(by.cells, step.descending);
     return frame.map((one) => withRows(one, rows));
   }
-  const regex = regexOf(step.regex);
-  if (step.kind === 'rename') return frame.map((one) => ({ ...one, title: one.title.replace(regex, step.to) }));
-  return frame.filter((one) => step.names?.some((name) => isCalled(name)(one)) || one.title.search(regex) >= 0);
+  const pattern = patternOf(step.regex);
+  if (step.kind === 'rename') return frame.map((one) => ({ ...one, title: pattern.replace(one.title, step.to) }));
+  return frame.filter((one) => step.names?.some((name) => isCalled(name)(one)) || pattern.test(one.title));
 }
 
 /** @returns also what the user must know about rows that are left out. */

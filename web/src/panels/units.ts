@@ -30,7 +30,7 @@ const TIMES = [
 const LADDERS = {
   count: { base: 1000, names: ['', 'k', 'M', 'G', 'T'] },
   si: { base: 1000, names: SI_PREFIXES.slice(5) },
-  binary: { base: 1024, names: ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi'] },
+  binary: { base: 1024, names: ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'] },
 };
 
 /** The multiple of the unit in which a size is written, and its name: 1024 and `KiB`. */
@@ -40,14 +40,16 @@ function multipleOf({ form, symbol }: Unit, size: number): readonly [times: numb
     return [length, name + symbol];
   }
   if (form !== 'count' && form !== 'si' && form !== 'binary') return [1, symbol];
-  // Four digits are no longer than `2.03 k`, and may be a year or a port. Beyond the last prefix, an exponent is enough.
-  if (form === 'count' && (size < 10_000 || size >= 1e15)) return [1, symbol];
+  // Four digits are no longer than `2.03 k`, and may be a year or a port.
+  if (form === 'count' && size < 10_000) return [1, symbol];
   // There are no thousandths of a byte.
   if (form === 'si' && size > 0 && size < 0.9995 && !/^[Bb](?:\/s)?$/.test(symbol)) {
     const below = Math.min(5, Math.ceil(-Math.log10(size / 0.9995) / 3));
     return [1000 ** -below, SI_PREFIXES[5 - below] + symbol];
   }
   const { base, names } = LADDERS[form];
+  // Beyond the last prefix, a figure has an exponent.
+  if (size >= base ** names.length) return [1, symbol];
   let at = 0;
   while (size >= 999.5 * base ** at && at < names.length - 1) at++;
   return [base ** at, `${names[at]}${form === 'count' && at > 0 && /^[^/]/.test(symbol) ? ' ' : ''}${symbol}`];
@@ -132,7 +134,7 @@ export function scaleOf(id: string, style: Digits = {}): ValueScale {
     // Values that are all zero get an axis up to 1.
     roundUp: (value) => (value <= TOP_MIN ? 1 : Math.min(TOP_MAX, round(Math.min(TOP_MAX, value), decimal))),
     least: TOP_MIN,
-    step: (least) => round(least, roundStep),
+    step: (least) => round(unit.form === 'bool' ? Math.max(1, least) : least, roundStep),
     mark: (value, digits) =>
       value === 0 && unit.form !== 'bool'
         ? '0'

@@ -38,7 +38,7 @@ const look = optional({
 });
 
 const override = z.object({
-  ...optional({ name: text, regex, query: text, hidden: flag, mirrored: flag, stacked: flag }),
+  ...optional({ name: text, regex, query: text, hidden: flag, mirrored: flag, stacked: flag, ownAxis: flag }),
   ...look,
 });
 
@@ -73,7 +73,7 @@ const Panel = z.object({
     reduce: text.describe('Turns a series into one figure, such as `mean`.'),
     likeGrafana: flag.describe('Series and columns are named as in Grafana.'),
     ...{ shares: flag, eachRow: flag, columns: regex, shows: z.enum(['value', 'name', 'both']) },
-    ...{ sparkline: flag, seriesAsRows: flag },
+    ...{ sparkline: flag, seriesAsRows: flag, prefix: text, suffix: text },
     sortBy: z.object({ column: text, descending: flag.exactOptional() }),
     overrides: z.array(override).describe('Settings for the series and columns with a `name`, `regex` or `query`.'),
     transformations: z.array(transformation),

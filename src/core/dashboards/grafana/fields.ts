@@ -19,13 +19,14 @@ import {
   words,
 } from './json.ts';
 
-/** The settings that are translated, and after the first line those that change no figure, name or unit. */
+/** The settings that are translated or checked, and after the first two lines those that change no figure, name or unit. */
 const KNOWN =
   words(`unit decimals min max thresholds mappings noValue displayName custom.stacking custom.transform custom.hidden custom.hideFrom
-  color links actions description fieldMinMax unitScale nullValueMode filterable path writeable
+  ownAxis fieldMinMax nullValueMode custom.footer
+  color links actions description unitScale filterable path writeable
   custom.align custom.axisBorderShow custom.axisCenteredZero custom.axisColorMode custom.axisGridShow custom.axisLabel custom.axisPlacement
   custom.axisSoftMax custom.axisSoftMin custom.axisWidth custom.barAlignment custom.barMaxWidth custom.barWidthFactor custom.cellOptions
-  custom.displayMode custom.drawStyle custom.fillBelowTo custom.fillColor custom.fillOpacity custom.filterable custom.footer custom.gradientMode
+  custom.displayMode custom.drawStyle custom.fillBelowTo custom.fillColor custom.fillOpacity custom.filterable custom.gradientMode
   custom.insertNulls custom.inspect custom.lineColor custom.lineInterpolation custom.lineStyle custom.lineWidth custom.minWidth custom.noValue
   custom.pointColor custom.pointSize custom.pointSymbol custom.scaleDistribution custom.showPoints custom.showValues custom.sortable
   custom.spanNulls custom.styleField custom.thresholdsStyle custom.tooltip.field custom.tooltip.placement custom.width custom.wrapHeaderText
@@ -103,6 +104,9 @@ function lookOf(own: Json, all: Json, drawing: Drawing): Record<string, unknown>
   if (objectAt(own, 'custom.cellOptions')['type'] === 'sparkline') lacks('charts in its cells');
   if (/log/.test(textIn(objectAt(own, 'custom.scaleDistribution')['type'])))
     drawing.note('Its axis is linear, not logarithmic.');
+  if (own['fieldMinMax'] === true && drawing.type.endsWith('gauge') && numberIn(all['max']) === undefined)
+    drawing.note('Its gauges share one scale.');
+  if (isSet(objectAt(own, 'custom.footer')['reducers'])) drawing.note('The footer of the table is left out.');
   const has = (...ids: string[]) => ids.some((id) => own[id] !== undefined && own[id] !== null);
   const [decimals, noValue] = [numberIn(own['decimals']), textIn(all['noValue'])];
   const ofColor = ['thresholds', 'color', 'custom.thresholdsStyle', 'custom.cellOptions', 'custom.displayMode'];
@@ -176,6 +180,7 @@ export function translateFields(config: Json, drawing: Drawing): Record<string, 
     return {
       hidden: own['custom.hidden'] ?? viz,
       mirrored: isChart && 'custom.transform' in own ? mirrored : undefined,
+      ownAxis: (isChart && own['ownAxis']) || undefined,
       stacked: isChart && 'custom.stacking' in own ? stacked : undefined,
     };
   }

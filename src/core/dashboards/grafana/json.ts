@@ -1,6 +1,7 @@
 // Reads Grafana's JSON, in which any field may be missing or of another type.
 import { invalidArgument } from '../../errors.ts';
 import { isObject } from '../../is-object.ts';
+import { readPattern } from '../patterns.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -61,10 +62,9 @@ function inBothCases(part: string): string {
     : part;
 }
 
-/** Grafana searches for `/…/`, and compares any other pattern with the whole text. The model always searches, and has no flags. */
+/** A pattern of a panel in our model always searches, and has no flags. */
 export function regexOf(written: unknown): string {
-  const [, source, flags = ''] = /^\/(.*)\/([gimsy]*)$/s.exec(textIn(written)) ?? [];
-  if (source === undefined) return `^${textIn(written)}$`;
+  const { source, flags } = readPattern(textIn(written));
   return flags.includes('i') ? source.replace(CASED, inBothCases) : source;
 }
 

@@ -1,10 +1,11 @@
 // Turns the panels of earlier versions of Grafana into those of today, as Grafana does when it opens them.
+import { readPattern } from '../patterns.ts';
 import { escaped, isSet, type Json, lacks, numberIn, objectAt, objectsIn, textIn, textsIn } from './json.ts';
 
 const property = (id: string, value: unknown) =>
   value === undefined || value === null || value === '' ? [] : [{ id, value }];
 const matcherOf = (pattern: unknown) => ({
-  id: /^\/.*\/[gimsy]*$/s.test(textIn(pattern)) ? 'byRegexp' : 'byName',
+  id: readPattern(textIn(pattern)).hasSlashes ? 'byRegexp' : 'byName',
   options: pattern,
 });
 const stackingOf = (stack: unknown, mode = 'normal') => ({ mode: stack ? mode : 'none', group: textIn(stack) || 'A' });
@@ -28,6 +29,12 @@ function graph(panel: Json): Json {
   const [leftUnit, rightUnit] = textsIn(panel['y_formats']);
   const axisUnit = textIn(left['format']) || leftUnit || 'short';
   const unit = axisUnit === 'short' ? textIn(defaults['unit']) || axisUnit : axisUnit;
+  const onRight = [
+    ...property('unit', textIn(right['format']) || rightUnit || 'short'),
+    ...['min', 'max'].flatMap((end) => property(end, right[end])),
+    ...property('decimals', panel['decimals'] ?? right['decimals']),
+    ...property('ownAxis', true),
+  ];
   const overrides = objectsIn(panel['seriesOverrides'])
     .filter(({ alias }) => isSet(alias))
     .map(({ alias, transform, stack, hiddenSeries, yaxis }) => ({
@@ -36,7 +43,7 @@ function graph(panel: Json): Json {
         ...property('custom.transform', transform),
         ...property('custom.stacking', stack === undefined ? stack : stackingOf(stack)),
         ...property('custom.hidden', hiddenSeries),
-        ...property('unit', numberIn(yaxis) === 2 ? textIn(right['format']) || rightUnit || 'short' : ''),
+        ...(numberIn(yaxis) === 2 ? onRight : []),
       ],
     }));
   const lines = objectsIn(panel['thresholds']).map(({ value, colorMode }) => ({
@@ -46,6 +53,7 @@ function graph(panel: Json): Json {
   const custom = {
     stacking: stackingOf(panel['stack'] === true, panel['percentage'] ? 'percent' : 'normal'),
     thresholdsStyle: { mode: 'line' },
+    scaleDistribution: { type: (numberIn(left['logBase']) ?? 1) > 1 ? 'log' : 'linear' },
   };
   const mode = textIn(xaxis['mode']) || 'time';
   if (mode !== 'time' && mode !== 'series') lacks(`an x-axis of the mode "${mode}"`);
@@ -70,15 +78,14 @@ function singlestat(panel: Json): Json {
   const { format, valueName, tableColumn, decimals, colorValue, colorBackground, prefix, postfix } = panel;
   const gauge = objectAt(panel, 'gauge');
   const isTable = objectsIn(panel['targets']).some((target) => target['format'] === 'table');
-  const isPlain = ['', 'none', 'short'].includes(textIn(format));
-  const affix = textIn(postfix).trim() === '' ? textIn(prefix) && `prefix:${prefix}` : `suffix:${postfix}`;
   const own = {
-    ...{ unit: (isPlain && affix) || format || objectAt(panel, 'fieldConfig', 'defaults')['unit'], decimals },
+    ...{ unit: format || objectAt(panel, 'fieldConfig', 'defaults')['unit'], decimals },
     ...(gauge['show'] === true && { min: gauge['minValue'], max: gauge['maxValue'] }),
     ...{
       thresholds: stepsOf(panel['thresholds'], panel['colors']),
       mappings: mappingsOf(panel),
       noValue: panel['nullText'],
+      nullValueMode: panel['nullPointMode'],
     },
   };
   return {
@@ -89,6 +96,7 @@ function singlestat(panel: Json): Json {
         calcs: [valueName === 'name' ? 'current' : textIn(valueName) || 'avg'],
         fields: isTable && textIn(tableColumn) !== '' ? escaped(textIn(tableColumn)) : '',
       },
+      ...{ prefix, suffix: postfix },
       textMode: valueName === 'name' ? 'name' : 'auto',
       colorMode: colorValue || colorBackground ? 'value' : 'none',
       graphMode: objectAt(panel, 'sparkline')['show'] ? 'area' : 'none',
@@ -159,13 +167,23 @@ function withFieldOptions(panel: Json): Json {
     },
   };
   return {
-    options: { ...options, reduceOptions: { calcs: field['calcs'] ?? value['stat'], values: field['values'] } },
+    options: {
+      ...options,
+      prefix: value['prefix'],
+      suffix: value['suffix'],
+      reduceOptions: { calcs: field['calcs'] ?? value['stat'], values: field['values'] },
+    },
     fieldConfig: {
       defaults: { ...own, ...objectAt(panel, 'fieldConfig', 'defaults') },
       overrides: objectAt(panel, 'fieldConfig')['overrides'] ?? field['overrides'],
     },
   };
 }
+
+const BUCKET_BOUNDS = new Map([
+  ['lower', 'ge'],
+  ['middle', 'unknown'],
+]);
 
 function changesOf(panel: Json, schemaVersion: number): Json {
   const { type, options, format, decimals } = panel;
@@ -183,7 +201,11 @@ function changesOf(panel: Json, schemaVersion: number): Json {
   }
   if (type === 'heatmap' && calculate === undefined && (isSet(panel['dataFormat']) || isSet(panel['yAxis'])))
     return {
-      options: { calculate: panel['dataFormat'] !== 'tsbuckets', yAxis: { unit: objectAt(panel, 'yAxis')['format'] } },
+      options: {
+        calculate: panel['dataFormat'] !== 'tsbuckets',
+        yAxis: { unit: objectAt(panel, 'yAxis')['format'] },
+        rowsFrame: { layout: BUCKET_BOUNDS.get(textIn(panel['yBucketBound'])) },
+      },
     };
   if (type === 'text' && objectAt(options)['content'] === undefined)
     return { options: { content: panel['content'], mode: panel['mode'] } };

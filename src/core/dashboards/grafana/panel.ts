@@ -4,7 +4,7 @@ import { limits } from '../../limits.ts';
 import { countText, durationOf } from '../../units.ts';
 import { SLICE, type Work } from '../../work.ts';
 import { checkPanel, type QueryCheck } from '../check-panel.ts';
-import type { Panel } from '../model.ts';
+import { type Panel, type Query, queryIdAt } from '../model.ts';
 import { parsePanel } from '../parse.ts';
 import { unitFromGrafana } from '../units.ts';
 import { fillMacros, variablesIn } from '../variables.ts';
@@ -55,13 +55,14 @@ const KINDS = new Map<string, Panel['kind']>([
   ['heatmap', 'heatmap'],
 ]);
 
-/** The options that are translated, and after the first line those that change no figure, name or unit. */
+/** The options that are translated or checked, and after the first two lines those that change no figure, name or unit. */
 const OPTIONS =
   words(`reduceOptions textMode graphMode colorMode sortBy calculate calculation yAxis footer showPercentChange frameIndex
-  alertThreshold annotations barShape barWidth barWidthFactor cellGap cellHeight cellRadius cellValues color dataLinks displayLabels displayMode
-  effects enablePagination endpointMarker exemplars filterValues frozenColumns justifyMode legend maxRowHeight maxVizHeight minVizHeight
-  minVizWidth namePlacement orientation percentChangeColorMode pieType rowsFrame segmentCount segmentSpacing selectionMode shape showHeader
-  showThresholdLabels showThresholdMarkers showTypeIcons showUnfilled showValue sizing sort sparkline text timezone tooltip tooltipOptions
+  prefix suffix cellValues filterValues rowsFrame timezone
+  alertThreshold annotations barShape barWidth barWidthFactor cellGap cellHeight cellRadius color dataLinks displayLabels displayMode
+  effects enablePagination endpointMarker exemplars frozenColumns justifyMode legend maxRowHeight maxVizHeight minVizHeight
+  minVizWidth namePlacement orientation percentChangeColorMode pieType segmentCount segmentSpacing selectionMode shape showHeader
+  showThresholdLabels showThresholdMarkers showTypeIcons showUnfilled showValue sizing sort sparkline text tooltip tooltipOptions
   valueMode wideLayout`);
 
 /** The fields in which other data sources have their query. */
@@ -85,7 +86,7 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
   }
   if (all.length > 10 * limits.dashboards.queriesPerPanelMax) refuse(`has ${all.length} queries`);
   const taken = new Set(all.map(({ refId }) => refId));
-  const free = Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZ').filter((id) => !taken.has(id));
+  const free = all.map((_, at) => queryIdAt(at)).filter((id) => !taken.has(id));
   const shown = all
     .map((target): Json => ({ ...target, refId: target['refId'] || free.shift() }))
     .filter(({ hide }) => hide !== true);
@@ -103,19 +104,14 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
 }
 
 function queriesOf(panel: Json, targets: readonly Json[], around: Surroundings): object[] {
-  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval }, at) => {
-    if (format === 'table' && panel['type'] === 'timeseries' && !isSet(panel['transformations']))
-      lacks('a table as the data of a chart');
-    if (instant && range && panel['type'] === 'table') lacks('a query that is both instant and for the range');
-    return {
-      promql: textIn(expr),
-      name: textIn(legendFormat),
-      id: refId === String.fromCharCode(65 + at) ? '' : textIn(refId),
-      instant: instant === true && range !== true,
-      format: format === 'table' || format === 'heatmap' ? format : undefined,
-      stepMin: stepOf(interval, around) || stepOf(panel['interval'], around),
-    };
-  });
+  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval }, at) => ({
+    promql: textIn(expr),
+    name: textIn(legendFormat),
+    id: refId === queryIdAt(at) ? '' : textIn(refId),
+    instant: instant === true && range !== true,
+    format: format === 'table' || format === 'heatmap' ? format : undefined,
+    stepMin: stepOf(interval, around) || stepOf(panel['interval'], around),
+  }));
 }
 
 function figuresOf(type: string, options: Json, note: Note): object {
@@ -127,17 +123,31 @@ function figuresOf(type: string, options: Json, note: Note): object {
   const mode = type === 'stat' ? options['textMode'] : undefined;
   return {
     ...(values === true ? { eachRow: true } : { reduce: reducerOf(first) }),
+    ...{ prefix: textIn(options['prefix']) || undefined, suffix: textIn(options['suffix']) || undefined },
     columns: isSet(fields) ? regexOf(fields) : undefined,
     shows: mode === 'value_and_name' ? 'both' : mode === 'name' || mode === 'value' ? mode : undefined,
     sparkline: type === 'stat' && values !== true && options['graphMode'] !== 'none',
   };
 }
 
+function checkCells({ calculate, cellValues, rowsFrame, filterValues }: Json, note: Note): void {
+  if (!['', 'none', 'short'].includes(textIn(objectAt(cellValues)['unit'])))
+    lacks('a unit for the cells of a heat map');
+  if (!calculate && !['', 'auto', 'le'].includes(textIn(objectAt(rowsFrame)['layout'])))
+    lacks('rows that are not named by their upper bound');
+  // By default, Grafana hides the cells up to 1e-9, which look empty here, too.
+  const { le, ge } = objectAt(filterValues);
+  if ((numberIn(le) ?? 0) > 1e-9 || numberIn(ge) !== undefined) note('It also shows the cells that Grafana hides.');
+}
+
 function optionsOf(type: string, options: Json, targets: readonly Json[], note: Note): object {
   checkKnown(options, OPTIONS, 'the option');
+  if (textsIn(options['timezone']).some((zone) => zone !== '' && zone !== 'browser'))
+    note('Its times are in the time zone of the browser.');
   if (type === 'timeseries') return {};
   if (type === 'heatmap') {
     const { calculate, calculation, yAxis } = options;
+    checkCells(options, note);
     if (calculate && isSet(calculation)) note('Its rows have other bounds than in Grafana.');
     const seriesAsRows = !calculate && !targets.some(({ format }) => format === 'heatmap');
     return { seriesAsRows, unit: unitFromGrafana(textIn(objectAt(yAxis)['unit']) || 'short') };
@@ -186,24 +196,53 @@ function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
     note('Its figure adds up the points, so it depends on their distance, as in Grafana.');
 }
 
-function contentOf(written: Json, around: Surroundings, note: Note): object {
+/** A line has one value for each time. A table of several series has more, unless it is grouped by the time alone. */
+function checkLines({ kind, queries, transformations = [] }: Panel): void {
+  if (kind !== 'chart' && kind !== 'stack' && kind !== 'heatmap') return;
+  let mayRepeat = queries.some(({ format }) => format === 'table');
+  for (const step of transformations)
+    if (step.kind === 'merge') mayRepeat = true;
+    else if (step.kind === 'group' && step.by.join() === 'Time') mayRepeat = false;
+  if (mayRepeat) lacks('a table as the data of a chart');
+}
+
+/** Our reducers skip missing values. These give the same, or nearly always do, if such values count as zero. */
+const IGNORE_ZEROS = words('sum max last lastNotNull first firstNotNull + - * /');
+
+function checkMissingValues({ reduce, transformations = [] }: Panel, config: unknown): void {
+  const reducers = transformations.flatMap((step) => {
+    if (step.kind === 'calculate') return step.by;
+    return (step.kind === 'reduce' ? step.columns : step.kind === 'group' ? step.aggregate : []).map(([, by]) => by);
+  });
+  const differs = [reduce ?? 'last', ...reducers].some((reducer) => !IGNORE_ZEROS.has(reducer));
+  if (differs && JSON.stringify(config ?? {}).includes('"null as zero"'))
+    lacks('a calculation that counts missing values as zero');
+}
+
+function translated(written: Json, placed: object, around: Surroundings, note: Note): Panel {
   if (!isSet(written['type']) && isSet(written['libraryPanel']))
     refuse('is a library panel that is not in the file; export the dashboard for sharing externally');
   const isText = written['type'] === 'text';
   const targets = isText || !isSet(written['targets']) ? [] : targetsOf(written, around);
   const panel = modernPanel(written, around.schemaVersion);
   const [type, options] = [textIn(panel['type']), objectAt(panel, 'options')];
-  if (isText) return { kind: 'text', text: textOf(options, note) };
+  if (isText) return parsePanel({ ...placed, kind: 'text', text: textOf(options, note) }, 'panel');
   const kind = KINDS.get(type) ?? refuse(`is of the type "${shortened(type, 50)}", which vedette does not have`);
   if (targets.length === 0) refuse('has no query');
   if (around.obstacle !== undefined) refuse(around.obstacle);
   checkTimes(panel, targets, note);
-  return {
+  if (type === 'table' && targets.some(({ instant, range }) => instant && range))
+    lacks('a query that is both instant and for the range');
+  const content = {
     ...{ kind, likeGrafana: true, queries: queriesOf(panel, targets, around) },
     ...translateFields(objectAt(panel, 'fieldConfig'), { type, options, note }),
     ...optionsOf(type, options, targets, note),
     transformations: translateTransformations(panel['transformations']),
   };
+  const parsed = parsePanel({ ...placed, ...content }, 'panel');
+  checkLines(parsed);
+  checkMissingValues(parsed, panel['fieldConfig']);
+  return parsed;
 }
 
 function checkVariables(panel: Panel, repeat: string, { usable, unusable }: Surroundings): void {
@@ -216,6 +255,36 @@ function checkVariables(panel: Panel, repeat: string, { usable, unusable }: Surr
     if (unusable.has(name)) refuse(`uses the variable $${name}, which ${unusable.get(name)}`);
     if (name.startsWith('__')) lacks(`the variable $${name}`);
   }
+}
+
+/** Undefined if the work is refused. */
+function* unlessRefused<Result>(work: () => Work<Result>): Work<Result | undefined> {
+  try {
+    return yield* work();
+  } catch (error) {
+    if (error instanceof VedetteError) return undefined;
+    throw error;
+  }
+}
+
+/** What a panel keeps although it is not drawn, so that Edit can draw it in another way: its unit and its valid queries of Prometheus. */
+function* remainsOf(written: Json, around: Surroundings): Work<object> {
+  const kind = KINDS.get(textIn(written['type'])) ?? 'chart';
+  const queries: Query[] = [];
+  for (const target of targetsOf(written, around).slice(0, limits.dashboards.queriesPerPanelMax))
+    yield* unlessRefused(function* () {
+      // Without its transformations, only a table can show a table.
+      const kept = kind !== 'table' && target['format'] === 'table' ? { ...target, format: '' } : target;
+      const one = parsePanel({ queries: queriesOf(written, [kept], around) }, 'panel');
+      checkVariables(one, '', around);
+      yield* checkPanel(one, 'panel', around.checkQuery);
+      for (const { id = queryIdAt(0), ...query } of one.queries)
+        queries.push(id === queryIdAt(queries.length) ? query : { ...query, id });
+    });
+  if (queries.length === 0) return {};
+  const [left = {}] = objectsIn(written['yaxes']);
+  const unit = textIn(left['format'] ?? written['format'] ?? objectAt(written, 'fieldConfig', 'defaults')['unit']);
+  return parsePanel({ kind, queries, likeGrafana: true, unit: unitFromGrafana(unit) }, 'panel');
 }
 
 export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel: Panel; notes: string[] }> {
@@ -239,7 +308,7 @@ export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel
     ...(frame.repeat !== '' && { sideBySide }),
   };
   try {
-    const panel = parsePanel({ ...placed, ...contentOf(written, around, (text) => void notes.add(text)) }, 'panel');
+    const panel = translated(written, placed, around, (text) => void notes.add(text));
     checkVariables(panel, repeat, around);
     yield* checkPanel(panel, 'panel', around.checkQuery);
     return { panel, notes: [...notes] };
@@ -251,8 +320,9 @@ export function* translatePanel(saved: Json, around: Surroundings): Work<{ panel
         .replace(/^panel\S* /, 'has a wrong setting: '),
       500,
     );
+    const remains = yield* unlessRefused(() => remainsOf(written, around));
     return {
-      panel: parsePanel({ ...placed, repeat: '', sideBySide: undefined, undrawn }, 'panel'),
+      panel: parsePanel({ ...remains, ...placed, repeat: '', sideBySide: undefined, undrawn }, 'panel'),
       notes: [`Not drawn: it ${undrawn}.`],
     };
   }

@@ -1,4 +1,5 @@
 // Translates a panel's `transformations`.
+import { readPattern } from '../patterns.ts';
 import { REDUCERS } from '../units.ts';
 import {
   checkKnown,
@@ -68,7 +69,7 @@ function filterFields({ include, exclude }: Json): object[] {
 }
 
 function rename({ regex = '(.*)', renamePattern = '$1' }: Json): object[] {
-  if (/^\/.*\/[imsy]{0,4}g[imsy]{0,4}$/s.test(textIn(regex))) lacks('a renaming with the flag g');
+  if (readPattern(textIn(regex)).flags.includes('g')) lacks('a renaming with the flag g');
   return [{ kind: 'rename', regex: regexOf(regex), to: textIn(renamePattern) }];
 }
 

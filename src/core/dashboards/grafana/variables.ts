@@ -5,6 +5,7 @@ import type { Work } from '../../work.ts';
 import { checkRegex, queryCheck } from '../check-panel.ts';
 import type { Variable } from '../model.ts';
 import { parseVariable } from '../parse.ts';
+import { questionOf, readList } from '../variable-syntax.ts';
 import { ALL, variablesIn } from '../variables.ts';
 import {
   isSet,
@@ -33,15 +34,6 @@ const SORTS = [undefined, ...'text text-desc number number-desc text text-desc t
 
 const isName = (name: string): boolean => /^(?!__)\w{1,100}$/.test(name);
 
-/** `a, Bee : b, c\,d` */
-const optionsIn = (list: string): { value: string; text?: string }[] =>
-  (list.match(/(?:\\,|[^,])+/g) ?? []).map((item) => {
-    const whole = item.replaceAll('\\,', ',');
-    const colon = whole.lastIndexOf(' : ');
-    const [text, value] = [whole.slice(0, Math.max(0, colon)).trim(), whole.slice(colon < 0 ? 0 : colon + 3).trim()];
-    return { value, ...(text !== '' && text !== value && { text }) };
-  });
-
 function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => string): object {
   const { type, multi, includeAll, allValue, auto, auto_count, auto_min } = json;
   const query = filled(textIn(objectAt(json, 'query')['query'] ?? json['query']));
@@ -55,7 +47,7 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
   const saved = objectsIn(json['options']).flatMap(({ value }) =>
     textIn(value).startsWith('$__') ? [] : { value: textIn(value) },
   );
-  const options = query === '' ? saved : optionsIn(query);
+  const options = query === '' ? saved : readList(query);
   switch (type ?? 'query') {
     case 'query':
       checkSource(sourceOf(json['datasource']));
@@ -86,9 +78,9 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
 
 /** Returns the PromQL in the query of a variable; empty if it has none. */
 function promqlIn(query = ''): string {
-  const [, name, inner = ''] = /^(label_values|label_names|metrics|query_result)\s*\((.*)\)$/s.exec(query) ?? [];
-  if (name !== 'label_values') return name === undefined ? query : name === 'query_result' ? inner : '';
-  return inner.slice(0, Math.max(0, inner.lastIndexOf(','))).replace(/^\s*\{\s*\}\s*$/, '');
+  const question = questionOf(query);
+  if (question.of === 'result') return question.promql;
+  return question.of === 'values' || question.of === 'series' ? question.selector : '';
 }
 
 export function* translateVariables(

@@ -1,9 +1,9 @@
 // Puts the values of variables into a panel, and takes the changes of Explore back into it.
-import type { Panel, Query } from '../../../../src/core/dashboards/model.ts';
+import { type Panel, type Query, queryIdAt } from '../../../../src/core/dashboards/model.ts';
 import { fillVariables, type Values } from '../../../../src/core/dashboards/variables.ts';
 
 /** The fields, at any depth, that are shown to people or compared with what is shown. */
-const TEXTS = new Set(['title', 'description', 'text', 'name', 'displayName']);
+const TEXTS = new Set(['title', 'description', 'text', 'name', 'displayName', 'prefix', 'suffix']);
 const QUERIES = new Set(['promql', 'stepMin']);
 
 export const fillPanel = (panel: Panel, values: Values): Panel =>
@@ -24,13 +24,14 @@ export function changed<Item extends object>(
   return Object.fromEntries(fields.filter(([field, value]) => !(field in changes && isEmpty(value)))) as Item;
 }
 
-/** A panel that becomes a chart needs the whole range, and not only its end. */
+/** A panel that becomes a chart needs the whole range, and its series apart instead of in one table. */
 export function withKind(panel: Panel, kind: Panel['kind']): Panel {
   if (kind === panel.kind || !['chart', 'stack', 'heatmap'].includes(kind)) return { ...panel, kind };
-  return { ...panel, kind, queries: panel.queries.map((query) => changed(query, { instant: false })) };
+  const queries = panel.queries.map((query) =>
+    changed(query, { instant: false, ...(query.format === 'table' && { format: undefined }) }),
+  );
+  return { ...panel, kind, queries };
 }
-
-const usualId = (at: number): string => String.fromCharCode(65 + (at % 26)).repeat(1 + Math.floor(at / 26));
 
 /**
  * Explore knows only the text and the name of a query. Each one gets the other fields of the old query with the same text, or else the
@@ -48,16 +49,16 @@ export function withQueries(before: Panel, edited: readonly Pick<Query, 'promql'
   origins.push(...before.queries.slice(shown));
   // Overrides and columns refer to ids, so a query keeps its id in another position, and a new one gets an unused one.
   const isReferred = Boolean(before.overrides ?? before.transformations ?? before.queries.some(({ id }) => id));
-  const oldIds = before.queries.map(({ id }, at) => id ?? usualId(at));
+  const oldIds = before.queries.map(({ id }, at) => id ?? queryIdAt(at));
   let next = 0;
   const queries = origins.map((origin, at) => {
-    while (oldIds.includes(usualId(next))) next++;
-    const id = origin === undefined ? usualId(next++) : oldIds[before.queries.indexOf(origin)];
+    while (oldIds.includes(queryIdAt(next))) next++;
+    const id = origin === undefined ? queryIdAt(next++) : oldIds[before.queries.indexOf(origin)];
     const { promql, name } = edited[at] ?? (origin as Query);
     return changed<Query>(origin ?? { promql }, {
       promql,
       name,
-      id: isReferred && id !== usualId(at) ? id : undefined,
+      id: isReferred && id !== queryIdAt(at) ? id : undefined,
     });
   });
   return { ...before, queries };

@@ -1,11 +1,11 @@
 // Adds a variable to a dashboard, or changes one.
 import { createSignal, Show } from 'solid-js';
 import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { listText, type Option, readList } from '../../../../src/core/dashboards/variable-syntax.ts';
 import { Field, FormDialog } from '../../parts/form-dialog.tsx';
 import { Check, Choice } from './fields.tsx';
 import { changed } from './fill-panel.ts';
 import { type Dashboard, saveDashboard } from './stored.ts';
-import { type Option, textOf } from './variable-options.ts';
 
 const KINDS = [
   ['query', 'From a query'],
@@ -23,25 +23,8 @@ const SORTS = [
 ] as const;
 const AUTO: Option = { value: '$__auto', text: 'auto' };
 
-const isAuto = ({ value }: Option): boolean => value.includes('__auto');
-
-/** Grafana's form: `text : value`, separated by commas. A comma in a value is `\,`. */
-const optionsText = (options: readonly Option[] = []): string =>
-  options
-    .map((one) => (isAuto(one) || one.text === undefined ? textOf(one) : `${one.text} : ${one.value}`))
-    .map((item) => item.replaceAll(',', '\\,'))
-    .join(', ');
-
-function optionsIn(written: string, { kind, options = [] }: Variable): Option[] {
-  return written.split(/(?<!\\),/).flatMap((item): Option | [] => {
-    const [text = '', value] = item
-      .trim()
-      .replaceAll('\\,', ',')
-      .split(/ : (.*)/);
-    if (kind === 'interval' && text === 'auto') return options.find(isAuto) ?? AUTO;
-    return text === '' ? [] : value === undefined ? { value: text } : { value, text };
-  });
-}
+const optionsIn = (written: string, { kind, options = [] }: Variable): Option[] =>
+  readList(written, kind === 'interval' ? [AUTO, ...options] : options);
 
 /** Leaves out the fields of the other kinds. */
 function ofKind(variable: Variable): Variable {
@@ -62,7 +45,7 @@ export function VariableDialog(props: {
 }) {
   const { before, variable, chosen } = props;
   const [draft, setDraft] = createSignal<Variable>(variable ?? { name: '', kind: 'query' });
-  const [options, setOptions] = createSignal(optionsText(variable?.options));
+  const [options, setOptions] = createSignal(listText(variable?.options));
   const change = (changes: Parameters<typeof changed<Variable>>[1]) => setDraft(changed(draft(), changes));
   const is = (...kinds: Variable['kind'][]) => kinds.includes(draft().kind);
   const text = (field: 'name' | 'label' | 'query' | 'regex' | 'allValue') => ({
@@ -71,7 +54,7 @@ export function VariableDialog(props: {
   });
 
   async function save(): Promise<string[]> {
-    if (options() !== optionsText(variable?.options)) change({ options: optionsIn(options(), draft()) });
+    if (options() !== listText(variable?.options)) change({ options: optionsIn(options(), draft()) });
     const [all, next] = [before.variables ?? [], draft().kind === variable?.kind ? draft() : ofKind(draft())];
     const variables = variable === undefined ? [...all, next] : all.with(all.indexOf(variable), next);
     await saveDashboard(before.name, { ...before, variables });

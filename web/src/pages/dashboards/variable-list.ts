@@ -1,10 +1,12 @@
 // Asks the brokers for the options of a variable, and keeps them up to date with its query and the time range.
 import { type Accessor, createEffect, createMemo, createSignal, onCleanup, untrack } from 'solid-js';
 import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { compilePattern } from '../../../../src/core/dashboards/patterns.ts';
+import { type Question, questionOf } from '../../../../src/core/dashboards/variable-syntax.ts';
 import { fillMacros } from '../../../../src/core/dashboards/variables.ts';
 import type { Range, TimeView } from '../../charts/time-view.ts';
 import { isTransient, messageOf, request } from '../../parts/api.ts';
-import { type Option, optionsOf, type Question, questionOf, seriesText } from './variable-options.ts';
+import { type Option, optionsOf, seriesText } from './variable-options.ts';
 
 /** As in the lists of Explore. */
 const LISTED_MAX = 20_000;
@@ -28,7 +30,7 @@ async function ask(question: Question, [from, to]: Range): Promise<Texts> {
     case 'labels':
       return request('POST /prometheus/api/v1/labels', { form });
     case 'metrics': {
-      const [pattern, answer] = [new RegExp(question.pattern), await valuesOf('__name__')];
+      const [pattern, answer] = [compilePattern(question.pattern), await valuesOf('__name__')];
       return { ...answer, data: answer.data.filter((name) => pattern.test(name)) };
     }
     case 'result': {

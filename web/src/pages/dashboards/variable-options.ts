@@ -1,29 +1,10 @@
 // The options of a variable, and which of them are chosen. The rules are Grafana's, so that its dashboards and links show the same.
 import type { Variable } from '../../../../src/core/dashboards/model.ts';
+import { compilePattern, type Pattern, readPattern } from '../../../../src/core/dashboards/patterns.ts';
+import type { Option } from '../../../../src/core/dashboards/variable-syntax.ts';
 import { ALL, variablesIn } from '../../../../src/core/dashboards/variables.ts';
 
-export type Option = NonNullable<Variable['options']>[number];
-
-export type Question =
-  | { readonly of: 'values'; readonly label: string; readonly selector: string }
-  | { readonly of: 'labels' | 'series'; readonly selector: string }
-  | { readonly of: 'metrics'; readonly pattern: string }
-  | { readonly of: 'result'; readonly promql: string };
-
-/** Reads the query of a variable, after the other variables were filled in. */
-export function questionOf(query: string): Question {
-  const [, name, inner = ''] = /^(label_values|label_names|metrics|query_result)\s*\((.*)\)$/s.exec(query.trim()) ?? [];
-  const text = inner.trim();
-  if (name === undefined) return { of: 'series', selector: query };
-  if (name === 'metrics') return { of: 'metrics', pattern: text };
-  if (name === 'query_result') return { of: 'result', promql: text };
-  if (name === 'label_names')
-    return { of: 'labels', selector: text === '' || text.endsWith('}') ? text : `{__name__=~".*${text}.*"}` };
-  const comma = text.lastIndexOf(',');
-  const selector = text.slice(0, Math.max(0, comma)).trim();
-  const label = text.slice(comma + 1).replace(/^\s*"?|"$/g, '');
-  return { of: 'values', label, selector: /^\{\s*\}$/.test(selector) ? '' : selector };
-}
+export type { Option };
 
 /** The text of a series to which the `regex` of a variable applies. Its values are not escaped. */
 export function seriesText({ __name__: name = '', ...labels }: Readonly<Record<string, string>>): string {
@@ -31,17 +12,9 @@ export function seriesText({ __name__: name = '', ...labels }: Readonly<Record<s
   return `${name}{${pairs.join(',')}}`;
 }
 
-/** `/…/` may match a part of a text, and have flags. Anything else must match all of it. @throws SyntaxError */
-function patternOf(regex: string): RegExp {
-  const [, source, flags] = /^\/(.*)\/([gimsy]*)$/s.exec(regex) ?? [];
-  return source === undefined ? new RegExp(`^${regex}$`) : new RegExp(source, flags);
-}
-
-function optionsIn(text: string, pattern: RegExp): Option[] {
-  pattern.lastIndex = 0;
-  const matches = pattern.global ? [...text.matchAll(pattern)] : [pattern.exec(text) ?? []].filter((one) => 0 in one);
-  const named = (group: string) =>
-    (matches as RegExpExecArray[]).map(({ groups }) => groups?.[group]).find((found) => found);
+function optionsIn(text: string, pattern: Pattern): Option[] {
+  const matches = pattern.matches(text);
+  const named = (group: string) => matches.map(({ groups }) => groups?.[group]).find((found) => found);
   const [value, shown] = [named('value') ?? named('text'), named('text')];
   if (value !== undefined) return [{ value, ...(shown !== undefined && { text: shown }) }];
   return matches.map((match) => ({ value: match.length > 1 ? (match[1] ?? '') : text }));
@@ -51,7 +24,8 @@ export const textOf = ({ value, text }: Option): string => text ?? value;
 
 /** @param regex that of the variable, with other variables filled in. @throws SyntaxError if it is invalid. */
 export function optionsOf(texts: readonly string[], regex: string, sort: Variable['sort']): Option[] {
-  const pattern = regex === '' ? null : patternOf(regex);
+  const { source, flags } = readPattern(regex);
+  const pattern = regex === '' ? null : compilePattern(source, flags);
   const found = new Map<string, Option>();
   for (const text of texts)
     for (const option of pattern === null ? [{ value: text }] : optionsIn(text, pattern))
