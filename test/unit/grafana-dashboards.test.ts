@@ -181,7 +181,7 @@ test('a panel that is not drawn keeps its unit and its valid queries of Promethe
 });
 
 test('queries after the 26th have ids, too', () => {
-  const ids = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'AA', 'AB', 'ZZ'];
+  const ids = [...Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZ'), 'AA', 'AB', 'ZZ'];
   const queries = panelOf({ targets: ids.map((refId) => ({ expr: 'up', refId })) })?.queries;
   assert.equal(
     queries?.flatMap(({ id }) => id ?? []),

@@ -24,7 +24,7 @@ export function questionOf(query: string): Question {
   return { of: 'values', label, selector: /^\{\s*\}$/.test(selector) ? '' : selector };
 }
 
-export const isAuto = ({ value }: Option): boolean => value.includes('__auto');
+const isAuto = ({ value }: Option): boolean => value.includes('__auto');
 
 const itemOf = (option: Option): string =>
   option.text === undefined ? option.value : isAuto(option) ? option.text : `${option.text} : ${option.value}`;
