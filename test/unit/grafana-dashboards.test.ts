@@ -180,6 +180,21 @@ test('a panel that is not drawn keeps its unit and its valid queries of Promethe
   assert.equal(panelOf({ datasource: { type: 'loki' } })?.queries, []);
 });
 
+test('the last value of a minute is the current one, and a line keeps its colour', () => {
+  const stat = (calc: string) =>
+    panelOf({ type: 'stat', timeFrom: '1m', options: { reduceOptions: { calcs: [calc] } } });
+  assert.equal(stat('lastNotNull')?.queries, [{ promql: 'up', instant: true }]);
+  assert.match(stat('mean')?.undrawn ?? '', 'time range');
+  const properties = [{ id: 'color', value: { mode: 'fixed', fixedColor: 'green' } }];
+  const overrides = [{ matcher: { id: 'byName', options: 'Free' }, properties }];
+  assert.equal(panelOf({ fieldConfig: { overrides } })?.overrides, [{ name: 'Free', color: 'green' }]);
+});
+
+test('a variable with a wrong query cannot be saved', () => {
+  const variables = [{ name: 'site', kind: 'query', query: 'label_values(up{, site)' }];
+  assert.throws(() => finish(checkDashboard('x', { variables })), /variables\[0\]\.query/);
+});
+
 test('queries after the 26th have ids, too', () => {
   const ids = [...Array.from('ABCDEFGHIJKLMNOPQRSTUVWXYZ'), 'AA', 'AB', 'ZZ'];
   const queries = panelOf({ targets: ids.map((refId) => ({ expr: 'up', refId })) })?.queries;

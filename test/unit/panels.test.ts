@@ -303,4 +303,9 @@ test('Markdown runs nothing, loads nothing, and links only to web pages', () => 
   ]);
 });
 
+test('the last value of a long range is that of its last second', () => {
+  const now = 1e9 + 17;
+  assert.is(gridFor({ kind: 'number', reduce: 'last', queries: [{ promql: 'up' }] }, [now - 172_800, now]).end, now);
+});
+
 test.run();

@@ -3,7 +3,7 @@
 //   { "hosts": ["db-*"], "window": "1h",
 //     "panels": [{ "title": "Load", "kind": "chart", "queries": ["node_load1{instance=~\"$hosts\"}"] }] }
 import { documentKind, type Format } from '../control/document-kind.ts';
-import { invalidArgument } from '../errors.ts';
+import { invalidArgument, VedetteError } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { isLongerThan, isUnicode } from '../names.ts';
 import { countText, sizeText } from '../units.ts';
@@ -11,7 +11,8 @@ import type { Work } from '../work.ts';
 import { checkPanel, checkRegex, queryCheck } from './check-panel.ts';
 import type { Dashboard, Panel } from './model.ts';
 import { parseDashboard } from './parse.ts';
-import { wrong } from './readers.ts';
+import { mistakeAt, wrong } from './readers.ts';
+import { promqlIn } from './variable-syntax.ts';
 import { fillMacros } from './variables.ts';
 
 export const panelCount = (panels: readonly Panel[]): number => panels.filter(({ kind }) => kind !== 'row').length;
@@ -93,11 +94,16 @@ export function* checkDashboard(name: string, written: unknown): Work<Dashboard>
   const dashboard = parseDashboard(written);
   checkSize(dashboard);
   const names = dashboard.variables?.map((variable) => variable.name) ?? [];
+  const checkQuery = queryCheck(dashboard.variables);
   for (const [at, variable] of dashboard.variables?.entries() ?? []) {
     if (names.indexOf(variable.name) < at) wrong(`variables[${at}].name`, variable.name, 'unlike those before it');
     checkRegex(variable.regex, `variables[${at}].regex`);
+    try {
+      if (promqlIn(variable.query).trim() !== '') yield* checkQuery(promqlIn(variable.query));
+    } catch (error) {
+      throw error instanceof VedetteError ? mistakeAt(`variables[${at}].query`, error.message) : error;
+    }
   }
-  const checkQuery = queryCheck(dashboard.variables);
   for (const [at, panel] of dashboard.panels.entries()) {
     if (panel.repeat !== undefined && !names.includes(panel.repeat))
       wrong(`panels[${at}].repeat`, panel.repeat, `the name of a variable: ${names.join(', ') || 'there is none'}`);

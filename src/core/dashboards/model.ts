@@ -139,6 +139,8 @@ export interface Override extends Look {
   readonly hidden?: boolean;
   /** True if the series is drawn below the axis. */
   readonly mirrored?: boolean;
+  /** The line gets the nearest of our colours. */
+  readonly color?: string;
   readonly stacked?: boolean;
   /** True if the series has another axis than the others of its unit, without the `min` and `max` of the panel. */
   readonly ownAxis?: boolean;

@@ -97,7 +97,7 @@ const override = object<Override>(
   'rule in overrides',
   {
     ...{ name: verbatim, regex: verbatim, query: title, unit, ...look(anyList) },
-    ...{ hidden: boolean, mirrored: boolean, stacked: boolean, ownAxis: flag },
+    ...{ hidden: boolean, mirrored: boolean, stacked: boolean, ownAxis: flag, color },
   },
   (read) => countOf(read.name, read.regex, read.query) !== 1 && 'an override needs one of name, regex or query',
 );

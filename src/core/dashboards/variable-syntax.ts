@@ -24,6 +24,13 @@ export function questionOf(query: string): Question {
   return { of: 'values', label, selector: /^\{\s*\}$/.test(selector) ? '' : selector };
 }
 
+/** Returns the PromQL in the query of a variable; empty if it has none. */
+export function promqlIn(query = ''): string {
+  const question = questionOf(query);
+  if (question.of === 'result') return question.promql;
+  return question.of === 'values' || question.of === 'series' ? question.selector : '';
+}
+
 const isAuto = ({ value }: Option): boolean => value.includes('__auto');
 
 const itemOf = (option: Option): string =>

@@ -4,7 +4,7 @@ import { PageHosts } from '../annotations/chart-hosts.ts';
 import type { FittedAxis } from '../charts/drawn-lines.ts';
 import { type Line, LineChart } from '../charts/line-chart.tsx';
 import type { AlertMark } from '../charts/line-marks.ts';
-import { strokeOf } from '../charts/strokes.ts';
+import { COLOURS, strokeOf } from '../charts/strokes.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { type Field, show, type Tone, toneOf } from './look.ts';
 import type { PanelSettings, PanelSpec } from './panel-spec.ts';
@@ -42,11 +42,23 @@ const THRESHOLD_COLOURS: Readonly<Record<Tone, readonly [string, string]>> = {
   purple: ['--stand', '--stand'],
 };
 
+/** The places of the tones in `COLOURS`. */
+const PLACES: Readonly<Record<Tone, number>> = { blue: 0, warn: 1, ok: 2, bad: 3, purple: 4 };
+
 /** Gives each name a number for its colour and pattern. A line keeps its number while others come and go. */
 function numbered(series: readonly Series[], before: ReadonlyMap<string, number>): Map<string, number> {
   const names = new Set(series.map(({ name }) => name));
   const numbers = new Map([...before].filter(([name]) => names.has(name)));
   const taken = new Set(numbers.values());
+  for (const { name, field } of series) {
+    const tone = toneOf(field.look.color);
+    if (tone === undefined || numbers.has(name)) continue;
+    // Further lines of one colour get its other patterns.
+    const free = [0, 1, 2].map((round) => PLACES[tone] + round * COLOURS.length).find((place) => !taken.has(place));
+    if (free === undefined) continue;
+    numbers.set(name, free);
+    taken.add(free);
+  }
   let next = 0;
   for (const name of [...names].filter((one) => !numbers.has(one))) {
     while (taken.has(next)) next++;

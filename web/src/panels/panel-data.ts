@@ -4,7 +4,7 @@ import { queryIdAt } from '../../../src/core/dashboards/model.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { type Answer, askAgainIfEmpty, askAll, askLive } from './ask.ts';
 import type { PanelSettings } from './panel-spec.ts';
-import { gridFor } from './steps.ts';
+import { gridFor, isOverTime } from './steps.ts';
 
 type Kind = NonNullable<PanelSettings['kind']>;
 type Limits = Readonly<Partial<Record<Kind, number>>>;
@@ -77,14 +77,14 @@ export function createPanelData(
       clearTimeout(timer);
     });
     async function load(): Promise<void> {
-      const { kind = 'chart', likeGrafana, reduce } = spec();
+      const { kind = 'chart', likeGrafana } = spec();
       const before = loaded()?.question === asked ? loaded() : null;
       const end = Math.min(view.range()[1], Math.max(view.end(), view.range()[0]));
       const grid = gridFor(spec(), [view.range()[0], end], before?.step);
       const beganMs = Date.now();
       if (before === null || before.mayRecover || (before.end !== grid.end && !document.hidden)) {
         // The last whole step of a month may be hours ago, which is too old for the newest value.
-        const ask = view.isLive() && !reduce?.startsWith('last') ? askLive : askAll;
+        const ask = view.isLive() && isOverTime(kind) ? askLive : askAll;
         const largest = limits[kind] ?? LARGEST[kind] ?? LARGEST_OTHERWISE;
         const [sent, asking] = [queries(), { largest, isBare: likeGrafana }];
         const first = await ask(sent, grid, asking);

@@ -31,6 +31,7 @@ const fitting = ({ figures, panel }: FiguresProps) => ({
   '--length': Math.max(
     ...figures.map(({ name, text, tone }) => (panel.shows === 'name' ? name : text).length + (tone ? 1.5 : 0)),
   ),
+  '--longest': figures.length > 1 ? Math.max(...figures.map(({ name }) => name.length)) : 0,
 });
 
 const Value = (props: { figure: Figure; text?: string }) => (

@@ -16,11 +16,11 @@ const RULE_SCRAPE = (2.5 * SLOW_SCRAPE) / 4;
 /** A rate needs two samples in its range. */
 export const SLOW_RANGE = 2 * SLOW_SCRAPE;
 
-/** The last step is at most a minute before the end. */
-export function gridOf([from, to]: Range, leastStep = 1): Grid {
+/** The last step is at most `lateSeconds` before the end. */
+export function gridOf([from, to]: Range, leastStep = 1, lateSeconds = 60): Grid {
   const least = Math.max(leastStep, (to - from) / POINTS);
   const step = STEPS.find((seconds) => seconds >= least) ?? Math.ceil(least / 86_400) * 86_400;
-  const grain = Math.min(step, 60);
+  const grain = Math.min(step, lateSeconds);
   const end = Math.floor(to / grain) * grain;
   return { start: end - Math.max(0, Math.ceil((end - from) / step)) * step, end, step };
 }
@@ -41,19 +41,22 @@ export function leastStepOf(query: PanelQuery, rangeSeconds: number): number {
   return query.isSlow && macros.includes('__interval') ? Math.max(usual, SLOW_RANGE) : usual;
 }
 
+export const isOverTime = (kind: PanelSettings['kind']): boolean =>
+  kind === 'chart' || kind === 'stack' || kind === 'heatmap';
+
 /** The step is 0 if the panel shows only the end of the range. */
 export function gridFor(panel: PanelSettings, range: Range, leastStep = 1): Grid {
   const { kind = 'chart', queries, likeGrafana } = panel;
   const [from, end] = range;
   const seconds = end - from;
-  const isOverTime = kind === 'chart' || kind === 'stack' || kind === 'heatmap';
   const readsRange = panel.reduce !== undefined || (likeGrafana && kind === 'table');
-  if (!isOverTime && (!readsRange || queries.every(({ instant }) => instant)))
+  if (!isOverTime(kind) && (!readsRange || queries.every(({ instant }) => instant)))
     return { start: end, end, step: 0, seconds };
   // Shorter steps would only repeat the samples of an exporter.
   const usual = likeGrafana ? Math.min(FAST_SCRAPE, seconds / 60) : 1;
   const own = queries.map((query) => leastStepOf(query, seconds));
-  return { ...gridOf(range, Math.max(leastStep, usual, ...own)), seconds };
+  // A figure must not say "Up" for another minute.
+  return { ...gridOf(range, Math.max(leastStep, usual, ...own), isOverTime(kind) ? 60 : 1), seconds };
 }
 
 function timesFor(query: PanelQuery, grid: Grid): MacroTimes {

@@ -38,7 +38,16 @@ const look = optional({
 });
 
 const override = z.object({
-  ...optional({ name: text, regex, query: text, hidden: flag, mirrored: flag, stacked: flag, ownAxis: flag }),
+  ...optional({
+    name: text,
+    regex,
+    query: text,
+    hidden: flag,
+    mirrored: flag,
+    stacked: flag,
+    ownAxis: flag,
+    color: text,
+  }),
   ...look,
 });
 

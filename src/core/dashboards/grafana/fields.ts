@@ -172,6 +172,7 @@ export function translateFields(config: Json, drawing: Drawing): Record<string, 
   /** There is one stack above the axis and one below. A series of a further stack is drawn by itself. */
   function drawnOf(own: Json): Record<string, unknown> {
     const [other, { viz }] = [stackOf(own), objectAt(own, 'custom.hideFrom')];
+    const color = objectAt(own, 'color');
     main ??= other;
     if (other !== undefined && other.mode !== (stack?.mode ?? 'normal')) lacks('stacks of shares beside other series');
     const mirrored = isChart && isMirrored(own['custom.transform']);
@@ -179,6 +180,7 @@ export function translateFields(config: Json, drawing: Drawing): Record<string, 
     if (other !== undefined && !stacked && other.group !== false) drawing.note('Only its first stack is stacked.');
     return {
       hidden: own['custom.hidden'] ?? viz,
+      color: (isChart && color['mode'] === 'fixed' && textIn(color['fixedColor']).slice(0, 50)) || undefined,
       mirrored: isChart && 'custom.transform' in own ? mirrored : undefined,
       ownAxis: (isChart && own['ownAxis']) || undefined,
       stacked: isChart && 'custom.stacking' in own ? stacked : undefined,

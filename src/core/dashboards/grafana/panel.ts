@@ -178,6 +178,14 @@ function textOf({ content, mode }: Json, note: Note): string {
     .trim();
 }
 
+/** A figure of the last value within the last few minutes is the current value. */
+function withCurrentValues(panel: Json, targets: readonly Json[]): readonly Json[] {
+  const { calcs, values } = objectAt(panel, 'options', 'reduceOptions');
+  const isLast = !values && /^last(?:NotNull)?$/.test(textsIn(calcs).join()) && !isSet(panel['transformations']);
+  const isShort = (durationOf(textIn(panel['timeFrom'])) ?? Number.POSITIVE_INFINITY) <= 5 * 60_000;
+  return isLast && isShort ? targets.map((target) => ({ ...target, instant: true, range: false })) : targets;
+}
+
 /** All panels share the range and choose their own steps. That must not change a figure. */
 function checkTimes(panel: Json, targets: readonly Json[], note: Note): void {
   const { timeFrom, timeShift, maxDataPoints } = panel;
@@ -223,8 +231,9 @@ function translated(written: Json, placed: object, around: Surroundings, note: N
   if (!isSet(written['type']) && isSet(written['libraryPanel']))
     refuse('is a library panel that is not in the file; export the dashboard for sharing externally');
   const isText = written['type'] === 'text';
-  const targets = isText || !isSet(written['targets']) ? [] : targetsOf(written, around);
+  const asked = isText || !isSet(written['targets']) ? [] : targetsOf(written, around);
   const panel = modernPanel(written, around.schemaVersion);
+  const targets = withCurrentValues(panel, asked);
   const [type, options] = [textIn(panel['type']), objectAt(panel, 'options')];
   if (isText) return parsePanel({ ...placed, kind: 'text', text: textOf(options, note) }, 'panel');
   const kind = KINDS.get(type) ?? refuse(`is of the type "${shortened(type, 50)}", which vedette does not have`);

@@ -81,7 +81,7 @@ function checkCount(items: readonly unknown[], what: string, max: number): void 
 /** @param fileName without its folder and its ending. @throws VedetteError INVALID_ARGUMENT if nothing of it can be shown. */
 export function* translateDashboard(content: unknown, fileName = ''): Work<Translation> {
   const json = unwrapped(content);
-  if (isSet(json['elements']))
+  if ('elements' in json || /grafana\.app\/v2/.test(textIn(objectAt(content)['apiVersion'])))
     throw invalidArgument('', 'this dashboard has the schema V2 of Grafana; export it again, with the model "Classic"');
   if (!Array.isArray(json['panels'] ?? json['rows']))
     throw invalidArgument('panels', 'this is no dashboard of Grafana: it has no list of "panels" or "rows"');

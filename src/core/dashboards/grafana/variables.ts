@@ -5,7 +5,7 @@ import type { Work } from '../../work.ts';
 import { checkRegex, queryCheck } from '../check-panel.ts';
 import type { Variable } from '../model.ts';
 import { parseVariable } from '../parse.ts';
-import { questionOf, readList } from '../variable-syntax.ts';
+import { promqlIn, readList } from '../variable-syntax.ts';
 import { ALL, variablesIn } from '../variables.ts';
 import {
   isSet,
@@ -74,13 +74,6 @@ function fieldsOf(json: Json, sourceOf: SourceOf, filled: (text: string) => stri
     default:
       return refuse(`is of the type ${shortened(textIn(type), 50)}, which vedette does not have`);
   }
-}
-
-/** Returns the PromQL in the query of a variable; empty if it has none. */
-function promqlIn(query = ''): string {
-  const question = questionOf(query);
-  if (question.of === 'result') return question.promql;
-  return question.of === 'values' || question.of === 'series' ? question.selector : '';
 }
 
 export function* translateVariables(

@@ -7,6 +7,7 @@ import { WINDOWS } from '../../charts/windows.ts';
 import { WhatChanged } from '../../explain/what-changed.tsx';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { usesHosts } from '../../panels/hosts-variable.ts';
+import { Markdown } from '../../panels/panel-text.tsx';
 import { secondsOf } from '../../parts/format.ts';
 import { onlyAdmin } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from './chosen-hosts.tsx';
@@ -83,7 +84,9 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
         </div>
       </div>
       <Show when={props.dashboard.description}>
-        <p class="muted dashboard-about">{props.dashboard.description}</p>
+        <div class="muted dashboard-about">
+          <Markdown text={props.dashboard.description} />
+        </div>
       </Show>
       <VariableBar variables={variables} />
       <editor.Bar />
