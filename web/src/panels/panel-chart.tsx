@@ -44,6 +44,7 @@ const THRESHOLD_COLOURS: Readonly<Record<Tone, readonly [string, string]>> = {
 
 /** The places of the tones in `COLOURS`. */
 const PLACES: Readonly<Record<Tone, number>> = { blue: 0, warn: 1, ok: 2, bad: 3, purple: 4 };
+const GREY = 5;
 
 /** Gives each name a number for its colour and pattern. A line keeps its number while others come and go. */
 function numbered(series: readonly Series[], before: ReadonlyMap<string, number>): Map<string, number> {
@@ -53,8 +54,8 @@ function numbered(series: readonly Series[], before: ReadonlyMap<string, number>
   for (const { name, field } of series) {
     const tone = toneOf(field.look.color);
     if (tone === undefined || numbers.has(name)) continue;
-    // Further lines of one colour get its other patterns.
-    const free = [0, 1, 2].map((round) => PLACES[tone] + round * COLOURS.length).find((place) => !taken.has(place));
+    // Two areas of one colour would look like one, and another colour would have another meaning.
+    const free = [PLACES[tone], GREY, PLACES[tone] + COLOURS.length].find((place) => !taken.has(place));
     if (free === undefined) continue;
     numbers.set(name, free);
     taken.add(free);
