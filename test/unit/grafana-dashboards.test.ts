@@ -278,4 +278,15 @@ test('any title gives a valid name, and our own dashboards are not taken for tho
   );
 });
 
+test('the resolution of a query lengthens its least step, if its figures depend on the step', () => {
+  const stepOf = (expr: string, own: object, ofPanel?: string) => {
+    const targets = [{ expr, intervalFactor: 2, ...own }];
+    return translate({ panels: [{ ...UP, interval: ofPanel, targets }] }).dashboard.panels[0]?.queries[0]?.stepMin;
+  };
+  assert.is(stepOf('increase(x[$__interval:])', { interval: '1m' }), '2m');
+  assert.is(stepOf('increase(x[$__interval])', { intervalFactor: 3 }, '30s'), '90s');
+  assert.is(stepOf('increase(x[$__interval])', { interval: '1m', intervalFactor: 0 }), '1m');
+  assert.is(stepOf('rate(x[$__rate_interval])', { interval: '1m' }), '1m');
+});
+
 test.run();

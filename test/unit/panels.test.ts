@@ -15,7 +15,7 @@ import type { PanelQuery, PanelSettings } from '../../web/src/panels/panel-spec.
 import { reduce } from '../../web/src/panels/reduce.ts';
 import type { Labels, Result } from '../../web/src/panels/results.ts';
 import { seriesOf } from '../../web/src/panels/series.ts';
-import { gridFor, withMacros } from '../../web/src/panels/steps.ts';
+import { gridFor, titleWithMacros, withMacros } from '../../web/src/panels/steps.ts';
 import { transform } from '../../web/src/panels/transform.ts';
 import { scaleOf, unitOfResult } from '../../web/src/panels/units.ts';
 import { fc } from '../support/fast-check.ts';
@@ -290,6 +290,14 @@ test('the series of an axis of their own lack the ends of the panel, and a figur
     shown.map(({ text, field: { look } }) => [text, look.min, look.max].join()),
     ['~1 B free,0,1', '~2 KiB free,,5'],
   );
+});
+
+test('a title names the times that the query of its panel has used', () => {
+  const queries = [{ promql: 'up' }, { promql: 'increase(x[$__interval])', stepMin: '2m' }];
+  for (const kind of ['chart', 'number'] as const) {
+    const grid = gridFor({ kind, queries }, [1e9 - 3600, 1e9]);
+    assert.is(titleWithMacros('$5 / $__interval in $__range', queries, grid), '$5 / 120s in 3600s');
+  }
 });
 
 test('Markdown runs nothing, loads nothing, and links only to web pages', () => {

@@ -17,6 +17,7 @@ import { PanelTable } from './panel-table.tsx';
 import { Description, Markdown } from './panel-text.tsx';
 import { labelOf, type Result } from './results.ts';
 import { repeatsTime, seriesOf } from './series.ts';
+import { titleWithMacros } from './steps.ts';
 import { transform } from './transform.ts';
 import { scaleOf } from './units.ts';
 
@@ -105,9 +106,10 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
   const { panel } = props;
   const content = createMemo(() => props.answer && contentOf(props.results, props.answer, panel));
   const form = createMemo(() => (panel.undrawn ? 'undrawn' : panel.kind === 'text' ? 'text' : content()?.form));
+  const written = () => (props.answer ? titleWithMacros(panel.title, panel.queries, props.answer.grid) : panel.title);
   const title = createMemo(() =>
     panel.title || panel.likeGrafana
-      ? panel.title
+      ? written()
       : (props.results.length > 0 ? props.results : panel.queries)
           .map((result) => (result.name?.includes('{{') === false ? result.name : asWritten(result)))
           .join(', '),

@@ -72,6 +72,12 @@ function timesFor(query: PanelQuery, grid: Grid): MacroTimes {
 
 export const withMacros = (query: PanelQuery, grid: Grid): string => fillMacros(query.promql, timesFor(query, grid));
 
+/** A title such as `Errors / $__interval` gets the times of the first query that depends on the step. */
+export function titleWithMacros(title: string, queries: readonly PanelQuery[], grid: Grid): string {
+  const query = queries.find((one) => stepMacrosIn(one).length > 0) ?? { promql: title };
+  return fillMacros(title, timesFor(query, grid));
+}
+
 /** The seconds of the shorter of `$__interval` and `$__rate_interval` in a query; Infinity if it has neither. */
 export const macroRangeOf = (query: PanelQuery, grid: Grid): number =>
   Math.min(...stepMacrosIn(query).map((name) => Number(fillMacros(`$${name}_ms`, timesFor(query, grid))) / 1000));

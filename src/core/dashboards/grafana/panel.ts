@@ -1,7 +1,7 @@
 // Translates one panel. It knows what is translated, and what changes only the looks. Anything else makes the panel `undrawn`.
 import { VedetteError } from '../../errors.ts';
 import { limits } from '../../limits.ts';
-import { countText, durationOf } from '../../units.ts';
+import { countText, durationOf, durationText } from '../../units.ts';
 import { SLICE, type Work } from '../../work.ts';
 import { checkPanel, type QueryCheck } from '../check-panel.ts';
 import { type Panel, type Query, queryIdAt } from '../model.ts';
@@ -103,14 +103,24 @@ function targetsOf(panel: Json, around: Surroundings, isShared = false): Json[] 
   return shown.filter(({ expr }) => textIn(expr).trim() !== '');
 }
 
+/**
+ * Grafana multiplies the step by `intervalFactor`, which changes the figures of a query with `$__interval`. Other queries keep their least step,
+ * because `$__rate_interval` is computed from it, and does not grow with the factor.
+ */
+function withFactor(step: string, expr: unknown, intervalFactor: unknown): string {
+  const [ms, factor] = [durationOf(step), clamp(numberIn(intervalFactor) ?? 1, 1, 10)];
+  const usesStep = variablesIn(textIn(expr)).some((name) => name.startsWith('__interval'));
+  return ms !== null && factor > 1 && usesStep ? durationText(ms * factor) : step;
+}
+
 function queriesOf(panel: Json, targets: readonly Json[], around: Surroundings): object[] {
-  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval }, at) => ({
+  return targets.map(({ expr, legendFormat, refId, instant, range, format, interval, intervalFactor }, at) => ({
     promql: textIn(expr),
     name: textIn(legendFormat),
     id: refId === queryIdAt(at) ? '' : textIn(refId),
     instant: instant === true && range !== true,
     format: format === 'table' || format === 'heatmap' ? format : undefined,
-    stepMin: stepOf(interval, around) || stepOf(panel['interval'], around),
+    stepMin: withFactor(stepOf(interval, around) || stepOf(panel['interval'], around), expr, intervalFactor),
   }));
 }
 
