@@ -16,6 +16,7 @@ import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Flags, Values } from '../common/flags.ts';
 import { httpOptionsOf, prometheusHttpFlags } from '../common/http-flags.ts';
+import { hint } from '../common/process.ts';
 import { periodOf, SINCE_HELP, timeOf } from '../common/time-range.ts';
 import { readYaml } from '../common/yaml.ts';
 
@@ -158,10 +159,15 @@ export const vedetteApi =
   async (path, parameters = {}) => {
     const request = { path, parameters: new URLSearchParams(parameters).toString() };
     const timeouts = { attemptMs: MINUTE_MS, deadlineMs: 2 * MINUTE_MS };
-    const { status, body } = await client.ask(monitorDefinition.Prometheus, request, timeouts);
-    const answer = JSON.parse(Buffer.from(body).toString()) as Awaited<ReturnType<Api>> & { error?: string };
-    if (status !== 200) throw unavailable(`vedette: ${answer.error}`);
-    return answer as never;
+    for (let attempt = 1; ; attempt++) {
+      const { status, body } = await client.ask(monitorDefinition.Prometheus, request, timeouts);
+      const answer = JSON.parse(Buffer.from(body).toString()) as { error?: string; errorType?: string };
+      if (status === 200) return answer as never;
+      // The brokers keep what they have read of new files, so the next attempt has less to do.
+      if (answer.errorType !== 'timeout' || attempt === limits.imports.readAttempts)
+        throw unavailable(`vedette: ${answer.error}`);
+      hint('A query of vedette has timed out. Trying again.');
+    }
   };
 
 /** The samples of a selector from after `startMs` up to `endMs`. Prometheus 2 would also give those at the start. */

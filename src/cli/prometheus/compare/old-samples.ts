@@ -1,7 +1,9 @@
 // Compares the old data: `up` of each job over the whole time, and every sample of some ranges.
+import { cached } from '../../../core/cached.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
-import { countText, MINUTE_MS } from '../../../core/units.ts';
+import { countText, HOUR_MS, MINUTE_MS } from '../../../core/units.ts';
+import { hint } from '../../common/process.ts';
 import type { Range } from '../import-checks.ts';
 import { isWithin, LOOKBACK_MS, ownScrapes, targetOf } from '../own-scrapes.ts';
 import { countSamples, type ResultSeries, samplesOf } from '../systems.ts';
@@ -19,6 +21,7 @@ import {
 
 const { comparedRanges, comparedSamples } = limits.imports;
 const STEPS_MAX = 1_000;
+const PIECE_MS = 6 * HOUR_MS;
 const NAMED_MAX = 200;
 
 const timeText = (ms: Millis): string => new Date(ms).toISOString();
@@ -31,16 +34,27 @@ async function compareScrapes(systems: Systems, findings: Findings, { fromMs, to
   if (start > end) return;
   const others = [...systems.itself].map((target) => ` unless count_over_time(up${target}[${step}s])`);
   const query = `sum by (job) (count_over_time(up{job!=""}[${step}s])${others.join('')})`;
-  const [theirs, ours] = await askBoth(systems, noFindings(), (api) =>
-    api<{ result: ResultSeries[] }>('query_range', { query, start: `${start}`, end: `${end}`, step: `${step}` }),
-  );
-  for (const { metric, values = [] } of theirs.data.result) {
-    const counts = new Map(ours.data.result.find((other) => other.metric['job'] === metric['job'])?.values);
-    const lacking = values.filter(([time, count]) => Number(counts.get(time) ?? 0) < 0.9 * Number(count) - 1);
-    const [first, last] = [lacking[0]?.[0], lacking.at(-1)?.[0]];
-    if (first === undefined || last === undefined) continue;
+  const lackingOf = new Map<string, number[]>();
+  // One query of a month would have to open all its files within the timeout.
+  const piece = step * Math.ceil(PIECE_MS / 1000 / step);
+  for (let from = start; from <= end; from += piece) {
+    if ((from - start) % (4 * piece) === 0 && from > start)
+      hint(`Counting the scrapes of ${timeText(1000 * from).slice(0, 10)}.`);
+    const range = { start: `${from}`, end: `${Math.min(end, from + piece - step)}`, step: `${step}` };
+    const [theirs, ours] = await askBoth(systems, noFindings(), (api) =>
+      api<{ result: ResultSeries[] }>('query_range', { query, ...range }),
+    );
+    for (const { metric, values = [] } of theirs.data.result) {
+      const counts = new Map(ours.data.result.find((other) => other.metric['job'] === metric['job'])?.values);
+      for (const [time, count] of values)
+        if (Number(counts.get(time) ?? 0) < 0.9 * Number(count) - 1)
+          cached(lackingOf, metric['job'] ?? '', () => []).push(time);
+    }
+  }
+  for (const [job, lacking] of lackingOf) {
+    const [first = start, last = end] = [lacking[0], lacking.at(-1)];
     const text = `vedette lacks scrapes between ${timeText(1000 * (first - step))} and ${timeText(1000 * last)}`;
-    findings.differences.push({ subject: `job ${metric['job']}`, text });
+    findings.differences.push({ subject: `job ${job}`, text });
   }
 }
 
