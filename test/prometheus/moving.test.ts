@@ -163,6 +163,12 @@ test('the import does not begin if retention would delete its samples', async ()
   cluster = await startCluster(['--brokers', '1', '--shards', '2', '--data', cluster.data]);
 });
 
+test('before the import, compare names the days that vedette lacks', async () => {
+  const { lines } = await compare();
+  const [, from = '', to = ''] = /job node: vedette lacks scrapes between (\S+) and (\S+)/.exec(lines) ?? [];
+  assert.ok(Math.abs(Date.parse(from) - OLD_MS) < HOUR_MS && Date.parse(to) > OLD_MS + 47 * HOUR_MS, lines);
+});
+
 test('an import that was killed continues, and a further one changes nothing', async () => {
   const first = startVedette('prometheus', 'import', `http://${PROMETHEUS}`, ...brokers());
   mkdirSync(path('state/vedette'), { recursive: true });
