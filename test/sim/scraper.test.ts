@@ -14,6 +14,7 @@ import { unavailable, VedetteError } from '../../src/core/errors.ts';
 import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { present } from '../../src/core/assert.ts';
+import { vedette } from '../../src/core/proto.ts';
 import { createRandom } from '../../src/streams/random.ts';
 import { answerOf, listHosts, readRows, startAgent, started } from '../support/scenes.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -95,6 +96,33 @@ test('scrapes wait on disk while the brokers do not store them, also over a rest
   await cluster.advance(2_000);
   assert.is((await readRows(cluster, 'web-1', 0, 'orders_total')).length, 4);
   await cluster.until('nothing waits', () => second.status.queuedRows === 0);
+});
+
+test('a new scrape waits for those of its service that release 0.2.0 has queued', async () => {
+  const cluster = await started(4, 1, 1);
+  const { clock } = cluster;
+  const disk = createMemoryDisk(clock);
+  const queue = openQueue({ disk, directory: '/scrapes', clock, crc32c, warn() {}, limits: limits.agent });
+  const old = { hostId: 'web-1', job: 'shop', bodies: [Buffer.from('old')], target: '', showsLife: false };
+  queue.append(vedette.v1.QueuedScrape.encode(old).finish(), 1, clock.now());
+  let answerOld = () => {};
+  const isAnswered = new Promise<void>((resolve) => (answerOld = resolve));
+  const agent = hostOf(cluster, 'orders_total 3\n').start({
+    queue,
+    clients: (address) => ({
+      ...cluster.client(address),
+      write: (request, options) =>
+        String(Buffer.from(request.body)) === 'old'
+          ? isAnswered.then(() => ({ rejected: 0, reason: '' }))
+          : cluster.client(address).write(request, options),
+    }),
+  });
+  await cluster.advance(7_000);
+  assert.equal(await valuesOf(cluster, 'orders_total'), []);
+  answerOld();
+  await cluster.advance(1_000);
+  assert.equal(await valuesOf(cluster, 'orders_total'), ['3']);
+  agent.stop();
 });
 
 test('a broker without the method Write gets rows, with all that release 0.1.0 can store', async () => {

@@ -69,6 +69,8 @@ export function startScrapeSender(ports: ScrapeSenderPorts): ScrapeSender {
     if (next === undefined) return false;
     const { sequence, record } = next;
     const scrape = vedette.v1.QueuedScrape.decode(record);
+    // The scrapes of release 0.2.0 have no `target`. They come from --scrape, whose targets have this key.
+    scrape.target ||= `${scrape.hostId}/${scrape.job}`;
     const before = sending.findLast(({ target }) => target === scrape.target)?.sent ?? Promise.resolve();
     const sent = before.then(async () => {
       await sendScrape(sequence, scrape);
