@@ -112,8 +112,8 @@ test('a new scrape waits for those of its service that release 0.2.0 has queued'
     clients: (address) => ({
       ...cluster.client(address),
       write: (request, options) =>
-        String(Buffer.from(request.body)) === 'old'
-          ? isAnswered.then(() => ({ rejected: 0, reason: '' }))
+        String(Buffer.from(request.body ?? [])) === 'old'
+          ? isAnswered.then(() => vedette.v1.WriteResponse.create())
           : cluster.client(address).write(request, options),
     }),
   });
