@@ -180,6 +180,16 @@ test('the schemas of a host whose series change with each row count against the 
   assert.ok(kept > 500 && budget.used + kept * 24 * AGENT.series.length <= MEMORY, `${kept} schemas`);
 });
 
+test('a host that returns to a schema keeps one copy of it in memory', () => {
+  const { window } = brokerWith(() => MEMORY);
+  for (let second = 0; second < 100; second++) {
+    const values = AGENT.series.map(() => 1);
+    window.add(hostRows(H0, schemaOf(AGENT.series), [T0 + 1_000 * second], values));
+  }
+  const schemas = window.capture().flatMap(({ blocks }) => blocks.map((block) => block().schema));
+  assert.equal([schemas.length, new Set(schemas).size], [4, 1]);
+});
+
 test('when memory is short, packed rows give the same answers as plain ones', () => {
   const [short, ample] = [brokerWith(() => MEMORY), brokerWith(() => 1e9)];
   for (const { report, window } of [short, ample]) {

@@ -207,7 +207,8 @@ export function createWindowBudget(limit: () => number, slabSize = SLAB_BYTES): 
     begin(owner, schema, time) {
       const entry = entryOf(schema);
       entry.chunks++;
-      const chunk = new Chunk(owner, schema, entry.number, slabFor(plain, chunkLength(schema.series.length)));
+      // The caller may have another copy of the schema. Chunks share the one that counts against the limit.
+      const chunk = new Chunk(owner, entry.schema, entry.number, slabFor(plain, chunkLength(schema.series.length)));
       plain.push(chunk);
       makeRoom(chunk, time);
       return chunk;
