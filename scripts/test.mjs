@@ -7,6 +7,7 @@ import { spawn, spawnSync } from 'child_process';
 import { accessSync, constants } from 'fs';
 import { delimiter, dirname, join } from 'path';
 import { fileURLToPath } from 'url';
+import { provideKubernetes } from './kubernetes-programs.mjs';
 import { chooseTests } from './test-files.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -92,6 +93,7 @@ function install(names) {
 }
 
 const needed = new Set(chooseTests(root, join(root, 'test'), words).flatMap((file) => file.needs));
+if (needed.delete('kubernetes')) process.env.VEDETTE_KUBERNETES = provideKubernetes(root);
 const missing = Array.from(needed).filter((name) => !locate(name));
 if (missing.length > 0) install(missing);
 
