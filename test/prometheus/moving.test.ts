@@ -234,8 +234,13 @@ test('after the steps of the guide, nothing differs', async () => {
   const agent = ['--host-id', 'scraper', '--data', path('agent'), '--scrape-config', path('agent.yml')];
   // With native histograms, Prometheus 2 writes quantile="1.0", as version 3 does.
   scraper = startVedette('agent', ...brokers(), ...agent, '--prometheus-version', '3');
-  const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
-  await until('the agent scrapes', async () => (await ask(scraped)).length === 3, 30_000);
+  const scrapes = (who: string, url: string) => {
+    const scraped = `timestamp(up{job=~"node|probes"}) > ${Date.now() / 1000}`;
+    return until(`${who} scrapes`, async () => (await query(url, scraped)).length === 3, 30_000);
+  };
+  await scrapes('the agent', `${cluster.url}/prometheus`);
+  // Only what Prometheus scrapes after the agent has begun is not needed.
+  await scrapes('Prometheus', `http://${PROMETHEUS}`);
   assert.match((await move('import', '--since', '1h')).stdout, 'were not needed');
   const apply = /vedette (alerts apply .*)/.exec(check.stdout)?.[1] ?? '';
   assert.is((await vedette(...apply.split(' '), ...brokers())).code, 0);
