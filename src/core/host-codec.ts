@@ -4,6 +4,7 @@ import type { AgentAddress, HostChange, HostState } from './frame.ts';
 import { jobsFromProto } from './host-jobs.ts';
 import type { HostId } from './ids.ts';
 import type { vedette } from './proto.ts';
+import { servicesFromProto } from './services/host-service.ts';
 
 const STATES: ReadonlySet<string> = new Set<HostState>([
   'unseen',
@@ -31,6 +32,7 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
     clockSkewMs: change.clockSkewMs ?? 0,
     ...(change.stateKept === true ? { stateKept: true } : {}),
     ...(change.jobs?.length ? { jobs: jobsFromProto(change.jobs) } : {}),
+    ...(change.services?.length ? { services: servicesFromProto(change.services) } : {}),
     ...(change.duplicates?.length ? { duplicates: agentsFromProto(change.duplicates) } : {}),
     ...(change.rejection ? { rejection: change.rejection } : {}),
     ...(change.isForwarded === true ? { isForwarded: true } : {}),
@@ -43,13 +45,14 @@ export function hostFromProto(change: vedette.v1.IHostChange): HostChange {
 }
 
 export function hostToProto(change: HostChange): vedette.v1.IHostChange {
-  const { host, labels, duplicates = [], jobs = [], forgottenIndex, ...rest } = change;
+  const { host, labels, duplicates = [], jobs = [], services = [], forgottenIndex, ...rest } = change;
   return {
     ...rest,
     ...(forgottenIndex === undefined ? {} : { forgottenAt: forgottenIndex }),
     hostId: host,
     labels: { ...labels },
     jobs: [...jobs],
+    services: [...services],
     duplicates: agentsToProto(duplicates),
   };
 }

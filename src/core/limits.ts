@@ -14,6 +14,7 @@ import { requests } from './limits/requests.ts';
 import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } from './limits/rows.ts';
 import { scrape } from './limits/scrape.ts';
 import { figures, jobs, series } from './limits/series.ts';
+import { services } from './limits/services.ts';
 import { targets } from './limits/targets.ts';
 import { KIB, MIB } from './limits/units.ts';
 
@@ -24,6 +25,7 @@ export const limits = {
   frames,
   schemas,
   scrape,
+  services,
   targets,
   series,
   figures,

@@ -7,6 +7,7 @@ import type { BrokerFeatures } from '../core/control/features.ts';
 import type { AgentAddress } from '../core/frame.ts';
 import type { HistoryGaps } from '../core/history/gaps.ts';
 import type { Outcome } from '../core/outcome.ts';
+import type { HostService } from '../core/services/host-service.ts';
 import type { PlacedConfiguration } from '../machines/raft/membership.ts';
 import type { RaftMessage } from '../machines/raft/messages.ts';
 
@@ -72,6 +73,8 @@ export interface HostHeartbeat {
   readonly rowsEveryMs: Millis;
   /** The reason why rows were rejected since its last heartbeat, if any were. */
   readonly rejection?: string;
+  /** Missing if the heartbeat did not have them. */
+  readonly services?: readonly HostService[];
 }
 export interface HostHeartbeats {
   readonly kind: 'hostHeartbeats';

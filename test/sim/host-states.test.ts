@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert';
 import type { VedetteError } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { vedette } from '../../src/core/proto.ts';
+import { type HostService, servicesFromProto } from '../../src/core/services/host-service.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { answerOf, listHosts, readRows, startAgent, started, startSubscriber } from '../support/scenes.ts';
 
@@ -224,6 +225,29 @@ test('a host whose rows are rejected is listed with the reason, until its rows a
   await cluster.advance(26_000);
   assert.equal(await reasons(), ['']);
   agent.stop();
+});
+
+test('a host is listed with the services of its agent, which change while it runs and outlive it', async () => {
+  const cluster = await started(7, 3, 1);
+  const found = { name: 'redis', port: 6379, state: 'found', remedy: 'vedette agent --services auto' } as const;
+  let services: readonly HostService[] = [found];
+  const { agent } = startAgent(cluster, 'db', 1, 1_000, { services: () => services });
+  const listed = async () =>
+    (await listHosts(cluster, 2, ['db'])).flatMap((host) => servicesFromProto(host.services ?? []));
+  await cluster.advance(8_000);
+  assert.equal(await listed(), [found]);
+  services = [];
+  await cluster.advance(8_000);
+  assert.equal(await listed(), []);
+  const refused = { name: 'nginx', port: 80, state: 'refused' } as const;
+  services = Array.from({ length: 1_000 }, () => ({ ...refused, reason: 'x'.repeat(999), remedy: 'y'.repeat(9_999) }));
+  await cluster.advance(8_000);
+  agent.stop();
+  await cluster.advance(30_000);
+  assert.equal(
+    await listed(),
+    Array.from({ length: 64 }, () => ({ ...refused, reason: `${'x'.repeat(299)}…` })),
+  );
 });
 
 test.run();

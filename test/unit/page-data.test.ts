@@ -144,6 +144,7 @@ const hostNamed = (hostId: string, labels: Record<string, string> = {}): Host =>
   firstSeen: 0,
   duplicates: [],
   jobs: [],
+  services: [],
   rejection: '',
 });
 

@@ -4,6 +4,7 @@
 //   collector ─▶ recorder ─▶ queue on disk ─▶ batcher ─▶ broker link ─▶ broker
 import type { HostId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import type { HostService } from '../../core/services/host-service.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
@@ -16,6 +17,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly labels: Readonly<Record<string, string>>;
   readonly intervalMs: Millis;
   readonly collector: Collector;
+  /** Returns the services that were found on the host (services/watch-services.ts). */
+  readonly services?: () => readonly HostService[];
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */

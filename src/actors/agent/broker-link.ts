@@ -9,6 +9,7 @@ import { describeError, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { vedette } from '../../core/proto.ts';
+import { type HostService, sameServices } from '../../core/services/host-service.ts';
 import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import type { Inspector } from '../../streams/inspector.ts';
@@ -52,6 +53,8 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   readonly hello: vedette.v1.IHello & { readonly agentId: AgentId };
   /** Hosts that are alive, besides the one that the Hello names. */
   readonly hostsAlive: () => string[];
+  /** The services of the host that the Hello names. */
+  readonly services?: () => readonly HostService[];
   readonly rows: WaitingRows;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
@@ -94,6 +97,8 @@ interface Session {
   accepted: boolean;
   /** The broker's time in its last answer, minus the monotonic time at which this arrived; null before. */
   brokerClockMs: Millis | null;
+  /** The last list of services that was sent, and when. */
+  told?: { readonly services: readonly HostService[]; readonly at: Millis };
 }
 
 /** If a broker redirects the agent to one that does not answer, the agent ignores redirects to that address for this long. */
@@ -167,9 +172,17 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     let at = 0;
     do {
       const hostIds = hosts.slice(at, at + hostsPerHeartbeatMax);
-      session?.wire.outbox.next({ heartbeat: { sentAtMs: clock.now(), hostIds, serverTimeMs } });
+      session?.wire.outbox.next({ heartbeat: { sentAtMs: clock.now(), hostIds, serverTimeMs, ...dueServices() } });
       at += hostsPerHeartbeatMax;
     } while (at < hosts.length);
+  }
+
+  function dueServices(): Pick<vedette.v1.IHeartbeat, 'services'> {
+    const [services, at, told] = [ports.services?.(), clock.monotonic(), session?.told];
+    if (services === undefined || session === null) return {};
+    if (told && at - told.at < limits.services.repeatMs && sameServices(services, told.services)) return {};
+    session.told = { services, at };
+    return { services: { services: [...services] } };
   }
 
   function connect(): void {

@@ -11,6 +11,7 @@ import { type HostId, type Millis, parseReportedHostId, type ShardId } from '../
 import { limits } from '../../core/limits.ts';
 import { isOwnHost } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
+import { servicesFromProto } from '../../core/services/host-service.ts';
 import { type ReportSessionEffect, reportSessionMachine } from '../../machines/report-session.ts';
 import { consume } from '../../streams/channel.ts';
 import { type Clock, isInDoubt } from '../../streams/clock.ts';
@@ -194,7 +195,13 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     if (host !== null) noteBeat(host, 0, greeting);
   }
 
-  function noteBeat(host: HostId, clockSkewMs: Millis, { agentId, hostId, intervalMs }: vedette.v1.IHello): void {
+  function noteBeat(
+    host: HostId,
+    clockSkewMs: Millis,
+    greeting: vedette.v1.IHello,
+    list?: vedette.v1.IServiceList | null,
+  ): void {
+    const { agentId, hostId, intervalMs } = greeting;
     const address = ports.context.remoteAddress;
     // A session without a host id in its Hello forwards samples of other hosts. Its agent id is left out, so that it is not reported as a
     // duplicate of the host's own agent.
@@ -202,7 +209,8 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     const rejection = rejected.get(host);
     rejected.delete(host);
     const rowsEveryMs = Math.max(intervalMs ?? 0, Math.ceil(seat?.heldMs() ?? 0));
-    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs };
+    const services = list && host === hostId ? { services: servicesFromProto(list.services ?? []) } : {};
+    const beat = { host, agent, address, clockSkewMs, intervalMs: heartbeatMs, rowsEveryMs, ...services };
     ports.beat(rejection === undefined ? beat : { ...beat, rejection });
   }
 
@@ -224,7 +232,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     for (const id of sessionHost === '' ? (hostIds ?? []) : [sessionHost, ...(hostIds ?? [])]) {
       const host = parseReportedHostId(id, 'heartbeat.host_ids');
       checkHost(host);
-      noteBeat(host, skewMs, greeting);
+      noteBeat(host, skewMs, greeting, heartbeat.services);
     }
     answer({ serverTimeMs: clock.now(), echoSentAtMs: sentAtMs ?? 0 });
   }

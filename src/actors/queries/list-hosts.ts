@@ -191,6 +191,8 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
 
   function hostMessage(record: HostRecord, owner: BrokerId | null): vedette.v1.IHost {
     const { host, state, labels, firstSeenMs, lastSeenMs, stateSinceMs, clockSkewMs, duplicates } = record;
+    // The copy in Redis has neither.
+    const { jobs = [], services = [] } = directory.shards.get(directory.shardOf(host))?.hosts.get(host) ?? {};
     return {
       hostId: host,
       kind: record.kind ?? 'host',
@@ -203,8 +205,8 @@ export function createListHosts(directory: Directory, clock: Clock, reach: Reach
       clockSkewMs,
       duplicates: agentsToProto(duplicates ?? []),
       rejection: record.rejection ?? '',
-      // The copy in Redis has no jobs.
-      jobs: [...(directory.shards.get(directory.shardOf(host))?.hosts.get(host)?.jobs ?? [])],
+      jobs: [...jobs],
+      services: [...services],
       ...(stateSinceMs === undefined ? {} : { stateSince: toTimestamp(stateSinceMs) }),
     };
   }

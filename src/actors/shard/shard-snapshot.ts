@@ -13,6 +13,7 @@ import { jobBytes } from '../../core/host-jobs.ts';
 import type { HostId, Millis } from '../../core/ids.ts';
 import { vedette } from '../../core/proto.ts';
 import { seriesBytes } from '../../core/series-codec.ts';
+import { serviceBytes } from '../../core/services/host-service.ts';
 import type { CapturedHost, WritableWindow } from './window/hot-window.ts';
 import { decodeHead, decodeRecords, encodeRecords, recordBytes } from './rows-codec.ts';
 import { changeBytes, changeToProto, schemaFromProto, schemaToProto, usableChange } from './schema-codec.ts';
@@ -109,7 +110,11 @@ function* pieces({ totals, stamps, schemas, hosts }: ShardParts, captured: reado
   for (const record of hosts) {
     const labels = Object.entries(record.labels).reduce((sum, [key, value]) => sum + key.length + value.length, 0);
     const jobs = (record.jobs ?? []).reduce((sum, job) => sum + jobBytes(job), 0);
-    yield { size: RECORD_BYTES + labels + jobs, put: ({ state }) => void state.hosts.push(hostToProto(record)) };
+    const services = (record.services ?? []).reduce((sum, service) => sum + serviceBytes(service), 0);
+    yield {
+      size: RECORD_BYTES + labels + jobs + services,
+      put: ({ state }) => void state.hosts.push(hostToProto(record)),
+    };
   }
   for (const { host, newest, floor, blocks } of captured) {
     const isEmpty = newest === Number.NEGATIVE_INFINITY;

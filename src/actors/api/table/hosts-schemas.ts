@@ -26,6 +26,17 @@ const Host = z.object({
       }),
     )
     .describe("The jobs of Prometheus, of OTLP or of its agent's scrapes that report for it."),
+  services: z
+    .array(
+      z.object({
+        name: text.describe('Such as `postgresql`, `redis` or `nginx`. It is the label `job` of its series.'),
+        port: count.describe('0 if it listens only on a Unix socket.'),
+        state: z.enum(['found', 'read', 'refused']).describe('A service that has stopped stays `read`.'),
+        reason: text.exactOptional().describe('The reason why it is not read, or does not answer.'),
+        remedy: text.exactOptional().describe('A command or a piece of configuration that makes the agent read it.'),
+      }),
+    )
+    .describe('The services that its agent has found.'),
   duplicates: z
     .array(z.object({ agentId: text, address: text }))
     .describe('The agents that report under this name, if there are several.'),

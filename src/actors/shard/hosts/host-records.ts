@@ -5,6 +5,7 @@ import type { HostId, Millis } from '../../../core/ids.ts';
 import { sameLabels } from '../../../core/names.ts';
 import { type HostJob, sameJobs } from '../../../core/host-jobs.ts';
 import { isAheadOf } from '../../../core/trusted-time.ts';
+import { type HostService, sameServices } from '../../../core/services/host-service.ts';
 import { sameAgents } from './host-agents.ts';
 
 /** Changes of a host's record. Missing fields stay the same. */
@@ -23,6 +24,7 @@ export interface HostUpdate {
   readonly duplicates?: readonly AgentAddress[];
   readonly rejection?: string;
   readonly jobs?: readonly HostJob[];
+  readonly services?: readonly HostService[];
   /** Writes an existing record to the log even if nothing has changed. */
   readonly isRepeated?: boolean;
 }
@@ -79,6 +81,7 @@ function sameRecord(a: HostRecord, b: HostRecord): boolean {
     (a.rejection ?? '') === (b.rejection ?? '') &&
     sameAgents(a.duplicates ?? [], b.duplicates ?? []) &&
     sameJobs(a.jobs, b.jobs) &&
+    sameServices(a.services, b.services) &&
     (a.labels === b.labels || sameLabels(a.labels, b.labels))
   );
 }

@@ -10,6 +10,7 @@ import { limits } from '../../../core/limits.ts';
 import { isOwnHost } from '../../../core/own-hosts.ts';
 import { isProtocolForwarder } from '../../../core/protocols/reporting-hosts.ts';
 import { isMeasured } from '../../../core/series/sample-record.ts';
+import { sameServices } from '../../../core/services/host-service.ts';
 import {
   type HostSessionEffect,
   type HostSessionEvent,
@@ -148,7 +149,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
 
   /** @returns the agents that report under the host's id at the same time: none, or at least two. */
   function noteBeat(beat: HostHeartbeat): readonly AgentAddress[] {
-    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs } = beat;
+    const { host, agent, ageMs, intervalMs, clockSkewMs, rowsEveryMs, services } = beat;
     // The broker that took the samples of an exporter goes on with its heartbeats.
     if (agent === '' && stateOf(host) === 'removed') return [];
     const record = hosts.get(host);
@@ -179,6 +180,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       quietMs: Math.max(rowsTimeoutMs, 2 * intervalMs),
     });
     if (rejection !== shown) announce({ host, rejection });
+    if (services !== undefined && !sameServices(services, record?.services)) announce({ host, services });
     agents.receive(beat, at);
     return checkAgents(host);
   }

@@ -5,6 +5,7 @@ import type { ErrorCode } from '../../../core/errors.ts';
 import { agentsFromProto, agentsToProto } from '../../../core/host-codec.ts';
 import { type BrokerId, type ClusterId, groupFromNumber, groupNumber, type HostId } from '../../../core/ids.ts';
 import type { vedette } from '../../../core/proto.ts';
+import { servicesFromProto } from '../../../core/services/host-service.ts';
 import type { RaftMessage, TermRun } from '../../../machines/raft/messages.ts';
 import type { CarriedEntry, PeerMessage, RaftEnvelope } from '../../../streams/envelope.ts';
 import { decodeLeads, encodeLeads } from './leads-codec.ts';
@@ -34,7 +35,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
       return {
         hostHeartbeats: {
           hosts: message.hosts.map(
-            ({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection }) => ({
+            ({ host, agent, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection, services }) => ({
               hostId: host,
               agentId: agent,
               address,
@@ -43,6 +44,7 @@ export function encodePeerMessage(message: PeerMessage): Frame {
               clockSkewMs: Math.round(clockSkewMs),
               rowsEveryMs,
               rejection: rejection ?? null,
+              services: services ? { services: [...services] } : null,
             }),
           ),
           relay: message.relay,
@@ -128,7 +130,7 @@ export function decodePeerMessage(
     return {
       kind: 'hostHeartbeats',
       hosts: (hostHeartbeats.hosts ?? []).map(
-        ({ hostId, agentId, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection }) => ({
+        ({ hostId, agentId, address, ageMs, intervalMs, clockSkewMs, rowsEveryMs, rejection, services }) => ({
           host: (hostId ?? '') as HostId,
           agent: agentId ?? '',
           address: address ?? '',
@@ -137,6 +139,7 @@ export function decodePeerMessage(
           clockSkewMs: clockSkewMs ?? 0,
           rowsEveryMs: rowsEveryMs ?? 0,
           ...(rejection ? { rejection } : {}),
+          ...(services && { services: servicesFromProto(services.services ?? []) }),
         }),
       ),
       relay: hostHeartbeats.relay === true,

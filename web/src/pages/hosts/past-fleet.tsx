@@ -28,7 +28,7 @@ interface Past {
 
 /** The list no longer has a target that Prometheus has removed, but its samples stay. */
 const unlisted = (hostId: string): Host => ({
-  ...{ shard: 0, owner: '', clockSkewMs: 0, rejection: '', duplicates: [], jobs: [] },
+  ...{ shard: 0, owner: '', clockSkewMs: 0, rejection: '', duplicates: [], jobs: [], services: [] },
   ...{ hostId, kind: 'host', state: 'removed', stateSince: null, current: true, labels: {}, firstSeen: 0, lastSeen: 0 },
 });
 

@@ -1,0 +1,49 @@
+// The services that an agent has found on its host. Its heartbeats bring the list to the leader of the shard, which keeps it in the record
+// of the host. The list needs no format: if an older broker drops it, the agent's next repeat brings it back.
+import { limits } from '../limits.ts';
+import type { vedette } from '../proto.ts';
+
+export interface HostService {
+  readonly name: string;
+  /** 0 if it listens only on a Unix socket. */
+  readonly port: number;
+  /** A service that has stopped stays `read`; its series say that it is down. */
+  readonly state: 'found' | 'read' | 'refused';
+  /** One sentence. */
+  readonly reason?: string;
+  /** A command or a piece of configuration that makes the state `read`. */
+  readonly remedy?: string;
+}
+
+const { listMax, listBytesMax, nameMax, reasonMax, remedyMax } = limits.services;
+
+/** At least its size in a message. */
+export const serviceBytes = ({ name, reason = '', remedy = '' }: HostService): number =>
+  32 + new TextEncoder().encode(name + reason + remedy).length;
+
+export const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] = []): boolean =>
+  a === b ||
+  (a.length === b.length &&
+    a.every((one, at) => (['name', 'port', 'state', 'reason', 'remedy'] as const).every((f) => one[f] === b[at]?.[f])));
+
+function cut(text: string, max: number): string {
+  const characters = Array.from(text.slice(0, 2 * max + 1));
+  return characters.length > max ? `${characters.slice(0, max - 1).join('')}…` : text;
+}
+
+/** Applies the limits, because any agent may send the list. */
+export function servicesFromProto(services: readonly vedette.v1.IHostService[]): HostService[] {
+  let bytes = 0;
+  return services
+    .slice(0, listMax)
+    .map(
+      ({ name, port, state, reason, remedy }): HostService => ({
+        name: cut(name ?? '', nameMax),
+        port: port ?? 0,
+        state: state === 'read' || state === 'refused' ? state : 'found',
+        ...(reason ? { reason: cut(reason, reasonMax) } : {}),
+        ...(remedy && remedy.length <= remedyMax ? { remedy } : {}),
+      }),
+    )
+    .filter((service) => (bytes += serviceBytes(service)) <= listBytesMax);
+}
