@@ -181,6 +181,25 @@ test('targets are found in DNS, and at the socket of Docker', async () => {
   assert.deepEqual(asked, ['/containers/json?filters={"label":["scrape"]}', '/networks']);
 });
 
+test('with --scrape-config-may-fail, an agent starts with a broken file, and scrapes once it is repaired', async () => {
+  let isScraped = false;
+  const target = await listen(createServer((_, response) => response.end(`scraped ${Number((isScraped = true))}\n`)));
+  const agent = startVedette(
+    ...['agent', '--brokers', `127.0.0.1:${await closedPort()}`, '--data', `${directory}/lenient`],
+    ...['--scrape-config', write('lenient.yml', 'global:\n  interval: 1s'), '--scrape-config-may-fail'],
+  );
+  const said = [/agent \S+ ready/, /lenient.yml:2: Prometheus has no field "interval"/];
+  await until('the agent runs, and names the error', () => said.every((words) => words.test(agent.output())));
+  write(
+    'lenient.yml',
+    `scrape_configs: [{ job_name: a, scrape_interval: 200ms, static_configs: [{ targets: ["${target}"] }] }]`,
+  );
+  agent.child.kill('SIGHUP');
+  await until('the target is scraped', () => isScraped);
+  agent.child.kill('SIGTERM');
+  assert.equal(await agent.closed, 0);
+});
+
 test('an agent does not start with a broken file, and after SIGHUP it goes on with the changed one', async () => {
   const paths = new Set<string | undefined>();
   const target = await listen(createServer(({ url }, response) => response.end(`paths ${paths.add(url).size}\n`)));

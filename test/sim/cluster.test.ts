@@ -414,7 +414,9 @@ test('the HTTP API of the cluster has the documented fields', async () => {
     /no running statechart/,
   );
 
-  const readyz = get('/readyz');
+  const asked = get('/readyz');
+  await cluster.advance(500);
+  const readyz = await asked;
   assert.ok(isReply(readyz) && readyz.status === 200);
   const text = get('/metrics');
   assert.ok(isReply(text) && typeof text.body === 'string');
@@ -423,7 +425,7 @@ test('the HTTP API of the cluster has the documented fields', async () => {
   assert.match(text.body, /^vedette_raft_term\{group="control"\} \d+$/m);
   for (const other of [id(2), id(3)]) cluster.crash(other);
   await cluster.advance(2_000);
-  const unready = get('/readyz');
+  const unready = await get('/readyz');
   assert.ok(isReply(unready));
   assert.equal(unready.status, 503);
   assert.match(JSON.stringify(unready.body), /the control group has no leader/);

@@ -1,7 +1,7 @@
 // The conditions under which a broker is ready.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { createHealth } from '../../src/actors/broker/broker-health.ts';
+import { createHealth, createReadiness } from '../../src/actors/broker/broker-health.ts';
 import type { Shard } from '../../src/actors/shard/shard.ts';
 import { type BrokerId, type ClusterId, type ShardId, shardGroup } from '../../src/core/ids.ts';
 import { createFakeRaft } from '../support/fake-raft.ts';
@@ -65,6 +65,23 @@ test('a short lag does not make a ready broker unready, but a missing leader doe
   assert.ok(health().ready, 'a short lag is no reason to send clients to another broker');
   rafts[0]?.become({ leader: null });
   assert.equal(health().ready, false);
+});
+
+test('a restarted broker is ready for a rolling update only when all leaders have confirmed that it has caught up', async () => {
+  const { control, rafts, all, world, health } = create();
+  world.cluster = 'c' as ClusterId;
+  const behind = new Set(['shard-1']);
+  for (const raft of all) {
+    raft.become({ leader: A, commit: 1, applied: 1 });
+    raft.read = (done) => done(behind.has(raft.id) ? new Error('entry 900 did not arrive in time') : null);
+  }
+  const shards = new Map(rafts.map((raft, at) => [at as ShardId, { raft } as unknown as Shard]));
+  const readiness = createReadiness(health, { control, shards });
+  assert.deepEqual(await readiness(), { ready: false, reasons: ['the broker is still catching up with shard-1'] });
+  behind.clear();
+  assert.deepEqual(await readiness(), { ready: true, reasons: [] });
+  behind.add('control');
+  assert.ok((await readiness()).ready, 'a later lag does not count');
 });
 
 test.run();

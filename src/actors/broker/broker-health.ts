@@ -71,6 +71,36 @@ export function createHealth({ state, cluster, control, isLinked, shards, log }:
   };
 }
 
+/**
+ * Returns the health for /readyz, on which a rolling update decides that it may stop the next broker. A restarted follower cannot tell how
+ * far it is behind, because a leader's heartbeat names only entries that the follower holds. So it asks the leaders, until they have once
+ * confirmed that it has everything.
+ */
+export function createReadiness<H extends Health>(
+  health: () => H,
+  { control, shards }: Pick<HealthPorts, 'control' | 'shards'>,
+): () => Promise<H> {
+  let isConfirmed = false;
+  let asking: Promise<string[]> | null = null;
+
+  async function findBehind(): Promise<string[]> {
+    const groups = [control, ...Array.from(shards.values(), ({ raft }) => raft)];
+    const errors = await Promise.all(groups.map((group) => new Promise<Error | null>((done) => group.read(done))));
+    const behind = groups.filter((_, at) => errors[at] !== null).map(({ id }) => id);
+    isConfirmed = behind.length === 0;
+    asking = null;
+    return behind;
+  }
+
+  return async () => {
+    const own = health();
+    if (isConfirmed || !own.ready) return own;
+    const behind = await (asking ??= findBehind());
+    if (behind.length === 0) return health();
+    return { ...own, ready: false, reasons: [`the broker is still catching up with ${shortList(behind, NAMED_MAX)}`] };
+  };
+}
+
 const { unreadyEveryMs, readyEveryMs } = limits.health;
 
 /**

@@ -60,8 +60,8 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     // Agents are not asked about `messages`: those are the messages between brokers.
     ...machineRoutes((question) => (question.about === 'messages' ? askOwn(question) : askAll(question))),
     ...commonRoutes(metricsText),
-    route('GET /readyz', () => {
-      const health = broker.health();
+    route('GET /readyz', async () => {
+      const health = await broker.readiness();
       return reply({ status: health.ready ? 200 : 503, body: health });
     }),
   ];

@@ -94,6 +94,8 @@ export interface Broker {
   readonly checks: Checks;
   readonly access: ClusterAccess;
   health(): BrokerHealth;
+  /** The health, but ready only after the leaders have confirmed that this broker has caught up. */
+  readiness(): Promise<BrokerHealth>;
   /** The figures of the additional storage; null if there is none. */
   storage(): StorageFigures | null;
   /** The figures of the remote write; null if there is none. */

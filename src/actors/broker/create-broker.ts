@@ -23,7 +23,7 @@ import { createStatusLog } from './status-log.ts';
 import { createBrokerService } from './broker-service.ts';
 import { createMemoryGuard } from './memory-guard.ts';
 import { createOverloadWatch, type OverloadWatch } from './overload-watch.ts';
-import { createHealth, watchHealth } from './broker-health.ts';
+import { createHealth, createReadiness, watchHealth } from './broker-health.ts';
 import { createBrokerSnapshots } from '../raft/snapshots/broker-snapshots.ts';
 import { createClusterDirectory } from './create-directory.ts';
 import { createClusterView } from '../control/cluster-view.ts';
@@ -424,6 +424,7 @@ function assembleBroker(given: BrokerPorts, stops: Stops): Broker {
     checks: clients.checks,
     access: clients.access,
     health,
+    readiness: createReadiness(health, { control: control.raft, shards: shards.voting }),
     storage: storage.figures,
     remoteWrite: () => clients.remoteWrite?.figures() ?? null,
     recordingRules: clients.recordingRules,

@@ -19,6 +19,9 @@ export const scrapeConfigFlags: Flags = {
     value: 'FILE',
     help: 'scrape the targets of this prometheus.yml; it is read again when it changes',
   },
+  'scrape-config-may-fail': {
+    help: 'start even if that file has an error; the agent then measures its host, and scrapes once the file is repaired',
+  },
   'scrape-group': {
     value: 'NAME',
     help: 'share these targets with the other agents of this group, and take over those of one that dies',
@@ -40,6 +43,7 @@ async function checkedFile(values: Values): Promise<ConfigFile | null> {
   const path = values.optional('scrape-config');
   if (path === undefined) return null;
   const file = await configFileOf(path, values);
+  if (values.switch('scrape-config-may-fail')) return file;
   const { loadConfig } = await import('../../actors/agent/scrape/load-config.ts');
   const { findingText } = await import('../../core/scrape-targets/config-fields.ts');
   const errors = (await loadConfig(file)).findings.filter(({ kind }) => kind === 'error');
@@ -81,6 +85,7 @@ export async function passScrapeConfig(values: Values): Promise<void> {
   const [group, file] = [scrapeGroupOf(values), await checkedFile(values)];
   if (file === null) return;
   if (group !== '') process.env['VEDETTE_SCRAPE_GROUP'] = group;
+  if (values.switch('scrape-config-may-fail')) process.env['VEDETTE_SCRAPE_CONFIG_MAY_FAIL'] = 'true';
   process.env['VEDETTE_SCRAPE_CONFIG'] = file.path;
   process.env['VEDETTE_PROMETHEUS_VERSION'] = String(file.version);
 }

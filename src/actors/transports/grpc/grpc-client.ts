@@ -7,7 +7,7 @@ import type { vedette } from '../../../core/proto.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import type { Source } from '../../../streams/sink.ts';
 import type { CallOptions, MonitorClient } from '../../api/monitor-client.ts';
-import { createGrpcClient, type Credentials, type GrpcClient, noCredentials } from '../credentials.ts';
+import { type Credentials, type GrpcClient, noCredentials } from '../credentials.ts';
 import { runTransportWork } from '../transport-work.ts';
 import { decodeAggregate } from './aggregate-codec.ts';
 import {
@@ -20,6 +20,7 @@ import {
   targetDefinition,
 } from './grpc-definitions.ts';
 import { fromStatus } from './grpc-status.ts';
+import { createMovingClient } from './moving-client.ts';
 
 const DEADLINE_MS = 5_000;
 const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
@@ -32,6 +33,10 @@ export const channelOptions = {
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.min_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 200,
+  // A broker may come back at another address. The default is 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 1_000,
+  // Otherwise each lookup also asks for a TXT record.
+  'grpc.service_config_disable_resolution': 1,
   'grpc.keepalive_time_ms': 2_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.keepalive_permit_without_calls': 0,
@@ -82,17 +87,18 @@ export function unaryCall<Request, FullRequest extends Request, Response, FullRe
 }
 
 function createMonitorClient(address: string, credentials: Credentials, settings: ChannelOptions): MonitorClient {
-  const client = createGrpcClient(address, credentials, settings);
+  const moving = createMovingClient(address, credentials, settings);
   const unary = <Request, FullRequest extends Request, Response, FullResponse extends Response>(
     method: Method<Request, FullRequest, Response, FullResponse>,
     request: Request,
     options?: CallOptions,
-  ) => unaryCall(client, method, request, options);
+  ) => unaryCall(moving.current(), method, request, options);
 
   return {
     address,
     reportMetrics() {
       const { path, requestSerialize, responseDeserialize } = monitorDefinition.ReportMetrics;
+      const client = moving.current();
       const stream = client.client.makeBidiStreamRequest(
         path,
         requestSerialize,
@@ -144,6 +150,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
     listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),
     subscribe(request, options = {}) {
       const { path, requestSerialize, responseDeserialize } = monitorDefinition.Subscribe;
+      const client = moving.current();
       return sourceOf(
         client.client.makeServerStreamRequest(
           path,
@@ -154,7 +161,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
         ),
       );
     },
-    close: () => client.client.close(),
+    close: () => moving.close(),
   };
 }
 

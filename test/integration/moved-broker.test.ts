@@ -1,0 +1,74 @@
+// level: full
+// A broker's name moves to another address. The names are answered by this test, and relays stand in for the addresses.
+import { promises as dns } from 'node:dns';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { test } from 'uvu';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { createMonitorClients } from '../../src/actors/transports/grpc/grpc-client.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette } from '../support/vedette-process.ts';
+
+const base = await freePortBase(2);
+const grpc = `127.0.0.1:${base + 1}`;
+const broker = startVedette(
+  ...['broker', '--id', 'b1', '--grpc', grpc, '--http', `127.0.0.1:${base + 2}`, '--peers', `b1=${grpc}`],
+  ...['--shards', '1', '--data', tempDirectory('moved')],
+);
+const clients = createMonitorClients();
+let named = '';
+Object.assign(dns, { lookup: async () => [{ address: named, family: 4 }] });
+
+/** @param isSilent it accepts connections, and says nothing. */
+async function startRelay(host: string, port: number, isSilent = false) {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket.on('error', () => {}));
+    if (isSilent) return;
+    const inner = connect(base + 1, '127.0.0.1').on('error', () => {});
+    sockets.push(inner);
+    socket.pipe(inner).pipe(socket);
+  });
+  await once(server.listen(port, host), 'listening');
+  function stop(): void {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  }
+  return { port: (server.address() as AddressInfo).port, sockets, stop };
+}
+
+const answersAt = (port: number) => () =>
+  clients
+    .get(`broker.test:${port}`)
+    .listBrokers({ deadlineMs: 500 })
+    .then(Boolean, () => false);
+
+test.before(() => until('the broker is ready', () => broker.output().includes('ready'), 30_000));
+test.after(() => {
+  clients.close();
+  broker.child.kill('SIGKILL');
+});
+
+test('a client finds a broker at its new address, if the old one refuses connections', async () => {
+  const old = await startRelay((named = '127.0.0.1'), 0);
+  await until('the broker answers', answersAt(old.port));
+  old.stop();
+  const moved = await startRelay((named = '127.0.0.2'), old.port);
+  await until('it answers at the new address', answersAt(old.port));
+  moved.stop();
+});
+
+test('a client finds a broker at its new address, if the old one is silent', async () => {
+  const old = await startRelay((named = '127.0.0.1'), 0, true);
+  await until(
+    'the client waits at the old address',
+    async () => !(await answersAt(old.port)()) && old.sockets.length > 0,
+  );
+  const moved = await startRelay((named = '127.0.0.2'), old.port);
+  await until('the broker answers at the new address', answersAt(old.port), 40_000);
+  old.stop();
+  moved.stop();
+});
+
+test.run();
