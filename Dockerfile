@@ -6,14 +6,16 @@ FROM debian:bookworm-slim
 RUN apt-get update \
   && apt-get install -y --no-install-recommends ca-certificates libatomic1 libstdc++6 \
   && rm -rf /var/lib/apt/lists/* \
-  && useradd --system --user-group --home-dir /data vedette \
+  && groupadd --system --gid 999 vedette \
+  && useradd --system --uid 999 --gid 999 --home-dir /data vedette \
   && install -d -m 700 -o vedette -g vedette /data
 # Unpacks the newest archive for the processor of the image.
 RUN --mount=type=bind,source=dist/archives,target=/tmp/archives \
   processor=$(dpkg --print-architecture | sed s/amd64/x64/) \
   && tar -xzf "$(ls -v /tmp/archives/vedette-*-linux-$processor.tar.gz | tail -n 1)" -C /opt \
   && ln -s /opt/vedette/bin/vedette /usr/local/bin/vedette
-USER vedette
+# Kubernetes can tell only from a number that the user is not root. Existing volumes belong to these ids, so they must not change.
+USER 999:999
 WORKDIR /data
 VOLUME /data
 ENTRYPOINT ["vedette"]
