@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { counterFileAt } from '../actors/agent/host/counter-file.ts';
+import { checkHostRoot } from '../actors/agent/host/host-root.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { createAgent } from '../actors/agent/agent.ts';
@@ -60,6 +61,7 @@ export const agentCommand: Command = {
     },
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     programs: programsFlag,
+    'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -90,7 +92,7 @@ async function runAgent(values: Values): Promise<number> {
     throw invalidArgument('interval', `--interval must be between 100ms and 60s, not ${values.text('interval')}`);
   const labels = hostLabels(values.optional('label') ?? '');
   checkHostLabels(labels, '--label');
-  const hasPrograms = reportsPrograms(values);
+  const [hasPrograms, host] = [reportsPrograms(values), hostPorts(values)];
   const [targets, options] = [scrapeTargets(values), httpOptionsOf(values, 'scrape')];
   const textfile = values.optional('textfile');
   if (textfile !== undefined && targets.some(({ job }) => job === TEXTFILE_JOB))
@@ -132,7 +134,8 @@ async function runAgent(values: Values): Promise<number> {
         clock,
         warn,
         listContainers,
-        listFailedUnits,
+        ...host,
+        hostNames: [values.text('host-id'), hostname()],
         isClockSynchronized,
         hasPrograms,
         counterFile: counterFileAt(`${directory}/counters`, { mayWrite: () => !ownDisk.isWaiting(), warn }),
@@ -163,6 +166,12 @@ async function runAgent(values: Values): Promise<number> {
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
   });
+}
+
+/** From a container, systemctl would not reach the host's systemd. @throws VedetteError INVALID_ARGUMENT */
+function hostPorts(values: Values) {
+  const directory = values.optional('host-root');
+  return directory === undefined ? { listFailedUnits } : { root: checkHostRoot(directory), isHostRoot: true };
 }
 
 /** A wrong --data ends the agent. A disk that is full or read-only does not. */

@@ -160,13 +160,13 @@ export const hostMetrics = {
   'container.cpu.usage': gauge('{cpu}', 3),
   /** A container's memory without the files that can be dropped from it, as `docker stats` shows it. Label: `container.name`. */
   'container.memory.usage': gauge('By', 0),
-  /** The bytes of the busiest containers, counted from their first report. Labels: `container.name`, `disk.io.direction`. */
+  /** The bytes of the busiest containers, counted from their first report. Labels: `disk.io.direction`, and those of the container in `process.cpu.usage`. */
   'container.disk.io': counter('By'),
   /** The bytes of the busiest units, counted from their first report. Labels: `systemd.unit`, `disk.io.direction`. */
   'systemd.unit.disk.io': counter('By'),
   /**
    * The CPUs of each of the busiest programs, and of `other`. Labels: `process.executable.name`, and `systemd.unit` or `container.name` if
-   * there is one.
+   * there is one. In a pod, also `k8s.namespace.name` and `k8s.workload.name`.
    */
   'process.cpu.usage': gauge('{cpu}', 3),
   /** The memory of the same programs. Labels as for `process.cpu.usage`. */

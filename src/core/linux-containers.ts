@@ -3,6 +3,7 @@
 //   /system.slice/docker-ID.scope            /docker/ID                       Docker
 //   /machine.slice/libpod-ID.scope                                            Podman
 //   /kubepods…/pod…/ID                       …/cri-containerd-ID.scope        Kubernetes
+//   /k8s.io/ID                                                                Kubernetes without cgroups for pods
 //   …/SLICE:PREFIX:ID                        /default/NAME                    containerd, and any runtime that mixes the two drivers
 //   /lxc.payload.NAME, /lxc.payload/NAME     /lxc/NAME                        LXC, Incus
 //   /machine.slice/machine-NAME.scope        /machine/NAME.libvirt-DRIVER     systemd-nspawn, virtual machines
@@ -18,6 +19,7 @@ export interface ContainerCgroup {
 }
 
 const BY_ID = /^(?:.*[-:])?([0-9a-f]{64})(?:\.scope)?$/;
+const IN_POD = /kubepods|\/k8s\.io\//;
 /** Each is tried on the whole path. */
 const BY_NAME = [
   /\/(?:lxc\.payload[./]|lxc\/)([^/]+)$/,
@@ -36,7 +38,7 @@ export function parseContainerCgroup(path: string): ContainerCgroup | null {
   const last = path.slice(path.lastIndexOf('/') + 1);
   const id = BY_ID.exec(last)?.[1];
   // conmon, which watches over a container, has its own cgroup.
-  if (id !== undefined) return last.includes('conmon') ? null : { id, name: '', inPod: path.includes('kubepods') };
+  if (id !== undefined) return last.includes('conmon') ? null : { id, name: '', inPod: IN_POD.test(path) };
   const guest = /\/qemu\.slice\/(\d+)\.scope$/.exec(path)?.[1];
   if (guest !== undefined) return { id: '', name: `qemu-${guest}`, inPod: false };
   const [name] = BY_NAME.flatMap((pattern) => pattern.exec(path)?.[1] ?? []);
@@ -54,8 +56,9 @@ export function parseStatValue(text: string, name: string): number {
   return Number.parseInt(text.slice(at + name.length + 1), 10);
 }
 
-/** Parses `POD_NAMESPACE_CONTAINER-ID.log`, the name that the kubelet gives to the log of a container. */
-export function parseContainerLog(file: string): { readonly id: string; readonly name: string } | null {
-  const [, pod, container, id] = /^([^_]+)_[^_]+_(.+)-([0-9a-f]{64})\.log$/.exec(file) ?? [];
-  return id === undefined ? null : { id, name: `${pod}/${container}` };
+/** Parses `POD_NAMESPACE_CONTAINER-ID.log`, the name that the kubelet gives to the log of a container. Long names leave only a part of the id. */
+export function parseContainerLog(file: string): Record<'id' | 'pod' | 'namespace' | 'container', string> | null {
+  const [, pod = '', namespace = '', container = '', id] =
+    /^([^_]+)_([^_]+)_(.+)-([0-9a-f]{12,64})\.log$/.exec(file) ?? [];
+  return id === undefined ? null : { id, pod, namespace, container };
 }

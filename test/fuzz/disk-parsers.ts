@@ -29,6 +29,7 @@ import type { DockerSettings } from '../../src/core/scrape-targets/source-settin
 import { targetOf } from '../../src/core/scrape-targets/target.ts';
 import { wildcardPattern } from '../../src/core/scrape-targets/wildcards.ts';
 import { parseContainerCgroup, parseContainerLog, parseStatValue } from '../../src/core/linux-containers.ts';
+import { workloadOf } from '../../src/core/programs/workloads.ts';
 import {
   parseDiskstats,
   parseLoadavg,
@@ -343,6 +344,7 @@ export const diskParsers: readonly Parser[] = [
         parseArcstats,
         parseContainerCgroup,
         parseContainerLog,
+        workloadOf,
         parseOwnerCgroup,
         parseSharedPages,
       ])

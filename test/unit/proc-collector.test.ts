@@ -222,6 +222,17 @@ test('containers have their names in Docker or Kubernetes, and their CPU usage i
   docker.close();
 });
 
+test('the pause containers of 70 pods do not count toward the limit of 100 containers', async () => {
+  const host = fakeHost();
+  for (let pod = 100; pod < 170; pod++) {
+    const [app, pause] = ['a', 'b'].map((digit) => String(pod).padEnd(64, digit));
+    for (const id of [app, pause]) writeGroup(host, `kubepods/pod${pod}/${id}`, 0);
+    host.write(`var/log/containers/db-${pod}_shop_app-${app}.log`, '');
+  }
+  const collector = collectorOf(host.root, () => 0);
+  await until('all are reported', () => containersOf(collector.collect(NOW)).length === 71);
+});
+
 test('a container whose name comes late is reported from then on, and so is a guest of Proxmox', async () => {
   const host = fakeHost();
   writeGroup(host, `kubepods.slice/kubepods-pod1.slice/cri-containerd-${idOf('c')}.scope`, 0);

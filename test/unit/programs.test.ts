@@ -1,5 +1,5 @@
 // The programs that the real collector reports for a made-up /proc.
-import { readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Sample } from '../../src/actors/agent/collector.ts';
@@ -191,6 +191,115 @@ test('containers are found with every runtime, driver and version of cgroups', a
       [],
     );
   }
+});
+
+/** A node with pods. `run` starts a program in a new container, and gives the container the kubelet's link to its log. */
+function node(ports: Partial<ProcCollectorPorts> = {}) {
+  const { host, start, after, end } = machine({ hostNames: ['Node-1'], ...ports });
+  mkdirSync(`${host.root}/var/log/containers`, { recursive: true });
+  let count = 0;
+  const newId = () => String(++count).padStart(12, '0').padEnd(64, 'e');
+  function run(name: string, pod: string, { cgroup = '0::/kubepods/pod1/ID', uid = '1-2', namespace = 'shop' } = {}) {
+    const id = newId();
+    const link = `${`${pod}_${namespace}_app-${id}`.slice(0, 251)}.log`;
+    symlinkSync(`/var/log/pods/${namespace}_${pod}_${uid}/app/0.log`, `${host.root}/var/log/containers/${link}`);
+    return start(name, { cgroup: `${cgroup.replace('ID', id)}\n`, mib: 300 });
+  }
+  async function once(program: string) {
+    await until(`${program} is listed`, () => program in after().mib);
+    return after();
+  }
+  return { host, start, after, end, newId, run, once };
+}
+
+test('programs in pods have their namespace and workload with every runtime and driver, and pause containers are left out', async () => {
+  const cgroups = [
+    '0::/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-pod1.slice/cri-containerd-ID.scope',
+    '0::/kubepods.slice/kubepods-pod1.slice/crio-ID.scope/container',
+    '0::/kubepods/besteffort/pod1/ID',
+    '4:cpu,cpuacct:/kubepods/burstable/pod1/crio-ID',
+    '4:memory:/system.slice/containerd.service/kubepods-pod1.slice:cri-containerd:ID',
+    '9:name=systemd:/\n8:pids:/k8s.io/ID\n0::/',
+  ];
+  const { start, newId, run, once } = node();
+  for (const cgroup of cgroups) {
+    run('java', 'checkout-7d9c6b5f4d-x2k9p', { cgroup });
+    start('sleep', { cgroup: cgroup.replace('ID', newId()), mib: 300 });
+  }
+  const { sample, mib } = await once('java in shop/checkout');
+  assert.equal(Object.keys(mib).sort(), ['java in shop/checkout', 'other']);
+  const labels =
+    'container.name=checkout/app,k8s.namespace.name=shop,k8s.workload.name=checkout,process.executable.name=java';
+  assert.is(valuesBySeries(sample).get(`process.memory.usage{${labels}}`), 6 * 300 * MIB);
+});
+
+test('a workload keeps its series across a deployment, and its namesake in another namespace has its own', async () => {
+  const { run, once, end, after } = node();
+  const old = run('java', 'checkout-7d9c6b5f4d-x2k9p');
+  run('java', 'checkout-7d9c6b5f4d-mm4zq', { namespace: 'test' });
+  const before = await once('java in test/checkout');
+  run('java', 'checkout-58bf96c7d-tq8wn');
+  await until('both pods count', () => after().mib['java in shop/checkout'] === 600);
+  end(old);
+  const now = after();
+  assert.equal([now.mib['java in shop/checkout'], now.mib['java in test/checkout']], [300, 300]);
+  const programsIn = ({ series }: Sample) => series.filter(({ metric }) => metric.startsWith('process.'));
+  assert.equal(programsIn(now.sample), programsIn(before.sample));
+});
+
+test('a workload is the name of its pod without what Kubernetes has added', async () => {
+  const long = (length: number) => 'a'.repeat(length);
+  const generated = (base: string) => `${base.slice(0, 58)}x2k9p`;
+  const workloads = {
+    'web-2-58bf96c7d-x2k9p': 'web-2',
+    'db-12': 'db',
+    'redis-node-1': 'redis-node',
+    'fluent-bit-24567': 'fluent-bit',
+    'proxy-https-x2k9p': 'proxy-https',
+    'report-29971440-x2k9p': 'report',
+    'shards-30100000-3-x2k9p': 'shards',
+    'migrate-20261227-x2k9p': 'migrate-20261227',
+    ...Object.fromEntries(
+      ['debug', 'my-redis', 'backup-2026', 'web-01', 'toolshttps', long(63), long(200)].map((pod) => [pod, pod]),
+    ),
+    ...Object.fromEntries([46, 47, 50, 56, 57, 58].map((n) => [generated(`${long(n)}-7d9c6b5f4d-`), long(n)])),
+    ...Object.fromEntries([48, 49, 52].map((n) => [generated(`${long(n)}-29971440-`), long(n)])),
+  };
+  const statics = {
+    'etcd-node-1': 'etcd',
+    'kube-proxy-node-1.example.org': 'kube-proxy',
+    'vip-other-2': 'vip-other-2',
+  };
+  const { run, once } = node();
+  const pods = Object.entries({ ...workloads, ...statics });
+  pods.forEach(([pod], at) => run(`p${at}`, pod, pod in statics ? { uid: 'f'.repeat(32) } : {}));
+  const { mib } = await once(`p${pods.length - 1} in shop/vip-other-2`);
+  assert.equal(
+    Object.keys(mib).sort(),
+    ['other', ...pods.map(([, workload], at) => `p${at} in shop/${workload}`)].sort(),
+  );
+});
+
+test("without the kubelet's links, a program in a pod has the id of its container", async () => {
+  const { start, newId, once } = node();
+  for (const name of ['java', 'pause']) start(name, { cgroup: `0::/kubepods/pod1/${newId()}\n`, mib: 300 });
+  assert.equal(Object.keys((await once('java in 000000000001')).mib), ['java in 000000000001', 'other']);
+});
+
+test('an agent with its own namespace of cgroups finds the places of all programs', async () => {
+  const { host, start, newId, run, once } = node();
+  const own = run('vedette', 'agent-x2k9p', { cgroup: '0::/' });
+  host.write(
+    `sys/fs/cgroup/kubepods/burstable/pod1/${'1'.padStart(12, '0').padEnd(64, 'e')}/cgroup.procs`,
+    `${process.pid}\n`,
+  );
+  host.write('proc/self/cgroup', own.cgroup);
+  host.write('proc/1/cgroup', '0::/../../../../init.scope\n');
+  run('java', 'db-0', { cgroup: '0::/../../pod2/ID' });
+  start('pause', { cgroup: `0::/../../pod2/${newId()}\n`, mib: 300 });
+  start('cron', { cgroup: '0::/../../../../system.slice/cron.service\n', mib: 300 });
+  const { mib } = await once('java in shop/db');
+  assert.equal(Object.keys(mib).sort(), ['cron in cron.service', 'java in shop/db', 'other', 'vedette in shop/agent']);
 });
 
 test('jobs that have ended leave a full list before the daemons do', () => {

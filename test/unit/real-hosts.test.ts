@@ -6,6 +6,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Collector } from '../../src/actors/agent/collector.ts';
 import { counterFileAt } from '../../src/actors/agent/host/counter-file.ts';
+import { checkHostRoot } from '../../src/actors/agent/host/host-root.ts';
 import { createShellReads, createThreadReads, type IsolatedReads } from '../../src/actors/stores/isolated-reads.ts';
 import { parseMdstat } from '../../src/core/linux/arrays.ts';
 import { collectorOf, fakeHost, NOW, STAT, valuesBySeries } from '../support/fake-host.ts';
@@ -306,6 +307,57 @@ tmpfs /run/user/1000 tmpfs rw 0 0
     'tank/docker /tank/docker zfs': 0,
     '/dev/sdf /var/lib/docker/volumes/db/_data xfs': 0,
   });
+});
+
+test('with --host-root, file systems have the paths of the host, and one that the agent cannot see has no figures', async () => {
+  const { root, write } = fakeHost();
+  const kubelet = `5 1 8:5 / /var/lib/kubelet/plugins/kubernetes.io/csi/disk/${'a'.repeat(64)}/globalmount rw - ext4 /dev/sde rw
+6 1 8:5 / /var/lib/kubelet/pods/1/volumes/kubernetes.io~csi/pvc-1/mount rw - ext4 /dev/sde rw
+7 1 0:70 / /run/containerd/io.containerd.grpc.v1.cri/sandboxes/1/shm rw - tmpfs shm rw`;
+  write(
+    'proc/1/mountinfo',
+    `1 0 8:1 / / rw - ext4 /dev/sda rw
+2 1 8:2 / /data rw - xfs /dev/sdb rw
+3 1 8:3 / /late rw - xfs /dev/sdc rw
+4 1 8:4 / /swapped rw - xfs /dev/sdd rw
+${kubelet}`,
+  );
+  write(
+    'proc/self/mountinfo',
+    `20 19 0:50 / / ro - overlay overlay rw
+21 20 8:2 /agent /state rw - xfs /dev/sdb rw
+1 20 8:1 / ${root} ro - ext4 /dev/sda rw
+2 1 8:2 / ${root}/data ro - xfs /dev/sdb rw
+4 1 8:9 / ${root}/swapped ro - xfs /dev/sdz rw
+${kubelet.replaceAll(' / /', ` / ${root}/`)}`,
+  );
+  const [asked, warnings]: [string[], string[]] = [[], []];
+  let now = 0;
+  const ports = { isHostRoot: true, reads: readsWith({}, asked), warn: (line: string) => warnings.push(line) };
+  const collector = collectorOf(checkHostRoot(`${root}/`), () => now, ports);
+  read(collector);
+  await turn();
+  assert.equal(valuesOf(read(collector), 'system.filesystem.readonly'), {
+    '/dev/sda / ext4': 0,
+    '/dev/sdb /data xfs': 0,
+  });
+  assert.equal(asked, [root, `${root}/data`]);
+  now += 3_600_000;
+  read(collector);
+  assert.is(warnings.length, 1);
+  assert.match(warnings.join(), /lacks the host's mounts at "\/late", "\/swapped".*HostToContainer/);
+});
+
+test('a wrong --host-root is refused, with the reason', () => {
+  const { root, write } = fakeHost();
+  assert.throws(() => checkHostRoot(`${root}/typo`), /--host-root ".*typo": .* does not exist/);
+  assert.throws(
+    () => checkHostRoot(`${root}/proc`),
+    /it has no proc\/stat\. Name the directory at which the host's \/ is mounted/,
+  );
+  assert.throws(() => checkHostRoot(root), /proc\/1\/mountinfo cannot be read/);
+  write('proc/1/mountinfo', '1 0 8:1 / / rw - ext4 /dev/sda rw\n');
+  assert.throws(() => checkHostRoot(root), /nothing is mounted there/);
 });
 
 test("in systemd's sandbox, only what the host cannot write to is read-only", async () => {

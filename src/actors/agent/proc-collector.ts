@@ -23,6 +23,7 @@ import { watchDisks, watchInterfaces } from './host/devices.ts';
 import { namesIn, readText, readWord } from './host/files.ts';
 import { watchFilesystems } from './host/filesystem-usage.ts';
 import { type HealthPorts, watchHealth } from './host/health.ts';
+import { hasOwnNetwork } from './host/host-root.ts';
 import { watchKernelActivity } from './host/kernel-activity.ts';
 import { readEvery } from './host/less-often.ts';
 import { watchMemory } from './host/memory.ts';
@@ -42,6 +43,10 @@ export interface ProcCollectorPorts extends HealthPorts {
   readonly hasPrograms?: boolean;
   /** The directory with /proc and /sys. Usually ''; different in a container that mounts those of the host. */
   readonly root?: string;
+  /** True if all of the host's / is mounted at `root`. */
+  readonly isHostRoot?: boolean;
+  /** Kubernetes adds one of them to the names of static pods. */
+  readonly hostNames?: readonly string[];
 }
 
 const SAVE_EVERY_MS = 60_000;
@@ -49,6 +54,7 @@ const SAVE_EVERY_MS = 60_000;
 /** @throws VedetteError FAILED_PRECONDITION if there is no /proc/stat. */
 export function createProcCollector(ports: ProcCollectorPorts): Collector {
   const { clock, listContainers, warn, counterFile, reads = isolatedReads(), root = '' } = ports;
+  const { isHostRoot = false, hostNames = [] } = ports;
   const path = (name: string) => `${root}/proc/${name}`;
   if (!existsSync(path('stat'))) {
     throw new VedetteError(
@@ -56,16 +62,25 @@ export function createProcCollector(ports: ProcCollectorPorts): Collector {
       `there is no ${path('stat')}. The agent needs the /proc file system of Linux; in a container, mount the host's /proc`,
     );
   }
+  if (isHostRoot && hasOwnNetwork(root))
+    warn(
+      "the network figures are those of the agent's container. Give it the host's network: hostNetwork, or --network=host",
+    );
   const boot = readWord(path('sys/kernel/random/boot_id'));
   const counters = new SteadyCounters(counterFile?.load(boot));
   const saveCounters = readEvery(SAVE_EVERY_MS, () => counterFile?.save(boot, counters.text));
   const builder = createSampleBuilder(limits.frames.seriesPerHostMax, createProblemLog('sampling', ports));
-  const readMemory = watchMemory(root);
-  const readFilesystems = watchFilesystems(root, reads.sizes, createProblemLog('measuring file systems', ports));
+  const readMemory = watchMemory(root, isHostRoot ? '1' : 'self');
+  const readFilesystems = watchFilesystems(
+    root,
+    isHostRoot,
+    reads.sizes,
+    createProblemLog('measuring file systems', ports),
+  );
   const readDisks = watchDisks(root, counters);
   const readInterfaces = watchInterfaces(root, counters);
   const readTemperatures = watchTemperatures(root, reads.numbers);
-  const names = findContainerNames(root, listContainers);
+  const names = findContainerNames({ root, listContainers, hostNames, report: createProblemLog('naming pods', ports) });
   const containers = watchContainers(root, names, warn);
   const readPrograms = ports.hasPrograms === false ? null : watchPrograms({ root, names, counters, warn });
   const addKernelActivity = watchKernelActivity(root, counters, builder);

@@ -129,6 +129,25 @@ export function filesystemsAmong(mounts: readonly ListedMount[]): ListedMount[][
   return [...groups.values()];
 }
 
+/** The volumes of pods. They move between nodes, only root can reach them, and the kubelet reports their sizes. */
+const OF_KUBELET = /\/pods\/[^/]+\/volumes\/kubernetes\.io~|\/plugins\/kubernetes\.io\//;
+
+/**
+ * Returns the file systems of the host, for a process that has the host's / mounted at `root`. A file system has no path if the process does
+ * not have its mount. The mount point would then lead into another file system.
+ */
+export function filesystemsBelow(root: string, own: readonly ListedMount[], ofInit: readonly ListedMount[]) {
+  const isCovered = coveredIn(own);
+  const visible = new Map(
+    own.flatMap((mount, at) => (isCovered(mount, at) ? [] : [[mount.mountpoint, mount.filesystem]])),
+  );
+  const pathOf = ({ mountpoint }: Mount) => (mountpoint === '/' ? root || '/' : root + mountpoint);
+  return filesystemsAmong(ofInit.filter(({ mountpoint }) => !OF_KUBELET.test(mountpoint))).map((mounts) => {
+    const reachable = mounts.find((mount) => visible.get(pathOf(mount)) === mount.filesystem);
+    return { mounts, path: reachable === undefined ? null : pathOf(reachable) };
+  });
+}
+
 /**
  * Returns a test whether the host cannot write to a file system. A service's own view does not tell: systemd's sandbox makes all its mounts
  * read-only. @param ofInit the mounts of process 1; none if they are hidden.

@@ -79,6 +79,7 @@ const OWN_LABELS: ReadonlyMap<string, string> = new Map(
     ...['system.paging.direction', 'system.paging.fault.type', 'system.pressure.kind', 'system.pressure.resource'],
     ...['hw.state', 'hw.type', 'system.raid.disk.state', 'system.network.bond.port.state'],
     ...['systemd.unit.active_state', 'systemd.unit.name', 'systemd.unit', PROGRAM_NAME],
+    ...['k8s.namespace.name', 'k8s.workload.name'],
   ].map((label) => [promqlLabel(label), label]),
 );
 

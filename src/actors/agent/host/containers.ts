@@ -39,7 +39,8 @@ interface Watched {
   readonly reportedFrom: Millis;
   /** The CPU time at the last call of `usage`. */
   last: { readonly seconds: number; readonly at: Millis } | null;
-  cacheBytes: number;
+  /** Null if it is due. memory.stat is read once for each search, because the kernel computes all of its figures for each read. */
+  cacheBytes: number | null;
 }
 
 const SEARCH_EVERY_MS = 10_000;
@@ -59,36 +60,27 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
   function search(now: Millis): void {
     const reportedFrom = searchedAt === Number.NEGATIVE_INFINITY ? now : now + SEARCH_EVERY_MS;
     searchedAt = now;
-    const found = findContainers(cpuRoot);
-    if (found.length > containersMax && !hasWarned)
-      warn(`this host has ${found.length} containers; only ${containersMax} of them are reported`);
-    hasWarned ||= found.length > containersMax;
     const previous = watched;
     watched = new Map(
-      found
-        .slice(0, containersMax)
-        .map(({ path, cgroup }) => [
-          path,
-          previous.get(path) ?? { path, cgroup, reportedFrom, last: null, cacheBytes: 0 },
-        ]),
+      findContainers(cpuRoot).map(({ path, cgroup }) => [
+        path,
+        { path, cgroup, reportedFrom, last: null, ...previous.get(path), cacheBytes: null },
+      ]),
     );
-    // memory.stat is read only here, because it is slow: the kernel computes all of its figures for each read.
-    for (const container of watched.values()) {
-      const bytes = parseStatValue(readText(`${memoryRoot}${container.path}/memory.stat`), cache);
-      container.cacheBytes = Number.isNaN(bytes) ? 0 : bytes;
-    }
   }
 
   /** Returns null for a container that is not reported: its name is not known yet, or it only holds the network of a pod. */
   function nameOf({ cgroup: { id, name, inPod } }: Watched, now: Millis): string | null {
     if (id === '') return name;
     const found = names.of(id, now);
-    if (found === undefined || (found === '' && inPod)) return null;
-    return found === '' ? id.slice(0, SHORT_ID) : found;
+    if (found === undefined || (found === null && inPod)) return null;
+    return found?.name ?? id.slice(0, SHORT_ID);
   }
 
   function measure(container: Watched, now: Millis): Omit<ContainerUsage, 'name'> {
-    const { last, cacheBytes, path } = container;
+    const { last, path } = container;
+    const cacheBytes = (container.cacheBytes ??=
+      parseStatValue(readText(`${memoryRoot}${path}/memory.stat`), cache) || 0);
     const seconds = cpuSeconds(readText(`${cpuRoot}${path}/${cpuFile}`));
     container.last = { seconds, at: now };
     // When a container is restarted, its CPU time starts again from 0.
@@ -103,11 +95,17 @@ export function watchContainers(root: string, names: ContainerNames, warn: (mess
   return {
     usage(now) {
       if (now - searchedAt >= SEARCH_EVERY_MS) search(now);
-      const taken = new Set<string>();
-      return [...watched.values()].flatMap((container) => {
-        const usage = measure(container, now);
+      const named = [...watched.values()].flatMap((container) => {
         const name = nameOf(container, now);
-        if (name === null || now < container.reportedFrom) return [];
+        return name === null ? [] : { container, name };
+      });
+      if (named.length > containersMax && !hasWarned)
+        warn(`this host has ${named.length} containers; only ${containersMax} of them are reported`);
+      hasWarned ||= named.length > containersMax;
+      const taken = new Set<string>();
+      return named.slice(0, containersMax).flatMap(({ container, name }) => {
+        const usage = measure(container, now);
+        if (now < container.reportedFrom) return [];
         const unique = taken.has(name) ? `${name} ${container.cgroup.id.slice(0, SHORT_ID)}` : name;
         taken.add(unique);
         return [{ name: unique, ...usage }];

@@ -18,6 +18,9 @@ export interface Interfaces {
   readonly total: { readonly receive: number; readonly transmit: number } | null;
 }
 
+/** Calico, Cilium, and the networks of EKS, AKS and GKE have their own names for veths. */
+const OF_CONTAINER = /^veth|^(?:cali|lxc|eni|azv|gke)[0-9a-f]{11,12}$/;
+
 /** Devices can be stacked anew without a change of their names. */
 const DECIDE_EVERY_MS = 30_000;
 
@@ -69,7 +72,7 @@ export function watchInterfaces(root: string, counters: SteadyCounters): (now: M
     );
     const each = all
       // The host's end of a container's veth has a new name at each start, which would make new series.
-      .filter(({ name }) => counted.has(name) || !name.startsWith('veth'))
+      .filter(({ name }) => counted.has(name) || !OF_CONTAINER.test(name))
       .map(({ name, receive, transmit }) => ({
         name,
         receive: counters.of(`receive ${name}`, receive, NETWORK_WRAPS),

@@ -3,6 +3,7 @@ import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import {
   filesystemsAmong,
+  filesystemsBelow,
   forcedReadOnlyTest,
   type ListedMount,
   type Mount,
@@ -45,9 +46,13 @@ interface Watched extends Pick<Filesystem, 'mount' | 'isReadOnly' | 'isForcedRea
 const { filesystemsMax } = limits.agent;
 const asText = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
 
-/** @param report takes the reason why some are not measured, or ''. @returns a function that takes the monotonic time. */
+/**
+ * @param isHostRoot true if the host's / is mounted at `root`. The file systems are then those of process 1.
+ * @param report takes the reason why some are not measured, or ''. @returns a function that takes the monotonic time.
+ */
 export function watchFilesystems(
   root: string,
+  isHostRoot: boolean,
   readSizes: IsolatedRead,
   report: (problem: string) => void,
 ): (now: Millis) => readonly Filesystem[] {
@@ -55,32 +60,38 @@ export function watchFilesystems(
     readText(`${root}/proc/${process}/mountinfo`, 'latin1') || readText(`${root}/proc/${process}/mounts`, 'latin1');
   const readPaths = watchPaths(readSizes);
   const ext4StateOf = watchExt4Errors(root);
-  let listed = { own: '', ofInit: '', watched: [] as readonly Watched[], surplus: 0 };
+  let listed = { own: '', ofInit: '', watched: [] as readonly Watched[], surplus: 0, hidden: [] as readonly string[] };
   /** Parsed readings. Most stay the same for many samples. */
   const parsed = new WeakMap<Watched, PathReading & { readonly filesystem: Filesystem | null }>();
 
   const list = readEvery(SLOW_MS, () => {
     const [own, ofInit] = [mountsOf('self'), mountsOf('1')];
     if (own === listed.own && ofInit === listed.ofInit) return listed;
-    const found = filesystemsAmong(parseMounts(own));
     const ofHost = parseMounts(ofInit);
+    const all = isHostRoot
+      ? filesystemsBelow(Buffer.from(root).toString('latin1'), parseMounts(own), ofHost)
+      : filesystemsAmong(parseMounts(own)).map((mounts) => ({ mounts, path: mounts[0]?.mountpoint ?? null }));
+    const found = all.flatMap(({ mounts, path }) => (path === null ? [] : { mounts, path }));
+    const hidden = all.flatMap(({ mounts, path }) =>
+      path === null ? JSON.stringify(asText(mounts[0]?.mountpoint ?? '')) : [],
+    );
     const [isReadOnly, isForcedReadOnly] = [readOnlyTest(ofHost), forcedReadOnlyTest(ofHost)];
-    const watched = found.slice(0, filesystemsMax).flatMap((mounts) =>
+    const watched = found.slice(0, filesystemsMax).flatMap(({ mounts, path }) =>
       mounts.slice(0, 1).map((first) => ({
-        key: `${first.filesystem} ${first.mountpoint}`,
+        key: `${first.filesystem} ${path}`,
         listed: first,
-        path: first.mountpoint,
+        path,
         mount: { device: asText(first.device), mountpoint: asText(first.mountpoint), type: asText(first.type) },
         isReadOnly: isReadOnly(mounts),
         isForcedReadOnly: isForcedReadOnly(first),
       })),
     );
-    listed = { own, ofInit, watched, surplus: found.length - watched.length };
+    listed = { own, ofInit, watched, surplus: found.length - watched.length, hidden };
     return listed;
   });
 
   return (now) => {
-    const { watched, surplus } = list(now);
+    const { watched, surplus, hidden } = list(now);
     const denied: string[] = [];
     const filesystems = readPaths(watched, now).flatMap(({ word, hangs }, at) => {
       const each = watched[at] as Watched;
@@ -96,6 +107,11 @@ export function watchFilesystems(
       ...(surplus > 0 ? [`${surplus} are left out, because the limit is ${filesystemsMax}`] : []),
       ...(denied.length > 0
         ? [`the agent's user may not enter the directories above ${denied.slice(0, 5).join(', ')}`]
+        : []),
+      ...(hidden.length > 0
+        ? [
+            `--host-root lacks the host's mounts at ${hidden.slice(0, 5).join(', ')}. Mount it with rslave, or with mountPropagation: HostToContainer`,
+          ]
         : []),
     ];
     report(problems.join('; '));

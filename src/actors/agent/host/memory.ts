@@ -19,13 +19,17 @@ const CGROUP_FILES = [
 
 const LOOK_EVERY_MS = 10_000;
 
-export function watchMemory(root: string): (now: Millis) => { readonly memory: Memory; readonly arc: Arc | null } {
+/** @param viewer the process whose mounts count. */
+export function watchMemory(
+  root: string,
+  viewer: 'self' | '1',
+): (now: Millis) => { readonly memory: Memory; readonly arc: Arc | null } {
   const cgroup = `${root}/sys/fs/cgroup`;
   const arcstats = `${root}/proc/spl/kstat/zfs/arcstats`;
   // A container sees its own cgroup at the top. The top of a host has no limit, so one on the agent's service does not count.
   const files = CGROUP_FILES.find(({ limit }) => existsSync(`${cgroup}/${limit}`));
   const hasLxcfs = ['mountinfo', 'mounts'].some((name) =>
-    / \/proc\/meminfo .*lxcfs/.test(readText(`${root}/proc/self/${name}`)),
+    / \/proc\/meminfo .*lxcfs/.test(readText(`${root}/proc/${viewer}/${name}`)),
   );
   const look = readEvery(LOOK_EVERY_MS, () => ({
     limit: files === undefined ? Number.NaN : readNumber(`${cgroup}/${files.limit}`),

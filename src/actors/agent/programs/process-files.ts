@@ -3,6 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { limits } from '../../../core/limits.ts';
 import type { ProcessFiles } from '../../../core/programs/process-table.ts';
 import { readText, targetOf } from '../host/files.ts';
+import { cgroupsAsOnHost } from '../host/host-root.ts';
 
 /** Sockets and the queue need descriptors, too. */
 const DESCRIPTORS_SHARE = 0.25;
@@ -11,6 +12,7 @@ export function openProcessFiles(root: string): ProcessFiles {
   const allowed = Number(/^Max open files +(\d+)/m.exec(readText(`${root}/proc/self/limits`))?.[1] ?? 1024);
   const keptMax = Math.min(limits.agent.processFilesMax, DESCRIPTORS_SHARE * allowed);
   const kept = new Map<number, number>();
+  const asOnHost = cgroupsAsOnHost(root);
   const buffer = Buffer.alloc(8192);
 
   function read(pid: number, name: string): string {
@@ -30,7 +32,7 @@ export function openProcessFiles(root: string): ProcessFiles {
 
   return {
     stat: (pid) => read(pid, 'stat'),
-    read,
+    read: (pid, name) => (name === 'cgroup' ? asOnHost(read(pid, name)) : read(pid, name)),
     executable: (pid) => targetOf(`${root}/proc/${pid}/exe`),
     forget(pid) {
       const descriptor = kept.get(pid);

@@ -54,18 +54,19 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
   if (/ \/proc proc \S*hidepid=/.test(readText(`${root}/proc/self/mounts`)) && readText(`${root}/proc/1/stat`) === '')
     warn("/proc has the option hidepid, so other users' programs count as `other`. Add the agent's user to its gid");
 
-  /** Null while the name of its container is being looked up. */
+  /** Null while the name of its container is being looked up, and for the program that only holds the network of a pod. */
   function nameOf(identity: Identity, now: Millis): Named | null {
     const { name, cgroup } = identity;
     const id = cgroup?.container?.id ?? '';
-    const found = id === '' ? '' : names.of(id, now);
+    const found = id === '' ? null : names.of(id, now);
     if (found === undefined) return null;
-    const place = placeOf(cgroup, found);
+    if (found === null && cgroup?.container?.inPod && (names.knowsPods() || name === 'pause')) return null;
+    const place = found?.place ?? placeOf(cgroup);
     const placeKey = Object.entries(place).join();
     // A program that is called `other` is not the rest of the host.
     const labels = programLabels(name === OTHER && cgroup === null ? `${OTHER} (program)` : name, place);
     const result = { key: `${name}\0${placeKey}`, labels, cgroup: cgroup && { key: placeKey, place } };
-    if (id === '' || found !== '') named.set(identity, result);
+    if (id === '' || found !== null) named.set(identity, result);
     return result;
   }
 
@@ -100,10 +101,10 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
   };
 }
 
-/** @param found the name that Docker, Podman or Kubernetes has for the container, or ''. */
-function placeOf(cgroup: OwnerCgroup | null, found: string): Place {
+/** The place as far as the cgroup tells it. */
+function placeOf(cgroup: OwnerCgroup | null): Place {
   if (cgroup === null) return {};
   const { container, unit } = cgroup;
   if (container === null) return { [UNIT_NAME]: unit };
-  return { [CONTAINER_NAME]: found || container.name || container.id.slice(0, SHORT_ID) };
+  return { [CONTAINER_NAME]: container.name || container.id.slice(0, SHORT_ID) };
 }
