@@ -89,7 +89,13 @@ async function firedIn(samples: Samples, { hasTooManySeries = false, points = 13
     tokenHosts: () => [],
     excuses: { refresh() {}, isExcused: () => false, mayLackRows: () => false },
     readings: createReadings({
-      promql: { query: () => Promise.reject(new Error('no rule here is a query')) },
+      promql: {
+        query(text) {
+          // The rules about services are queries, and no host here has a service.
+          fired.add(`a needless query: ${text}`);
+          return Promise.reject(new Error('no rule here is a query'));
+        },
+      },
       externalLabels: () => Promise.resolve({}),
       pool,
       clock,

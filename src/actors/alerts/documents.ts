@@ -3,6 +3,7 @@ import { builtInRules, withFormerMetric } from '../../core/alerts/built-in.ts';
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
 import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
 import type { Feature } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
@@ -24,8 +25,13 @@ export interface AlertDocuments {
   allReceivers(): ReadonlyMap<string, Receiver>;
 }
 
+/** A broker of release 0.2.0 that became the leader would end the alerts about services. */
+const builtInWithoutServices: ReadonlyMap<string, Rule> = new Map(
+  [...builtInRules].filter(([name]) => !SERVICE_RULES.has(name)),
+);
+
 const builtInWithoutJobs: ReadonlyMap<string, Rule> = new Map(
-  [...builtInRules].map(([name, rule]) => [name, withFormerMetric(rule)]),
+  [...builtInWithoutServices].map(([name, rule]) => [name, withFormerMetric(rule)]),
 );
 
 /** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
@@ -39,7 +45,8 @@ export function createAlertDocuments(stores: AlertStores, has: (feature: Feature
   const allReceivers = stores.receivers.all;
   return {
     rules() {
-      const builtIn = has('jobs') ? builtInRules : has('alerts') ? builtInWithoutJobs : builtInByHost;
+      const withJobs = has('service-alerts') ? builtInRules : builtInWithoutServices;
+      const builtIn = has('jobs') ? withJobs : has('alerts') ? builtInWithoutJobs : builtInByHost;
       const stored = stores.rules.all();
       if (builtIn !== before[0] || stored !== before[1])
         [before, all] = [[builtIn, stored], new Map([...builtIn, ...stored])];

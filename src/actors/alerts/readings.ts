@@ -19,6 +19,7 @@ import { createPrometheusReading } from './prometheus-reading.ts';
 import { promqlValues, type RuleQueries } from './promql-values.ts';
 import { createDetailLog, isReadBySeries, screenedSamples, seriesSamples, subjectSeries } from './rule-samples.ts';
 import { lastPoint, type SeriesByHost, seriesByHost, withoutExempt, withRelated } from './series-values.ts';
+import { createServicePresence } from './service-presence.ts';
 
 export interface Reading {
   /** The value of each subject. A subject is what an alert is about: a host, a broker, a receiver, a set of labels, or `cluster`. */
@@ -63,6 +64,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
   const { pool, clock, state } = ports;
   const list = createHostList(ports);
   const report = createDetailLog(ports);
+  const lacksService = createServicePresence(pool, clock);
   const prometheusReading = createPrometheusReading(ports.promql, clock, ports.externalLabels);
 
   /** @param hasValue false if the rows have no value for the subject. */
@@ -178,6 +180,7 @@ export function createReadings(ports: ReadingsPorts): Readings {
     async read(rule, alerted = new Set()) {
       if (isBuiltInMetric(rule.metric)) return builtInReading(rule.metric, rule, alerted);
       if (rule.prometheus !== null) return prometheusReading(rule, rule.prometheus);
+      if (alerted.size === 0 && (await lacksService(rule))) return { values: new Map(), isGone: () => false };
       return rule.promql === '' ? sampleReading(rule, alerted) : queryReading(rule);
     },
   };

@@ -2,6 +2,7 @@
 import type { Millis } from '../ids.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { parseRule, type Rule, type RuleJson } from './rule.ts';
+import { SERVICE_RULES } from './service-rules.ts';
 
 /** Metrics about hosts, brokers, checks and the cluster that the brokers compute themselves. No agent reports them. */
 export const BUILT_IN_METRICS = [
@@ -82,6 +83,7 @@ const RULES: Readonly<Record<string, RuleJson>> = {
     why: 'The sender, such as Prometheus, is down or cut off, so no other alert about these jobs can fire. If a job is gone on purpose, end this alert.',
   },
   ...HOST_RULES,
+  ...Object.fromEntries(Array.from(SERVICE_RULES, ([name, { json }]) => [name, json])),
   'check-down': {
     severity: 'critical',
     metric: 'vedette.check.down',
@@ -325,9 +327,11 @@ export const builtInRules: ReadonlyMap<string, Rule> = new Map(
 export const withFormerMetric = (rule: Rule): Rule =>
   rule.metric === MACHINE_OFFLINE_METRIC ? { ...rule, metric: HOST_OFFLINE_METRIC } : rule;
 
-/** The least time between two evaluations. Most rules about the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
+/** The least time between two evaluations. Most rules about services and the parts of hosts wait for minutes anyway, and each is a query of all hosts. */
 export const restOf = ({ name, forMs }: Rule): Millis =>
-  Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name) ? Math.min(MINUTE / 2, forMs / 4) : 0;
+  SERVICE_RULES.has(name) || (Object.hasOwn(HOST_RULES, name) && !/^(?:cpu|memory)-high$/.test(name))
+    ? Math.min(MINUTE / 2, forMs / 4)
+    : 0;
 
 /** Completes a change to a built-in rule, such as `{"off": true}`, with the other fields of this rule. Returns other rules as they are. */
 export function withBuiltIn(name: string, written: unknown): unknown {

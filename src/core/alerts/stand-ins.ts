@@ -2,10 +2,12 @@
 //
 //   target-down   gives way to a user's rule about `up`, or about offline hosts
 //   host-offline  gives way to users' rules about the `up` of all its jobs, and to job-silent if the host is silent with its job
+//   redis-down and the other rules about services give way to a user's rule about the same metric (service-stand-ins.ts)
 //
 // Invariants
 //   1. An alert stands in only at the receivers to which it is routed. It does so while it is pending or silenced, too.
 //   2. The rules are evaluated at different times. So a built-in alert waits for a stand-in to begin, and for its own end after that of one.
+//   3. A user's rule that has stood in for an alert about a service does so until this alert ends. Their thresholds differ, so it may end long before.
 import { cached } from '../cached.ts';
 import type { Millis } from '../ids.ts';
 import { splitValues } from '../labels.ts';
@@ -15,6 +17,8 @@ import { HOST_OFFLINE_METRIC, JOB_SILENT_METRIC, MACHINE_OFFLINE_METRIC, TARGET_
 import { isSentTo, type Rule } from './rule.ts';
 import { defaultIntervalMs } from './schedule.ts';
 import type { Selectable } from './selection.ts';
+import { asServiceRule } from './service-rules.ts';
+import { isSameServer, sameTopicOf } from './service-stand-ins.ts';
 import { asUpRule } from './up-rules.ts';
 
 export type Timed = Selectable & Pick<Alert, 'beganMs' | 'firedMs' | 'waitsUntilMs'>;
@@ -59,6 +63,8 @@ interface Awaited {
   readonly rule: Rule;
   readonly job: string | undefined;
   readonly waitMs: Millis;
+  /** The built-in rules about services that wait for it. Without them, those about scrapes and offline hosts do. */
+  readonly builtIn?: readonly string[];
 }
 
 const awaitedRules = new WeakMap<ReadonlyMap<string, Rule>, readonly Awaited[]>();
@@ -73,10 +79,12 @@ function awaitedOf(rules: ReadonlyMap<string, Rule>): Awaited[] {
     const everyMs = prometheus
       ? (prometheus.intervalMs || defaultMs) + prometheus.queryOffsetMs
       : windowMs / limits.alerts.perWindow;
-    const up = asUpRule(rule, ruleWaitMaxMs);
-    return up === null
-      ? []
-      : [{ rule, job: up.job, waitMs: Math.min(ruleWaitMaxMs, up.rangeMs + everyMs) + ROUNDS_MS }];
+    const waitFor = (rangeMs: Millis) => Math.min(ruleWaitMaxMs, rangeMs + everyMs) + ROUNDS_MS;
+    const [up, same] = [asUpRule(rule, ruleWaitMaxMs), sameTopicOf(rule)];
+    return [
+      ...(up === null ? [] : [{ rule, job: up.job, waitMs: waitFor(up.rangeMs) }]),
+      ...(same === null ? [] : [{ rule, job: undefined, waitMs: waitFor(same.rangeMs), builtIn: same.builtIn }]),
+    ];
   });
 }
 
@@ -89,6 +97,8 @@ export function createStandIns(
   /** A user's rule on the metric of a built-in one is the user's. */
   const isDown = (alert: Timed) => alert.rule === 'target-down' && metricOf(alert) === TARGET_DOWN_METRIC;
   const isOffline = (alert: Timed) => alert.rule === 'host-offline' && watchesOffline(rules.get(alert.rule));
+  const isOfService = (alert: Timed) => asServiceRule(rules.get(alert.rule)) !== undefined;
+  const mayGiveWay = (alert: Timed) => isDown(alert) || isOffline(alert) || isOfService(alert);
   const isAboutScrape = ({ rule }: Pick<Alert, 'rule'>) => asUpRule(rules.get(rule), ruleWaitMaxMs) !== null;
   const isUsersDown = (other: AgreedAlert) =>
     metricOf(other) === HOST_OFFLINE_METRIC || (metricOf(other) === TARGET_DOWN_METRIC && !isDown(other));
@@ -98,8 +108,14 @@ export function createStandIns(
   for (const alert of active.values())
     if (metricOf(alert) === JOB_SILENT_METRIC) silentJobs.push(alert);
     else if (isAboutScrape(alert) || isUsersDown(alert)) cached(byHost, alert.host, () => []).push(alert);
+  const aboutServices = new Map<string, AgreedAlert[]>();
+  for (const alert of active.values())
+    for (const name of sameTopicOf(rules.get(alert.rule))?.builtIn ?? [])
+      cached(aboutServices, `${name} ${alert.host}`, () => []).push(alert);
 
   function standInsOf(alert: Timed): AgreedAlert[] {
+    if (isOfService(alert))
+      return (aboutServices.get(`${alert.rule} ${alert.host}`) ?? []).filter((other) => isSameServer(alert, other));
     const jobs = jobsOf(alert);
     const sharesJob = (other: AgreedAlert) => jobsOf(other).some((job) => jobs.includes(job));
     const same = (byHost.get(alert.host) ?? []).filter((other) => jobsOf(other).length === 0 || sharesJob(other));
@@ -120,8 +136,9 @@ export function createStandIns(
   function isAwaiting(alert: Timed, receiver: string): boolean {
     const jobs = jobsOf(alert);
     return cached(awaitedRules, rules, awaitedOf).some(
-      ({ rule, job, waitMs }) =>
+      ({ rule, job, waitMs, builtIn }) =>
         Math.abs(now - alert.beganMs) < waitMs &&
+        (builtIn?.includes(alert.rule) ?? !isOfService(alert)) &&
         (isDown(alert) || rule.metric !== HOST_OFFLINE_METRIC) &&
         (job === undefined || jobs.includes(job)) &&
         isSentTo(rule, receiver),
@@ -130,18 +147,20 @@ export function createStandIns(
 
   return {
     isAboutScrape,
-    of: (alert) => (isDown(alert) || isOffline(alert) ? standInsOf(alert) : []),
+    of: (alert) => (mayGiveWay(alert) ? standInsOf(alert) : []),
     givesWay(alert, receiver, isRouted) {
-      if (!isDown(alert) && !isOffline(alert)) return false;
+      if (!mayGiveWay(alert)) return false;
       const { waitsUntilMs = 0 } = alert;
       const others = standInsOf(alert);
       const isEnding = waitsUntilMs === WHILE_COVERED || (now < waitsUntilMs && waitsUntilMs - now <= standInMs);
       return (others.length === 0 ? isEnding : others.some(isRouted)) || isAwaiting(alert, receiver);
     },
     waitsUntil(alert) {
-      if (!isDown(alert) && !isOffline(alert)) return 0;
+      if (!mayGiveWay(alert)) return 0;
       if (standInsOf(alert).length > 0) return WHILE_COVERED;
-      return alert.waitsUntilMs === WHILE_COVERED ? Math.round(now + standInMs) : (alert.waitsUntilMs ?? 0);
+      if (alert.waitsUntilMs !== WHILE_COVERED) return alert.waitsUntilMs ?? 0;
+      const hasUsersRule = cached(awaitedRules, rules, awaitedOf).some(({ builtIn }) => builtIn?.includes(alert.rule));
+      return hasUsersRule ? WHILE_COVERED : Math.round(now + standInMs);
     },
   };
 }

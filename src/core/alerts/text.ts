@@ -12,6 +12,7 @@ import type { AgreedAlert } from './alert-log.ts';
 import type { SeriesValue } from './findings.ts';
 import { levelOf } from './level.ts';
 import type { Rule } from './rule.ts';
+import { asServiceRule, isUnsaid } from './service-rules.ts';
 
 /** The Collector has some of the agent's metrics with these labels. */
 const IN_COLLECTOR: ReadonlyMap<string, string> = new Map([
@@ -75,7 +76,7 @@ export function alertText(
     ? `${title} of {host}: {value}`
     : `${title} of {host} ${verb} ${levelOf(rule, value) === 'breached' ? `${when} {threshold}` : '{value}'}${time}`;
   const template = message === '' ? defaultMessage : message;
-  const [shown, shownThreshold] = figureTexts(rule, value, threshold);
+  const [shown, shownThreshold] = figureTexts(rule, value, threshold, asServiceRule(rule)?.unit);
   const values: Readonly<Record<string, string>> = {
     host: shownName(host),
     value: shown,
@@ -94,7 +95,7 @@ export function alertText(
   const valueOf = (label: string) => labelOf(labels, label) ?? labelOf(labels, IN_COLLECTOR.get(label) ?? label);
   // A label that the series lacks takes its separator with it.
   const known = template.replaceAll(/:? \{labels\.([^{}]*)\}/g, (whole, label: string) =>
-    valueOf(label) ? whole : '',
+    valueOf(label) && !isUnsaid(rule, label, valueOf(label)) ? whole : '',
   );
   const text = known.replaceAll(PLACEHOLDER, (whole, placeholder: string) => {
     const label = LABEL.exec(placeholder)?.[1];
@@ -155,9 +156,14 @@ export function unitOf(metric: string): string {
 type Pair<Figure = string> = readonly [value: Figure, threshold: Figure];
 
 /** A value and its threshold: `92 %`, `1.5 GiB`, `3.2`. They look the same only if they are. */
-function figureTexts({ metric, fn }: Pick<Rule, 'metric' | 'fn'>, value: number, threshold = 0): Pair {
+function figureTexts(
+  { metric, fn }: Pick<Rule, 'metric' | 'fn'>,
+  value: number,
+  threshold = 0,
+  ofQuery?: string,
+): Pair {
   const [base = ''] = metric.split('{');
-  const unit = unitOf(base);
+  const unit = ofQuery ?? unitOf(base);
   const withUnit = (figures: Pair<number | string>, suffix: string): Pair => {
     const end = suffix + (fn === 'rate' ? '/s' : '');
     return [figures[0] + end, figures[1] + end];

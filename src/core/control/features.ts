@@ -12,6 +12,7 @@ import { VedetteError } from '../errors.ts';
  * `jobs`: the jobs in the records of hosts, and the alerts about them. Release 0.2.0 would drop the first, and end the second.
  * `imports`: entries with imported samples, which end parts by their own rule; and names of history files with two ranges of time.
  * `grafana-dashboards`: dashboards with more fields, kinds, units or size than release 0.2.0 has. It would ignore them, or refuse their entries.
+ * `service-alerts`: the alerts of the built-in rules about PostgreSQL, Redis and nginx. Release 0.2.0 lacks these rules, and would end them.
  */
 export const FEATURES = [
   'samples',
@@ -24,6 +25,7 @@ export const FEATURES = [
   'jobs',
   'imports',
   'grafana-dashboards',
+  'service-alerts',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

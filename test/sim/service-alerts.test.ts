@@ -1,0 +1,195 @@
+// level: full
+// watchdog: 180s
+// The built-in alerts about PostgreSQL, Redis and nginx: a whole broker on virtual time, and a Prometheus that sends the series of exporters.
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { SendMessage } from '../../src/actors/alerts/send-message.ts';
+import { parseRuleFile } from '../../src/cli/alerts/rule-file.ts';
+import { FEATURES } from '../../src/core/control/features.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { parseSelector } from '../../src/core/names.ts';
+import { prometheus } from '../../src/core/proto.ts';
+import { allReady, answerOf } from '../support/scenes.ts';
+
+const test = suite('alerts about services');
+const MINUTE = 60_000;
+const EVERY_MS = 15_000;
+
+/** The value of each series. A function gets the seconds since the start. */
+type Page = Record<string, number | ((seconds: number) => number)>;
+
+/** @param pages by host. Tests change them. */
+async function watched(pages: Record<string, Page>, { receivers = ['ops'], readsFormats = [...FEATURES] } = {}) {
+  let told: string[] = [];
+  const sendMessage: SendMessage = async ({ url }, { body }) => {
+    for (const { state, text } of (JSON.parse(body) as { alerts: { state: string; text: string }[] }).alerts)
+      told.push(`${new URL(url).pathname.slice(1)}: ${state === 'firing' ? '' : 'over: '}${text}`);
+  };
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, sendMessage });
+  const id = cluster.ids[0] as BrokerId;
+  cluster.start(id, { readsFormats });
+  await cluster.until('the broker is ready', allReady(cluster));
+  await cluster.advance(3_000);
+  const ask = <T>(answer: Promise<T>) => answerOf(cluster, 'the broker answers', answer);
+  const alerts = () => cluster.broker(id).alerts;
+  for (const name of receivers) await ask(alerts().putReceiver(name, { url: `https://example.com/${name}` }));
+  const startMs = cluster.clock.now();
+
+  function scrape() {
+    const timestamp = Math.floor(cluster.clock.now());
+    const timeseries = Object.entries(pages).flatMap(([instance, page]) =>
+      Object.entries(page).map(([selector, value]) => {
+        const { name: __name__, labels } = parseSelector(selector);
+        const all = Object.entries({ __name__, instance, job: 'exporter', ...Object.fromEntries(labels) });
+        return {
+          labels: all.map(([name, text]) => ({ name, value: text })),
+          samples: [{ timestamp, value: typeof value === 'number' ? value : value((timestamp - startMs) / 1000) }],
+        };
+      }),
+    );
+    const body = SnappyJS.compress(Buffer.from(prometheus.WriteRequest.encode({ timeseries }).finish()));
+    return ask(cluster.broker(id).service.write({ body }, { forwarded: false, remoteAddress: '' }));
+  }
+
+  return {
+    ...{ cluster, id, alerts, ask },
+    /** Stores a rule of Prometheus. */
+    async load(alert: string, rule: object, more: object = {}) {
+      const file = { groups: [{ name: 'g', interval: '1m', rules: [{ alert, ...rule }] }] };
+      const { imported } = parseRuleFile(JSON.stringify(file), 'a.yml');
+      await ask(alerts().putRule(alert, { ...imported[0]?.body, ...more }, undefined));
+    },
+    /** Scrapes for this time. Returns what the receivers were told since the last call. */
+    async news(ms: number) {
+      for (let passed = 0; passed < ms; passed += EVERY_MS) {
+        await scrape();
+        await cluster.advance(EVERY_MS);
+      }
+      const some = told;
+      told = [];
+      return some.sort();
+    },
+  };
+}
+
+test('a service that stops sends one message, and a restart none', async () => {
+  const db: Page = { up: 1, 'pg_up{env=prod}': 1, 'redis_up{port=6379}': 1, 'redis_up{port=6380}': 1, nginx_up: 1 };
+  const { news } = await watched({ 'db-1': db });
+  assert.equal(await news(MINUTE), []);
+  db['nginx_up'] = 0;
+  assert.equal(await news(EVERY_MS), []);
+  db['nginx_up'] = 1;
+  db['pg_up{env=prod}'] = 0;
+  assert.equal(await news(MINUTE), ['ops: PostgreSQL on db-1 is down']);
+  db['redis_up{port=6380}'] = 0;
+  assert.equal(await news(2 * MINUTE), ['ops: Redis 6380 on db-1 is down']);
+  db['pg_up{env=prod}'] = 1;
+  assert.match((await news(MINUTE)).join(), /^ops: over: PostgreSQL on db-1 is down$/);
+});
+
+test('each trouble has a plain message, and servers that only look troubled have none', async () => {
+  const { news, alerts } = await watched({
+    // Debian's postgres_exporter gives all series the label `server`, and later versions only some.
+    old: {
+      pg_up: 1,
+      'pg_stat_database_numbackends{server=a,datid=5,datname=shop}': 80,
+      'pg_stat_database_numbackends{server=a,datid=6,datname=mail}': 12,
+      'pg_settings_max_connections{server=a}': 100,
+      'pg_stat_database_numbackends{server=b,datid=5,datname=shop}': 90,
+      'pg_settings_max_connections{server=b}': 500,
+      'pg_replication_slots_active{server=a,slot_name=db_2}': 0,
+      'pg_stat_replication_pg_wal_lsn_diff{server=a,client_addr=10.0.0.3,state=streaming}': 3 * 2 ** 30,
+      'pg_stat_archiver_failed_count{server=a}': (seconds) => Math.floor(seconds / 60),
+      'pg_stat_archiver_archived_count{server=a}': 7,
+    },
+    new: {
+      pg_up: 1,
+      'postgres_exporter_build_info{version=0.17.1}': 1,
+      'pg_stat_database_numbackends{datid=5,datname=shop}': 85,
+      'pg_settings_max_connections{server=a}': 100,
+      pg_replication_lag_seconds: 900,
+      'pg_database_wraparound_age_datfrozenxid_seconds{datname=shop}': 0.75 * 2 ** 31,
+      'pg_database_wraparound_age_datfrozenxid_seconds{datname=mail}': 0.6 * 2 ** 31,
+    },
+    queue: {
+      ...{ redis_up: 1, redis_connected_clients: 9_000, redis_config_maxclients: 10_000, redis_max_clients: 10_000 },
+      ...{ redis_memory_used_bytes: 950, redis_memory_max_bytes: 1_000 },
+      ...{ redis_rdb_last_bgsave_status: 0, redis_aof_last_write_status: 0 },
+      'redis_instance_info{maxmemory_policy=noeviction}': 1,
+      'redis_master_link_up{master_host=10.0.0.1,master_port=6379}': 0,
+      'redis_connected_slave_lag_seconds{slave_ip=10.0.0.3,slave_state=online}': 25,
+    },
+    web: { nginx_up: 1, nginx_connections_accepted: (s) => 50 * s, nginx_connections_handled: (s) => 45 * s },
+    idle: { pg_replication_lag_seconds: (s) => 3_600 + s, 'postgres_exporter_build_info{version=0.13.2}': 1 },
+    delayed: { pg_replication_lag_seconds: 3_600, 'pg_settings_recovery_min_apply_delay_seconds{server=a}': 3_600 },
+    standby: { pg_replication_is_replica: 1, 'pg_replication_slots_active{server=a,slot_name=copy}': 0 },
+    retrying: { pg_stat_archiver_failed_count: (s) => s / 60, pg_stat_archiver_archived_count: (s) => s / 60 },
+    unlimited: {
+      redis_memory_used_bytes: 9,
+      redis_memory_max_bytes: 0,
+      redis_connected_clients: 9,
+      redis_max_clients: 0,
+    },
+    cache: {
+      ...{ redis_memory_used_bytes: 1_000, redis_memory_max_bytes: 1_000 },
+      'redis_instance_info{maxmemory_policy=allkeys-lru}': 1,
+      'redis_connected_slave_lag_seconds{slave_state=wait_bgsave}': 100,
+    },
+  });
+  assert.equal(await news(7 * MINUTE), [
+    'ops: PostgreSQL on new has used 75 % of its transaction ids',
+    'ops: PostgreSQL on new is 900 s behind its primary',
+    'ops: PostgreSQL on new uses 85 % of its connections',
+    'ops: PostgreSQL on old cannot archive its WAL',
+    'ops: PostgreSQL on old has lost the replica of its slot db_2',
+    'ops: PostgreSQL on old uses 92 % of its connections',
+    'ops: Redis on queue cannot save its data',
+    'ops: Redis on queue has lost its primary 10.0.0.1',
+    'ops: Redis on queue uses 90 % of its connections',
+    'ops: Redis on queue uses 95 % of its memory',
+    'ops: The replica 10.0.0.3 of PostgreSQL on old is 3 GiB behind',
+    'ops: The replica 10.0.0.3 of Redis on queue is 25 s behind',
+    'ops: nginx on web drops connections',
+  ]);
+  assert.is(alerts().list().alerts.length, 13);
+});
+
+test("a user's rule about the same metric is sent instead, for the servers and receivers that it covers", async () => {
+  const db: Page = { 'pg_up{port=5432}': 1, 'pg_up{port=5433}': 1, redis_up: 1 };
+  const { news, load } = await watched({ 'db-1': db }, { receivers: ['dba', 'ops'] });
+  const annotations = { summary: 'Postgres of {{ $labels.instance }} is gone' };
+  await load('PostgresDown', { expr: 'pg_up{port="5432"} == 0', for: '1m', annotations }, { to: ['dba'] });
+  await news(MINUTE);
+  db['pg_up{port=5432}'] = 0;
+  assert.equal(await news(3 * MINUTE), [
+    'dba: Postgres of db-1 is gone (job=exporter, port=5432)',
+    'ops: PostgreSQL on db-1 is down',
+  ]);
+  db['pg_up{port=5433}'] = db['redis_up'] = 0;
+  const toDba = async (ms: number) => (await news(ms)).filter((text) => text.startsWith('dba'));
+  assert.equal(await toDba(3 * MINUTE), ['dba: PostgreSQL 5433 on db-1 is down', 'dba: Redis on db-1 is down']);
+  db['pg_up{port=5432}'] = 1;
+  assert.equal(await toDba(3 * MINUTE), ['dba: over: Postgres of db-1 is gone (job=exporter, port=5432)']);
+});
+
+test("no built-in message follows the end of a user's alert with a higher threshold", async () => {
+  const cache: Page = { redis_up: 1, redis_connected_clients: 99, redis_config_maxclients: 100 };
+  const { news, load } = await watched({ 'cache-1': cache });
+  await load('Crowded', { expr: 'redis_connected_clients / redis_config_maxclients > 0.9', for: '2m' });
+  assert.match((await news(5 * MINUTE)).join('\n'), /^ops: Crowded of cache-1.*$/);
+  cache['redis_connected_clients'] = 85;
+  assert.match((await news(4 * MINUTE)).join('\n'), /^ops: over: Crowded of cache-1.*$/);
+});
+
+test('the rules begin when no broker of release 0.2.0 can lead any more', async () => {
+  const { news, cluster, id } = await watched({ 'db-1': { pg_up: 0 } }, { readsFormats: ['samples', 'alerts'] });
+  assert.equal(await news(MINUTE), []);
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  assert.equal(await news(MINUTE), ['ops: PostgreSQL on db-1 is down']);
+});
+
+test.run();
