@@ -11,6 +11,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/dashboards/variable-syntax.ts',
   'src/core/dashboards/variables.ts',
   'src/core/errors.ts',
+  'src/core/explain/service-titles.ts',
   'src/core/explain/shown-values.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',

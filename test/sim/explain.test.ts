@@ -378,7 +378,7 @@ test('an alert names only the changes that concern it', async () => {
     redis: [
       { metric: 'redis_memory_used_bytes' },
       { redis_memory_used_bytes: step(0, 1e9), redis_connected_clients: step(5, 500) },
-      '`redis_connected_clients in shop` is up from 5 to 500',
+      '`Redis clients (shop)` is up from 5 to 500',
     ],
     own: [{ promql: 'orders_waiting' }, { orders_waiting: step(0, 40) }, '`java` in `shop.service` uses 3 more cores'],
     load: [{ promql: 'node_load1 / 2' }, { node_load1: step(0, 40) }, '`chromium` uses 2 more cores'],

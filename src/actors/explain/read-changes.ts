@@ -95,7 +95,7 @@ async function findOnset(read: ChangesRead) {
 
 /** Selectors leave out the series that are derived from those of exporters, unless they name their label. */
 const WITH_DERIVED: Matcher = { label: DERIVED_FROM_IN_PROMQL, op: '=~', value: '.*' };
-const COUNTER_NAMES = '.*_(total|sum|count|bucket)';
+const COUNTER_NAMES = '.*_(total|sum|count|bucket)|pg_stat_database_.*|nginx_connections_(accepted|handled)';
 /** A long time is read from the rollups of files, in about this many intervals. */
 const INTERVALS = 150;
 

@@ -42,7 +42,10 @@ const GAUGES: Readonly<Record<string, Spreads>> = {
     [/ load(?:1|5|15) /, 0.5],
     [/ cpu /, 0.02],
     [/ (?:inodes|files|objects|filefd|handle|conntrack|entropy) /, 200],
-    [/ (?:connections?|sockstat|estab|fds|goroutines|threads|procs|processes) |^ system process count /, 4],
+    [
+      / (?:connections?|clients|numbackends|sockstat|estab|fds|goroutines|threads|procs|processes) |^ system process count |^ pg (?:stat activity|locks) /,
+      4,
+    ],
   ],
 };
 
@@ -71,10 +74,15 @@ const RATES: Readonly<Record<string, Spreads>> = {
 
 /** Remote write 1.0 does not say that these are counters. */
 const COUNTER_NAMES = / (?:total|sum|count) $|^ node (?:netstat (?!.* curr estab | forwarding )|vmstat (?!nr ))/;
+/** Counters of services whose names do not show it, or that their exporters call gauges. */
+const SERVICE_COUNTERS =
+  /^ pg stat database (?!numbackends |stats reset |checksum last )|^ nginx connections (?:accepted|handled) |^ (?:pg|redis) .*(?:lsn bytes|offset|offset bytes) $|^ redis total /;
+/** These grow for a long time, too. */
+const SERVICE_GAUGES = /^ pg (?:stat activity|locks) count $/;
 const UNIT_WORDS: readonly (readonly [RegExp, string])[] = [
   [/ bytes per second /, 'By/s'],
   [/ (?:bytes|octets) /, 'By'],
-  [/ (?:seconds|secs) /, 's'],
+  [/ (?:seconds|secs) | max tx duration /, 's'],
   [/ (?:percent|percentage|pct) /, '%'],
 ];
 
@@ -90,6 +98,8 @@ export const wordsOf = (series: Pick<SeriesDefinition, 'metric'>): string =>
 export function isCompared(series: SeriesDefinition, values: Float64Array): boolean {
   const name = wordsOf(series);
   if (name.endsWith(' bucket ') && Object.hasOwn(series.labels, 'le')) return false;
+  // These ages count transactions, although they are named after seconds.
+  if (name.startsWith(' pg database wraparound ')) return false;
   // An uptime that falls shows a restart.
   return !name.includes(' uptime ') || (series.kind === 'gauge' && !onlyGrows(values));
 }
@@ -116,8 +126,8 @@ export function isTimestamp(
 export function scaleOf(series: SeriesDefinition, values: Float64Array): Scale {
   const name = wordsOf(series);
   // Names with dots come with their kind.
-  const isCounter =
-    series.kind === 'counter' || (!series.metric.includes('.') && COUNTER_NAMES.test(name) && looksCounted(values));
+  const isNamedSo = !series.metric.includes('.') && COUNTER_NAMES.test(name) && !SERVICE_GAUGES.test(name);
+  const isCounter = series.kind === 'counter' || SERVICE_COUNTERS.test(name) || (isNamedSo && looksCounted(values));
   const unit = series.unit || guessedUnit(name, values);
   const table = isCounter ? RATES : GAUGES;
   const leastFor = (key: string) =>

@@ -5,6 +5,7 @@ import { isOther, PROGRAM_CPU, PROGRAM_NAME, placeName } from '../programs/progr
 import { significant, sizeText } from '../rounding.ts';
 import type { Change } from './change.ts';
 import { isProgram } from './programs.ts';
+import { serviceTitle } from './service-titles.ts';
 import { beforeAndDuring, shownValue } from './shown-values.ts';
 
 type Series = Pick<Change, 'metric' | 'labels'> & { readonly commonLabels?: readonly string[] };
@@ -27,6 +28,8 @@ export function seriesName(series: Series): string {
   const place = placeName(labels);
   if (!isProgram(series)) {
     const shown = Object.entries(labels).filter(([name]) => !UNSHOWN.includes(name) && !commonLabels.includes(name));
+    const { title, details = [] } = serviceTitle(metric, shown) ?? {};
+    if (title !== undefined) return details.length === 0 ? title : `${title} (${details.join(', ')})`;
     const { job, ...others } = Object.fromEntries(shown);
     return [metric, ...Object.values(others), ...(job === undefined ? [] : ['in', job])].join(' ');
   }

@@ -1,5 +1,6 @@
 // The series that changed, in order, each with a small chart and its means before and during the range.
 import { For, Show } from 'solid-js';
+import { serviceTitle } from '../../../src/core/explain/service-titles.ts';
 import { beforeAndDuring, scoreText } from '../../../src/core/explain/shown-values.ts';
 import { hostPath, link } from '../frame/address.ts';
 import type { Json } from '../parts/api.ts';
@@ -18,8 +19,11 @@ const UNSHOWN: readonly string[] = ['vedette.derived_from', '__utf8__'];
 /** A program is named first, and then its resource. Other series have their metric first. */
 function namesOf({ metric, labels, commonLabels }: Change): { readonly title: string; readonly detail: string } {
   const { [PROGRAM]: program, ...others } = labels;
-  const valuesOf = (some: Change['labels']) =>
-    Object.entries(some).flatMap(([name, value]) => ([...UNSHOWN, ...commonLabels].includes(name) ? [] : value));
+  const shown = (some: Change['labels']) =>
+    Object.entries(some).filter(([name]) => ![...UNSHOWN, ...commonLabels].includes(name));
+  const valuesOf = (some: Change['labels']) => shown(some).map(([, value]) => value);
+  const ofService = serviceTitle(metric, shown(labels));
+  if (ofService !== null) return { title: ofService.title, detail: ofService.details.join(' · ') };
   const resource = RESOURCES.get(metric);
   if (program === undefined || resource === undefined) return { title: metric, detail: valuesOf(labels).join(' · ') };
   return { title: program, detail: [resource, ...valuesOf(others)].join(' · ') };
