@@ -4,6 +4,7 @@ import { didYouMean } from '../core/did-you-mean.ts';
 import { invalidArgument } from '../core/errors.ts';
 import { parseHostName } from '../core/ids.ts';
 import { instanceName } from '../core/instances.ts';
+import type { HostService } from '../core/services/host-service.ts';
 import { ageText } from '../core/units.ts';
 import { askCluster, brokersFlag } from './cluster/ask-cluster.ts';
 import { adminClientOf, credentialFlags } from './common/connect.ts';
@@ -56,7 +57,8 @@ async function listHosts(values: Values): Promise<number> {
 
 function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   const hasTargets = hosts.some(({ kind }) => kind === 'target');
-  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner }) => {
+  const hasServices = hosts.some(({ services }) => services.length > 0);
+  const rows = hosts.map(({ hostId, kind, state, current, lastSeen, shard, owner, services }) => {
     const seen = `${ageText(now - lastSeen)} ago`;
     const style = !current ? 'dim' : state === 'online' ? 'green' : state === 'offline' ? 'red' : 'yellow';
     const name = instanceName(hostId);
@@ -67,6 +69,7 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
       cell(shard),
       cell(owner),
       ...(hasTargets ? [cell(kind)] : []),
+      ...(hasServices ? [cell(servicesText(services))] : []),
     ];
   });
   const clones = hosts
@@ -80,7 +83,14 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   );
   const note = complete ? '' : paint('yellow', `${sentence(reason)} This is the last known state.\n`);
   if (hosts.length === 0) return complete ? 'No host has reported yet.\n' : `No host is known. ${sentence(reason)}\n`;
-  return `${table(['host', 'state', 'seen', 'shard', 'owner', ...(hasTargets ? ['kind'] : [])], rows)}${[...rejections, ...clones].join('')}${note}`;
+  const more = [...(hasTargets ? ['kind'] : []), ...(hasServices ? ['services'] : [])];
+  return `${table(['host', 'state', 'seen', 'shard', 'owner', ...more], rows)}${[...rejections, ...clones].join('')}${note}`;
 }
+
+/** `postgresql, nginx (refused)`. */
+const servicesText = (services: readonly HostService[]): string =>
+  printable(
+    [...new Set(services.map(({ name, state }) => (state === 'read' ? name : `${name} (${state})`)))].join(', '),
+  );
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

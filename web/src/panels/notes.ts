@@ -25,6 +25,7 @@ function remarksOf(result: Result, panel: PanelSettings): string[] {
     series.length === 0 &&
       problem === '' &&
       !likeGrafana &&
+      !panel.expectsGaps &&
       `No series ${isDrawn ? 'in this range' : 'at this time'}.${hint}`,
     longerRange !== undefined && series.length > 0 && `Samples are far apart, so the range is ${longerRange / 60} min.`,
     omitted > 0 &&

@@ -1,6 +1,7 @@
 // One card of a panel. Its results become tables (frames.ts), these are transformed, and the kind of the panel draws them.
 import { createMemo, Index, type JSX, Match, Show, Switch } from 'solid-js';
 import { Dynamic } from 'solid-js/web';
+import type { AlertMark } from '../charts/line-marks.ts';
 import type { TimeView } from '../charts/time-view.ts';
 import { dayAndSecond } from '../parts/format.ts';
 import { ExploreLink, whenOf } from './explore-link.tsx';
@@ -27,6 +28,7 @@ export interface PanelProps extends PanelSettings {
   readonly fills?: boolean;
   readonly view: TimeView;
   readonly threshold?: Threshold | undefined;
+  readonly alerts?: readonly AlertMark[];
   /** True if the caller shows the errors of the queries itself. */
   readonly hidesProblems?: boolean;
   readonly isInExplore?: boolean;
@@ -169,6 +171,7 @@ export function Card(props: { panel: PanelProps; results: readonly Result[]; ans
           isStacked={found().isStacked}
           view={panel.view}
           threshold={panel.threshold}
+          alerts={panel.alerts}
           explore={explore()}
           about={about()}
           notes={<Notes notes={notes()} />}

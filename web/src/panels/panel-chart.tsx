@@ -79,7 +79,9 @@ function hostsOf(series: readonly Series[], ofPage: readonly string[]): string[]
   return each.some((names) => names.length === 0) ? [] : [...new Set([...instances.filter(Boolean), ...each.flat()])];
 }
 
-export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Threshold | undefined }) {
+export function PanelChart(
+  props: OverTime & { isStacked: boolean; threshold: Threshold | undefined; alerts: readonly AlertMark[] | undefined },
+) {
   const times = createMemo(() => timesOf(props.grid));
   const numbers = createMemo((before: ReadonlyMap<string, number>) => numbered(props.series, before), new Map());
   /** The first field of each unit sets its axis. The unit of the panel is on the left. */
@@ -141,7 +143,7 @@ export function PanelChart(props: OverTime & { isStacked: boolean; threshold: Th
       isComplete
       lines={lines()}
       view={props.view}
-      alerts={marks()}
+      alerts={props.alerts ?? marks()}
       explore={props.explore}
       hosts={hosts()}
       about={props.about}

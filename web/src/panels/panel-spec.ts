@@ -36,6 +36,8 @@ export interface PanelSpec {
 /** A panel of a dashboard, in which the variables are filled in, or a `PanelSpec`. */
 export interface PanelSettings extends Omit<Panel, 'title' | keyof PanelSpec>, Omit<PanelSpec, 'kind'> {
   readonly kind?: Panel['kind'] | undefined;
+  /** True if a query may well have no series, which then needs no note. */
+  readonly expectsGaps?: boolean;
 }
 
 export const asWritten = ({ promql, written }: PanelQuery): string => written ?? promql;

@@ -21,7 +21,7 @@ export function marksOf({ watch, onAxis }: HostChart, hostId: string, table: Tab
 export const marksOfMetric = (name: string, isCounter: boolean, hostId: string): AlertMark[] =>
   marksOfRules(hostId, ({ metric, fn }) => metric.split('{')[0] === name && (fn === 'rate') === isCounter);
 
-function marksOfRules(hostId: string, isCharted: (rule: Rule) => boolean): AlertMark[] {
+export function marksOfRules(hostId: string, isCharted: (rule: Rule) => boolean): AlertMark[] {
   const isShown = ({ hostId: alertHost, firedMs, ruleNow }: Alert) =>
     alertHost === hostId && firedMs > 0 && ruleNow !== null && isCharted(ruleNow);
   return [...activeAlerts(), ...pastAlerts()].filter(isShown).map(({ ruleNow, state, firedMs, sinceMs, text }) => {

@@ -1,5 +1,6 @@
 // The page of one host. Its charts share cursor and zoom.
-import { createMemo, createSignal, For, Show } from 'solid-js';
+import { createMemo, createSignal, For, lazy, Show } from 'solid-js';
+import { Dynamic } from 'solid-js/web';
 import { labelsOfHost } from '../../../../src/core/labels.ts';
 import './host.css';
 import { PageHosts } from '../../annotations/chart-hosts.ts';
@@ -43,6 +44,9 @@ import { Programs } from './programs/programs.tsx';
 import { createHostSource } from './host-data.ts';
 import { marksOf } from './alert-marks.ts';
 import { useLeaderless } from './leaderless.ts';
+import { useServices } from './services/use-services.ts';
+
+const ServiceHints = lazy(async () => ({ default: (await import('./services/service-hints.tsx')).ServiceHints }));
 
 /** Shorter times without a leader are not shown. */
 const NOTICED_SECONDS = 1;
@@ -62,8 +66,18 @@ function HostView(props: { id: string }) {
   };
   const end = createMemo(() => newestMoment(source.host(), newestRow()));
   const view = createPageView(end);
-  const metrics = useMetricList(props.id, view);
+  const found = () => source.host()?.services ?? [];
+  const metrics = useMetricList(
+    props.id,
+    view,
+    createMemo(() =>
+      found()
+        .map(({ state }) => state)
+        .join(),
+    ),
+  );
   const others = () => metrics()?.others;
+  const services = useServices(others);
 
   const seen = source.within(view.range);
   const table = () => seen().table;
@@ -149,6 +163,9 @@ function HostView(props: { id: string }) {
       </Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
       <HostChanges hostId={props.id} />
+      <Show when={found().length > 0}>
+        <ServiceHints services={found()} />
+      </Show>
       <Show when={rejectionText(source.host()) || duplicates()}>
         {(text) => (
           <p class="notice" role="status">
@@ -244,14 +261,25 @@ function HostView(props: { id: string }) {
       <Show when={broker === ''}>
         <Programs hostId={props.id} source={source} view={view} />
       </Show>
+      <Dynamic
+        component={services.sections()}
+        hostId={props.id}
+        metrics={others() ?? new Set<string>()}
+        found={found()}
+        view={view}
+      />
       <Show when={metrics()}>
-        {(found) => <Details hostId={props.id} own={found().own} view={view} onAlert={setWatching} />}
+        {(known) => <Details hostId={props.id} own={known().own} view={view} onAlert={setWatching} />}
       </Show>
-      <Show when={others()?.size ? others() : null}>
+      <Show when={services.rest().size > 0 && services.rest()}>
         {(names) => (
           <OtherMetrics
             hostId={props.id}
-            title={newestRow() === undefined || broker !== '' ? 'All metrics' : 'Other metrics'}
+            title={
+              (newestRow() === undefined || broker !== '') && names().size === others()?.size
+                ? 'All metrics'
+                : 'Other metrics'
+            }
             metrics={names()}
             view={view}
             onAlert={setWatching}

@@ -48,8 +48,8 @@ async function askMetrics(hostId: string, end: number | null, within: number): P
   };
 }
 
-/** Null until the metrics are known. */
-export function useMetricList(hostId: string, view: TimeView): Accessor<HostMetrics | null> {
+/** Null until the metrics are known. @param sources a text that changes when new metrics are about to arrive. */
+export function useMetricList(hostId: string, view: TimeView, sources: Accessor<string>): Accessor<HostMetrics | null> {
   const [found, setFound] = createSignal<HostMetrics | null>(null);
   const fixedEnd = createMemo(() =>
     view.isLive() ? null : Math.ceil(view.range()[1] / ROUND_TO_SECONDS) * ROUND_TO_SECONDS,
@@ -58,7 +58,8 @@ export function useMetricList(hostId: string, view: TimeView): Accessor<HostMetr
     const [from, to] = view.range();
     return Math.ceil((to - from) / ROUND_TO_SECONDS + (view.isLive() ? 0 : 1)) * ROUND_TO_SECONDS;
   });
-  createEffect(() => {
+  createEffect((before: string | undefined) => {
+    const isAwaiting = sources() !== (before ?? sources());
     const end = fixedEnd();
     const within = length();
     let isOutdated = false;
@@ -68,7 +69,7 @@ export function useMetricList(hostId: string, view: TimeView): Accessor<HostMetr
       const metrics = await askMetrics(hostId, end, within).catch(() => null);
       if (isOutdated) return;
       if (metrics !== null) setFound(metrics);
-      const isSettled = metrics !== null && (end !== null || within > ROUND_TO_SECONDS);
+      const isSettled = metrics !== null && (end !== null || (within > ROUND_TO_SECONDS && !isAwaiting));
       timer = setTimeout(() => void load(Math.min(2 * delayMs, RELOAD_MS)), isSettled ? RELOAD_MS : delayMs);
     }
     void load(FIRST_RELOAD_MS);
@@ -76,6 +77,7 @@ export function useMetricList(hostId: string, view: TimeView): Accessor<HostMetr
       isOutdated = true;
       clearTimeout(timer);
     });
+    return sources();
   });
   return found;
 }

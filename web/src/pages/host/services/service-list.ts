@@ -1,0 +1,9 @@
+// The services that have a section on the page of a host. The sections themselves are loaded on demand.
+
+export const SERVICES = [
+  { name: 'postgresql', title: 'PostgreSQL', prefix: 'pg_' },
+  { name: 'redis', title: 'Redis', prefix: 'redis_' },
+  { name: 'nginx', title: 'nginx', prefix: 'nginx_' },
+] as const;
+
+export type Service = (typeof SERVICES)[number];
