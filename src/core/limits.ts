@@ -6,6 +6,7 @@ import { health, memory, moving, overload, peers, supervisor, transport } from '
 import { checks } from './limits/checks.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
 import { http } from './limits/http.ts';
+import { kubernetes } from './limits/kubernetes.ts';
 import { imports, protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
@@ -27,6 +28,7 @@ export const limits = {
   scrape,
   services,
   targets,
+  kubernetes,
   series,
   figures,
   jobs,

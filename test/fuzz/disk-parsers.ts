@@ -26,6 +26,10 @@ import { limits } from '../../src/core/limits.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
 import { targetsOfDocker, targetsOfGroups } from '../../src/core/scrape-targets/found-targets.ts';
 import type { DockerSettings } from '../../src/core/scrape-targets/source-settings.ts';
+import { serverOfKubeconfig } from '../../src/core/kubernetes/kubeconfig.ts';
+import { readObject } from '../../src/core/kubernetes/objects.ts';
+import { objectOf } from '../../src/core/loose-json.ts';
+import type { HttpSettings } from '../../src/core/scrape-targets/http-settings.ts';
 import { targetOf } from '../../src/core/scrape-targets/target.ts';
 import { wildcardPattern } from '../../src/core/scrape-targets/wildcards.ts';
 import { parseContainerCgroup, parseContainerLog, parseStatValue } from '../../src/core/linux-containers.ts';
@@ -267,7 +271,7 @@ export const diskParsers: readonly Parser[] = [
   ofText(
     'prometheus.yml',
     [
-      'global: { scrape_interval: 15s, external_labels: { a: $B } }\nalerting: { alertmanagers: [{ static_configs: [{ targets: [a] }] }] }\nscrape_configs:\n- job_name: a\n  params: { b: [c] }\n  oauth2: { client_id: a, token_url: b }\n  dns_sd_configs: [{ names: [a] }]\n  docker_sd_configs: [{ host: "unix:///a" }]\n',
+      'global: { scrape_interval: 15s, external_labels: { a: $B } }\nalerting: { alertmanagers: [{ static_configs: [{ targets: [a] }] }] }\nscrape_configs:\n- job_name: a\n  params: { b: [c] }\n  oauth2: { client_id: a, token_url: b }\n  dns_sd_configs: [{ names: [a] }]\n  docker_sd_configs: [{ host: "unix:///a" }]\n  kubernetes_sd_configs: [{ role: pod, namespaces: { names: [a] }, selectors: [{ role: pod, field: "a=${B}" }] }]\n',
       'scrape_configs:\n- job_name: a\n  label_limit: 2\n  relabel_configs: &a\n  - { source_labels: [__address__], regex: "(?P<b>.+):(\\\\d+)", target_label: c$2, replacement: "${b}" }\n  - { action: hashmod, modulus: 3, target_label: d }\n  - { action: labelmap, regex: __(.+)__ }\n  metric_relabel_configs: *a\n',
     ],
     (yaml) => {
@@ -299,6 +303,33 @@ export const diskParsers: readonly Parser[] = [
       targetsOfDocker({ port: 80, usesFirstNetwork: true } as DockerSettings, content, content);
       targetsOfGroups('file', { content, lineOf: () => 1 });
     },
+  ),
+  ofValues(
+    'objects of Kubernetes',
+    [
+      {
+        metadata: { name: 'a', labels: { 'a.b': 'c' }, ownerReferences: [{ kind: 'Job', controller: true }] },
+        spec: { containers: [{ name: 'a', ports: [{ containerPort: 1 }] }], ports: [{ port: 1 }], rules: [{}] },
+        status: { podIP: '::1', addresses: [{ type: 'Hostname', address: 'a' }], conditions: [{ type: 'Ready' }] },
+        subsets: [{ ports: [{ port: 1 }], addresses: [{ ip: 'a', targetRef: { kind: 'Pod' } }] }],
+        ...{ endpoints: [{ addresses: ['a'] }], ports: [{ port: 1 }] },
+      },
+    ],
+    (content) => {
+      for (const kind of ['node', 'pod', 'service', 'endpoints', 'endpointslice', 'ingress'] as const)
+        readObject(kind, objectOf(content));
+    },
+  ),
+  ofValues(
+    'kubeconfig',
+    [
+      {
+        ...{ 'current-context': 'a', contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }] },
+        clusters: [{ name: 'a', cluster: { server: 'https://a', 'certificate-authority-data': 'YQ==' } }],
+        users: [{ name: 'a', user: { token: 'a', 'client-key': 'b' } }],
+      },
+    ],
+    (content) => serverOfKubeconfig('file', content, {} as HttpSettings, (path) => path),
   ),
   ofText('addresses of checks', ['0xa.0.1', '[2001:db8::1%eth0]', '::ffff:10.0.0.1', 'a.test'], (address) =>
     usableAddresses([address]),

@@ -1,7 +1,8 @@
 // Gets a page of metrics over HTTP, piece by piece.
 import { StringDecoder } from 'node:string_decoder';
 import { limits } from '../../core/limits.ts';
-import { type HttpOptions, httpRequest } from './outgoing/http-client.ts';
+import type { PageOptions } from '../agent/scrape/config-ports.ts';
+import { beginningOf, type HttpOptions, httpRequest } from './outgoing/http-client.ts';
 
 const HEADERS = { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'accept-encoding': 'gzip' };
 
@@ -9,16 +10,20 @@ const HEADERS = { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'accept-encoding
 export async function* fetchPage(
   url: string,
   signal: AbortSignal,
-  { form, ...options }: Partial<HttpOptions> & { readonly form?: string } = {},
+  { form, errorBytesMax, ...options }: Partial<HttpOptions> & Pick<PageOptions, 'form' | 'errorBytesMax'> = {},
 ): AsyncGenerator<string> {
   const { waitMs: timeoutMs, redirectsMax } = limits.scrape;
-  const { status, body, close } = await httpRequest(
+  const response = await httpRequest(
     { method: form === undefined ? 'GET' : 'POST', url, body: form, signal },
     { timeoutMs, redirectsMax, ...options, headers: { ...HEADERS, ...options.headers } },
   );
+  const { status, body, close } = response;
   const decoder = new StringDecoder();
   try {
-    if (status < 200 || status >= 300) throw new Error(`HTTP ${status}`);
+    if (status < 200 || status >= 300) {
+      const details = errorBytesMax && { status, body: await beginningOf(response, errorBytesMax) };
+      throw Object.assign(new Error(`HTTP ${status}`), details);
+    }
     for await (const piece of body) yield decoder.write(piece);
     yield decoder.end();
   } catch (error) {

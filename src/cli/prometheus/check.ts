@@ -1,5 +1,6 @@
 // `vedette prometheus check FILE`: says what the agent will make of a prometheus.yml, and which commands come next. It reads only files,
 // and connects to nothing.
+import { findServer } from '../../actors/agent/kubernetes/watch.ts';
 import type { ConfigFile } from '../../actors/agent/scrape/config-ports.ts';
 import { findPaths, loadConfig, md5 } from '../../actors/agent/scrape/load-config.ts';
 import { fileReader } from '../../actors/agent/scrape/sources.ts';
@@ -37,11 +38,19 @@ interface JobReport {
   readonly sources: readonly string[];
 }
 
-async function checkJob(job: Job, { files, version }: ConfigFile, remarks: Remark[]): Promise<JobReport> {
-  const remark = (kind: Remark['kind'], message: string) => remarks.push({ kind, ...job.place, message });
+async function checkJob(job: Job, file: ConfigFile, remarks: Remark[]): Promise<JobReport> {
+  const { files, version } = file;
+  function remark(kind: Remark['kind'], message: string): void {
+    if (remarks.at(-1)?.message !== message) remarks.push({ kind, ...job.place, message });
+  }
   const found = [];
   for (const source of job.sources) {
     if (source.kind === 'static') found.push(source);
+    if (source.kind === 'kubernetes')
+      // The file may be checked outside the cluster in which it will be used.
+      await findServer(source.server, file).catch((error: unknown) =>
+        remark(source.server.kubeconfig === '' ? 'note' : 'unsupported', `job ${job.name}: ${describeError(error)}`),
+      );
     if (source.kind !== 'file') continue;
     const read = await fileReader(source.pattern, files)();
     if (read.problem !== '') remark('unsupported', `job ${job.name}: ${read.problem}`);

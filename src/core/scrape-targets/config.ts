@@ -1,14 +1,11 @@
 // Reads prometheus.yml, and the files of its `scrape_config_files`. The agent uses the jobs; `vedette prometheus check` also the rest.
 import { type ConfigDocument, type Fields, type Finding, readFields } from './config-fields.ts';
-import { type Locate, readHttpSettings } from './http-settings.ts';
+import { readHttpSettings } from './http-settings.ts';
 import { type Job, readJob, readShared, type Shared } from './job.ts';
-import type { Dialect } from './relabel.ts';
-import { readGroup } from './source-settings.ts';
+import { readGroup, type SourceContext } from './source-settings.ts';
 import type { TargetLabels } from './target-state.ts';
 
-export interface ConfigContext extends Dialect {
-  readonly locate: Locate;
-  readonly environment: Readonly<Record<string, string | undefined>>;
+export interface ConfigContext extends SourceContext {
   /** Gets all that is wrong or unsupported. */
   readonly findings: Finding[];
 }
@@ -29,7 +26,7 @@ export interface Config {
 function readJobs(top: Fields, global: Shared, earlier: readonly Job[], context: ConfigContext): Job[] {
   const names = new Set(earlier.map(({ name }) => name));
   return top.list('scrape_configs').map((fields) => {
-    const job = readJob(fields, global, context.locate, context);
+    const job = readJob(fields, global, context);
     if (job.name !== '' && names.has(job.name))
       fields.report('error', 'job_name', `another job has the name ${JSON.stringify(job.name)}; give each its own`);
     names.add(job.name);

@@ -1,6 +1,6 @@
 // Turns the answers of files, HTTP servers, DNS and Docker into the labels of targets, with Prometheus's names.
 import { invalidArgument } from '../errors.ts';
-import { isObject } from '../is-object.ts';
+import { type Json, listOf, objectOf, textOf } from '../loose-json.ts';
 import { type ConfigDocument, type Finding, findingText, readFields } from './config-fields.ts';
 import { type DnsType, type DockerSettings, readGroup } from './source-settings.ts';
 import type { TargetLabels } from './target-state.ts';
@@ -17,7 +17,7 @@ export function targetsOfGroups(name: string, { content, lineOf }: ConfigDocumen
   return targets;
 }
 
-const joinAddress = (host: string, port: number | string): string =>
+export const joinAddress = (host: string, port: number | string): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 export interface DnsRecord {
@@ -36,13 +36,7 @@ export function targetOfRecord(name: string, type: DnsType, port: number, record
   };
 }
 
-type Json = Readonly<Record<string, unknown>>;
-const objectOf = (value: unknown): Json => (isObject(value) ? value : {});
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
-const textOf = (value: unknown): string =>
-  typeof value === 'object' || value === undefined ? '' : `${value as string}`;
-
-const prefixed = (prefix: string, values: unknown): TargetLabels =>
+export const prefixed = (prefix: string, values: unknown): TargetLabels =>
   Object.fromEntries(
     Object.entries(objectOf(values)).map(([name, value]) => [prefix + name.replace(/\W/gu, '_'), textOf(value)]),
   );

@@ -5,9 +5,9 @@ import { limits } from '../limits.ts';
 import type { PageRules } from '../protocols/scrape/scrape.ts';
 import { durationText } from '../units.ts';
 import type { Fields, Place } from './config-fields.ts';
-import { type HttpSettings, type Locate, readHttpSettings } from './http-settings.ts';
+import { type HttpSettings, readHttpSettings } from './http-settings.ts';
 import { type Dialect, type Relabel, readRelabelling } from './relabel.ts';
-import { readSources, type SourceSettings } from './source-settings.ts';
+import { readSources, type SourceContext, type SourceSettings } from './source-settings.ts';
 
 const LIMITS = [
   ...['sample_limit', 'target_limit', 'keep_dropped_targets', 'body_size_limit'],
@@ -124,11 +124,11 @@ function readPageRules(fields: Fields, shared: Shared, dialect: Dialect): PageRu
   };
 }
 
-export function readJob(fields: Fields, global: Shared, locate: Locate, dialect: Dialect): Job {
-  const shared = readShared(fields, global, dialect);
+export function readJob(fields: Fields, global: Shared, context: SourceContext): Job {
+  const shared = readShared(fields, global, context);
   fields.accept('fallback_scrape_protocol', 'scrape_classic_histograms');
   fields.accept('native_histogram_bucket_limit', 'native_histogram_min_bucket_factor');
-  const [http, sources] = [readHttpSettings(fields, locate), readSources(fields, locate, dialect)];
+  const [http, sources] = [readHttpSettings(fields, context.locate), readSources(fields, context)];
   return {
     ...{ ...shared, http, sources },
     name: fields.required('job_name'),
@@ -138,7 +138,7 @@ export function readJob(fields: Fields, global: Shared, locate: Locate, dialect:
     path: fields.text('metrics_path', '/metrics'),
     params: fields.entries('params', (map, name) => map.texts(name)),
     acceptsGzip: fields.flag('enable_compression', true),
-    relabel: readRelabelling(fields, 'relabel_configs', dialect),
-    rules: readPageRules(fields, shared, dialect),
+    relabel: readRelabelling(fields, 'relabel_configs', context),
+    rules: readPageRules(fields, shared, context),
   };
 }

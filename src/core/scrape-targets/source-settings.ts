@@ -1,6 +1,7 @@
 // Reads where a job gets its targets. actors/agent/scrape/sources.ts has a source for each kind.
 import { isHttp } from '../http-url.ts';
 import type { Millis } from '../ids.ts';
+import { type KubernetesSettings, readKubernetes } from '../kubernetes/settings.ts';
 import { limits } from '../limits.ts';
 import type { Fields } from './config-fields.ts';
 import { type HttpSettings, type Locate, readHttpSettings } from './http-settings.ts';
@@ -33,7 +34,13 @@ export type SourceSettings =
       readonly port: number;
       readonly everyMs: Millis;
     }
-  | DockerSettings;
+  | DockerSettings
+  | KubernetesSettings;
+
+export interface SourceContext extends Dialect {
+  readonly locate: Locate;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}
 
 /** Reads an item of `static_configs`, of a file or of an HTTP response. */
 export function readGroup(group: Fields): TargetLabels[] {
@@ -72,7 +79,8 @@ function readDocker(fields: Fields, locate: Locate, { version }: Dialect): Sourc
   };
 }
 
-export function readSources(job: Fields, locate: Locate, dialect: Dialect): SourceSettings[] {
+export function readSources(job: Fields, context: SourceContext): SourceSettings[] {
+  const { locate, environment } = context;
   const readers: Readonly<Record<string, (fields: Fields) => SourceSettings | SourceSettings[]>> = {
     static_configs: (fields) => ({ kind: 'static', targets: readGroup(fields) }),
     file_sd_configs(fields) {
@@ -88,7 +96,8 @@ export function readSources(job: Fields, locate: Locate, dialect: Dialect): Sour
       return { kind: 'http', url, http: readHttpSettings(fields, locate), everyMs: refreshOf(fields, 60_000) };
     },
     dns_sd_configs: readDns,
-    docker_sd_configs: (fields) => readDocker(fields, locate, dialect),
+    docker_sd_configs: (fields) => readDocker(fields, locate, context),
+    kubernetes_sd_configs: (fields) => readKubernetes(fields, locate, environment),
   };
   const others = Object.keys(job.values).filter(
     (name) => name.endsWith('_sd_configs') && !Object.hasOwn(readers, name),

@@ -3,6 +3,9 @@ import type { Millis } from '../ids.ts';
 
 export type TargetLabels = Readonly<Record<string, string>>;
 
+/** The labels that a source has found. Targets that share most of theirs have them in layers, of which the later ones count. */
+export type FoundTarget = TargetLabels | TargetLabels[];
+
 export interface TargetState {
   /** Identifies the target. It is equal on all agents that have the same file. */
   readonly key: string;

@@ -2,6 +2,7 @@
 import type { Millis } from '../../../core/ids.ts';
 import type { DnsRecord } from '../../../core/scrape-targets/found-targets.ts';
 import type { DnsType } from '../../../core/scrape-targets/source-settings.ts';
+import type { FoundTarget } from '../../../core/scrape-targets/target-state.ts';
 import type { Clock } from '../../../streams/clock.ts';
 
 export interface ConfigFiles {
@@ -28,6 +29,16 @@ export interface PageOptions {
   readonly pool?: { readonly idleMs: Millis };
   /** The body of a POST. */
   readonly form?: string;
+  /** The error for a status other than success has the fields `status` and `body`, with this much of the answer. */
+  readonly errorBytesMax?: number;
+}
+
+/** The answer of a source of targets. */
+export interface Found {
+  /** All its targets, before relabelling. While the source fails, these are the last that it knew. */
+  readonly targets: readonly FoundTarget[];
+  /** The reason why they may be outdated, or ''. */
+  readonly problem: string;
 }
 
 export interface ConfigFile {

@@ -6,11 +6,12 @@
 //   1. A file with an error changes nothing: the last good one goes on.
 //   2. A job or a source whose settings stay the same is not started again.
 //   3. A job keeps its targets until all its new sources have answered or failed, so a reload writes no needless stale markers.
+import { cached } from '../../../core/cached.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { findingText } from '../../../core/scrape-targets/config-fields.ts';
 import type { Config } from '../../../core/scrape-targets/config.ts';
-import { type JobTargets, targetsOfJob } from '../../../core/scrape-targets/job-targets.ts';
+import { type JobTargets, type Relabelled, targetsOfJob } from '../../../core/scrape-targets/job-targets.ts';
 import type { Job } from '../../../core/scrape-targets/job.ts';
 import type { DroppedTarget, TargetLabels } from '../../../core/scrape-targets/target-state.ts';
 import type { JobTarget } from '../../../core/scrape-targets/target.ts';
@@ -19,11 +20,11 @@ import { repeat } from '../../../streams/repeat.ts';
 import { runWork } from '../../../streams/run-work.ts';
 import { sleep } from '../../../streams/sleep.ts';
 import { createProblemLog } from '../problem-log.ts';
-import type { ConfigPorts } from './config-ports.ts';
+import type { ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, type HttpAccess } from './http-access.ts';
 import { type LoadedConfig, loadConfig, md5, readTexts, type Texts } from './load-config.ts';
 import type { ScrapedTarget } from './running-target.ts';
-import { type Found, openSource } from './sources.ts';
+import { openSource } from './sources.ts';
 
 export interface ConfigTargets {
   dropped(): DroppedTarget[];
@@ -45,12 +46,15 @@ interface RunningJob {
   readonly job: Job;
   readonly access: HttpAccess;
   readonly sources: readonly RunningSource[];
+  readonly relabelled: Relabelled;
   /** The answers of the sources from which `result` was made; null if it is that of the job's former settings. */
   inputs: readonly (Found | null)[] | null;
   result: Omit<JobTargets, 'targets'> & { readonly targets: readonly ScrapedTarget[] };
 }
 
 const { filesEveryMs, settleMs } = limits.scrape;
+/** By the labels of a target, so that it keeps its connection when others come and go. */
+const pools = new WeakMap<TargetLabels, { readonly idleMs: number }>();
 
 /** Returns a function that runs `task`. A call during a run leads to one more run after it. */
 function serially(task: () => Promise<void>, failed: (error: unknown) => void): () => void {
@@ -84,7 +88,8 @@ function scraped({ job, access }: RunningJob, { secretUrl, ...target }: JobTarge
     'x-prometheus-scrape-timeout-seconds': String(timeoutMs / 1000),
   };
   // A new connection for each scrape would cost more than its page, most of all with TLS.
-  const pool = { idleMs: Math.min(2 * target.intervalMs, limits.scrape.idleMaxMs) };
+  const idleMs = Math.min(2 * target.intervalMs, limits.scrape.idleMaxMs);
+  const pool = cached(pools, target.labels, () => ({ idleMs }));
   const limit = job.limits['target_limit'] || Infinity;
   function read(_: unknown, signal: AbortSignal): AsyncIterable<string> {
     if (count > limit) throw new Error(`target_limit exceeded: ${count} is more than ${limit}`);
@@ -111,7 +116,8 @@ function createJobs(ports: ConfigPorts, changed: () => void) {
       const earlier = former.get(job.name);
       if (earlier?.job.fingerprint === job.fingerprint) return earlier;
       const result = earlier?.result ?? { targets: [], dropped: [], problems: [] };
-      return { job, access: createHttpAccess(job.http, ports), sources: own, inputs: null, result };
+      const access = createHttpAccess(job.http, ports);
+      return { job, access, sources: own, relabelled: new WeakMap(), inputs: null, result };
     });
     for (const [key, { stopping }] of before) if (!sources.has(key)) stopping.abort();
   }
@@ -132,7 +138,8 @@ function createJobs(ports: ConfigPorts, changed: () => void) {
       if (one.inputs?.every((found, at) => found === inputs[at]) === true) continue;
       if (one.inputs === null && one.result.targets.length > 0 && inputs.includes(null)) continue;
       const found = one.sources.map(({ isLocal }, at) => ({ isLocal, targets: inputs[at]?.targets ?? [] }));
-      const result = await runWork(targetsOfJob(one.job, found, { version: ports.version, md5 }), ports.clock, signal);
+      const work = targetsOfJob(one.job, found, { version: ports.version, md5 }, one.relabelled);
+      const result = await runWork(work, ports.clock, signal);
       one.inputs = inputs;
       one.result = { ...result, targets: result.targets.map((target) => scraped(one, target, result.targets.length)) };
     }

@@ -14,6 +14,7 @@ import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
 import type { ConfigPorts, PageOptions } from './config-ports.ts';
 
+export type HttpPorts = Pick<ConfigPorts, 'clock' | 'files' | 'environment' | 'fetchPage'>;
 export type HttpAccess = (url: string, signal: AbortSignal, options: PageOptions) => AsyncIterable<string>;
 
 const { filesEveryMs, configBytesMax, redirectsMax, waitMs } = limits.scrape;
@@ -35,7 +36,7 @@ export async function readJson(pieces: AsyncIterable<string>): Promise<unknown> 
 }
 
 /** Shares one result among its callers until it is too old. A failure is kept for `filesEveryMs`. */
-function keeping<T>({ clock }: ConfigPorts, get: (signal: AbortSignal) => Promise<readonly [T, lifeMs: Millis]>) {
+function keeping<T>({ clock }: HttpPorts, get: (signal: AbortSignal) => Promise<readonly [T, lifeMs: Millis]>) {
   let kept: Promise<T> | null = null;
   let until = Infinity;
   return (signal: AbortSignal): Promise<T> => {
@@ -51,7 +52,7 @@ function keeping<T>({ clock }: ConfigPorts, get: (signal: AbortSignal) => Promis
   };
 }
 
-export function createHttpAccess(settings: HttpSettings, ports: ConfigPorts): HttpAccess {
+export function createHttpAccess(settings: HttpSettings, ports: HttpPorts): HttpAccess {
   const { files, environment, fetchPage } = ports;
   const textOf = async ({ text, file }: Secret) => (file === '' ? text : (await files.read(file)).trim());
   const basic = (user: string, password: string) => `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;

@@ -10,16 +10,9 @@ import type { TargetLabels } from '../../../core/scrape-targets/target-state.ts'
 import { hideSecrets } from '../../../core/secrets.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
-import type { ConfigFiles, ConfigPorts } from './config-ports.ts';
+import type { ConfigFiles, ConfigPorts, Found } from './config-ports.ts';
 import { createHttpAccess, readJson } from './http-access.ts';
 import { parseText, readMatching, type Texts } from './load-config.ts';
-
-export interface Found {
-  /** All its targets, before relabelling. While the source fails, these are the last that it knew. */
-  readonly targets: readonly TargetLabels[];
-  /** The reason why they may be outdated, or ''. */
-  readonly problem: string;
-}
 
 export interface TargetSource {
   /** True if only this host can reach its targets. */
@@ -148,6 +141,13 @@ export function openSource(settings: SourceSettings, ports: ConfigPorts): Target
         };
       });
     }
+    case 'kubernetes':
+      return {
+        watch: (found, signal) =>
+          void import('../kubernetes/source.ts')
+            .then(({ watchKubernetes }) => watchKubernetes(settings, ports, found, signal))
+            .catch((error: unknown) => found({ targets: [], problem: `kubernetes_sd: ${describeError(error)}` })),
+      };
     default:
       return dockerSource(settings, ports);
   }

@@ -5,7 +5,7 @@ import { link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
 import { HealthMark, TargetRow } from './target-row.tsx';
 import { targetView, TargetViews } from './target-views.tsx';
-import { createTargetsData, HEALTHS, searchText, type Target } from './targets-data.ts';
+import { createTargetsData, HEALTHS, kubernetesName, searchText, type Target } from './targets-data.ts';
 import './targets.css';
 
 /** Thousands of rows at once would take seconds. */
@@ -72,7 +72,8 @@ function List(props: { state: 'active' | 'dropped' }) {
   const jobs = createMemo(() => {
     const [byJob, wanted] = [new Map<string, Target[]>(), health()];
     const shown = wanted === null ? found() : withHealth(found(), wanted);
-    for (const target of shown.toSorted((a, b) => rankOf(a) - rankOf(b) || inOrder(a.name, b.name)))
+    const named = shown.map((target) => [target, `${kubernetesName(target)} ${target.name}`] as const);
+    for (const [target] of named.sort(([a, one], [b, other]) => rankOf(a) - rankOf(b) || inOrder(one, other)))
       cached(byJob, target.scrapePool, () => []).push(target);
     return byJob;
   });

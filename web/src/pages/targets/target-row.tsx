@@ -5,7 +5,7 @@ import { explorePath } from '../../panels/panel-spec.ts';
 import { count, duration, shortDuration } from '../../parts/format.ts';
 import { browserNow } from '../../parts/now.ts';
 import { serverNow } from '../../stream/connection.ts';
-import type { Active, Target } from './targets-data.ts';
+import { type Active, kubernetesName, type Target } from './targets-data.ts';
 
 const MARKS = { up: 'online', down: 'offline', unknown: 'unknown' } as const;
 
@@ -61,7 +61,13 @@ export function TargetRow(props: { target: Target }) {
       <div class="target-line">
         <button type="button" class="plain" aria-expanded={isOpen()} onClick={() => setOpen(!isOpen())}>
           <Show when={props.target.active}>{(active) => <HealthMark health={active().health} />}</Show>
-          {props.target.name}
+          <Show when={kubernetesName(props.target)} fallback={props.target.name}>
+            {(name) => (
+              <span>
+                {name()} <span class="muted target-url">{props.target.name}</span>
+              </span>
+            )}
+          </Show>
         </button>
         <Show when={props.target.active}>
           {(active) => (

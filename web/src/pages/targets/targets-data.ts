@@ -26,9 +26,16 @@ const [EVERY_MS, PER_TARGET_MS] = [2_000, 2];
 const pairs = (labels: Readonly<Record<string, string>> = {}) =>
   Object.entries(labels).map(([name, value]) => `${name}=${value}`);
 
+/** Names the object behind a target from Kubernetes, such as `pod shop/checkout-7f9c`. '' for other targets. */
+export function kubernetesName({ discoveredLabels }: Target): string {
+  const label = (name: string) => discoveredLabels[`__meta_kubernetes_${name}`];
+  const kind = ['pod', 'service', 'endpoints', 'endpointslice', 'ingress', 'node'].find((one) => label(`${one}_name`));
+  return kind === undefined ? '' : `${kind} ${[label('namespace'), label(`${kind}_name`)].filter(Boolean).join('/')}`;
+}
+
 export const searchText = (target: Target): string =>
   (target.text ??= [
-    ...[target.scrapePool, target.name, target.agent, target.active?.lastError ?? ''],
+    ...[target.scrapePool, target.name, kubernetesName(target), target.agent, target.active?.lastError ?? ''],
     ...pairs(target.active?.labels),
     ...pairs(target.discoveredLabels),
   ]

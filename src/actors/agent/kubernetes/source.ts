@@ -1,0 +1,85 @@
+// The source of targets for `kubernetes_sd_configs`.
+//
+//   watches, shared by all jobs ─▶ a second of changes ─▶ join (core/kubernetes/targets.ts) ─▶ `found`
+//
+// Invariant: a source has no targets until it has listed all its kinds. With fewer labels, they would become other series.
+import { cached } from '../../../core/cached.ts';
+import { ACCOUNT_DIRECTORY } from '../../../core/kubernetes/kubeconfig.ts';
+import { type KubeObject, readObject } from '../../../core/kubernetes/objects.ts';
+import type { KubernetesSettings } from '../../../core/kubernetes/settings.ts';
+import { createTargetJoin, kindsOf } from '../../../core/kubernetes/targets.ts';
+import { limits } from '../../../core/limits.ts';
+import type { Timer } from '../../../streams/clock.ts';
+import { runWork, whenAborted } from '../../../streams/run-work.ts';
+import type { Found } from '../scrape/config-ports.ts';
+import type { HttpPorts } from '../scrape/http-access.ts';
+import { type Query, type Watched, watchObjects } from './watch.ts';
+
+interface SharedWatch {
+  readonly watched: Watched<KubeObject>;
+  readonly listeners: Set<() => void>;
+  readonly stopping: AbortController;
+}
+
+const watchesByAgent = new WeakMap<HttpPorts, Map<string, SharedWatch>>();
+
+function share(ports: HttpPorts, query: Query, listener: () => void, signal: AbortSignal): Watched<KubeObject> {
+  const [watches, key] = [cached(watchesByAgent, ports, () => new Map()), JSON.stringify(query)];
+  const { watched, listeners, stopping } = cached(watches, key, (): SharedWatch => {
+    const own = { listeners: new Set<() => void>(), stopping: new AbortController() };
+    function changed(): void {
+      for (const call of own.listeners) call();
+    }
+    const keep = readObject.bind(null, query.kind);
+    return { ...own, watched: watchObjects(ports, query, keep, changed, own.stopping.signal) };
+  });
+  listeners.add(listener);
+  whenAborted(signal, () => {
+    listeners.delete(listener);
+    if (listeners.size === 0 && watches.delete(key)) stopping.abort();
+  });
+  return watched;
+}
+
+export async function watchKubernetes(
+  settings: KubernetesSettings,
+  ports: HttpPorts,
+  found: (found: Found) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const { clock } = ports;
+  const namespace = settings.namespace ?? (await ports.files.read(`${ACCOUNT_DIRECTORY}/namespace`)).trim();
+  if (namespace === '' && settings.namespace === null) throw new Error(`${ACCOUNT_DIRECTORY}/namespace is empty`);
+  if (signal.aborted) return;
+  const join = createTargetJoin(settings);
+  let timer: Timer | null = null;
+  let last: Found | null = null;
+  let telling = Promise.resolve();
+
+  const watches = kindsOf(settings).map((kind) => {
+    const inside = kind === 'node' || kind === 'namespace' ? '' : namespace;
+    const query = { server: settings.server, kind, namespace: inside, selector: settings.selectors[kind] };
+    return [kind, share(ports, query, changed, signal)] as const;
+  });
+
+  async function tell(): Promise<void> {
+    timer = null;
+    const listed = new Map(watches.flatMap(([kind, { objects }]) => (objects === null ? [] : [[kind, objects]])));
+    const problem = watches.find(([, watched]) => watched.problem !== '')?.[1].problem ?? '';
+    if (listed.size < watches.length && problem === '') return;
+    const targets = listed.size < watches.length ? [] : await runWork(join(listed), clock, signal);
+    const next = { targets, problem: problem && `kubernetes_sd: ${problem}` };
+    const isSame = last?.targets.length === targets.length && last.targets.every((one, at) => one === targets[at]);
+    if (!signal.aborted && (!isSame || last?.problem !== next.problem)) found((last = next));
+  }
+
+  function changed(): void {
+    timer ??= clock.after(limits.kubernetes.gatherMs, () => {
+      telling = telling.then(tell).catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error)));
+    });
+  }
+
+  whenAborted(signal, () => timer?.cancel());
+  // Another job may have listed these objects already.
+  changed();
+}

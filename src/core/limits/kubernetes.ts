@@ -1,0 +1,17 @@
+// Limits of an agent's requests to the API server of Kubernetes.
+
+export const kubernetes = {
+  /** The objects in one page of a list, and the time for that page. */
+  pageObjects: 200,
+  listMs: 60_000,
+  /** The objects of one kind that a source watches. With more, it fails. */
+  objectsMax: 200_000,
+  /** The server ends each watch after `watchMs`, before load balancers close a quiet connection. One that lasts `graceMs` longer is dead. */
+  watchMs: 50_000,
+  graceMs: 10_000,
+  /** The pause after a failure. It doubles with each further one. */
+  pauseMs: 1_000,
+  pauseMaxMs: 15_000,
+  /** Changes are gathered for this time before the targets follow them. */
+  gatherMs: 1_000,
+} as const;

@@ -1,0 +1,10 @@
+// Reads the JSON of other programs, in which any field may be missing. A value of the wrong type counts as empty.
+import { isObject } from './is-object.ts';
+
+export type Json = Readonly<Record<string, unknown>>;
+
+export const objectOf = (value: unknown): Json => (isObject(value) ? value : {});
+export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+export const objectsOf = (value: unknown): Json[] => listOf(value).map(objectOf);
+export const textOf = (value: unknown): string =>
+  typeof value === 'object' || value === undefined ? '' : `${value as string}`;
