@@ -25,6 +25,7 @@ import { repeat } from '../streams/repeat.ts';
 import type { Command, Flag, Values } from './common/flags.ts';
 import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
+import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
@@ -62,6 +63,7 @@ export const agentCommand: Command = {
     interval: { value: 'DURATION', default: '1s', help: 'sampling interval' },
     programs: programsFlag,
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
+    'kubernetes-node': kubernetesNodeFlag,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -105,6 +107,7 @@ async function runAgent(values: Values): Promise<number> {
   const scrapeMs = parseDuration(values.text('scrape-interval'), 'scrape-interval');
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
+  const watchNode = await ownNodeOf(values);
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
@@ -129,6 +132,7 @@ async function runAgent(values: Values): Promise<number> {
       ...ports,
       hostId,
       labels: allLabels,
+      ...(watchNode && { changingLabels: watchNode(ports) }),
       intervalMs,
       collector: createProcCollector({
         clock,

@@ -15,6 +15,8 @@ import type { SampleQueue } from '../stores/queue.ts';
 export interface AgentPorts extends ReporterPorts {
   readonly hostId: HostId;
   readonly labels: Readonly<Record<string, string>>;
+  /** Further labels. The brokers get a change of them with the next row. */
+  readonly changingLabels?: { labels(): Readonly<Record<string, string>>; stop(): void };
   readonly intervalMs: Millis;
   readonly collector: Collector;
   /** Returns the services that were found on the host (services/watch-services.ts). */
@@ -68,6 +70,7 @@ export function createAgent(ports: AgentPorts): Agent {
     ...ports,
     name: hostId,
     hello: { agentId, hostId, labels: { ...labels }, version, intervalMs: ports.intervalMs },
+    moreLabels: () => ports.changingLabels?.labels(),
     hostsAlive: () => [],
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),
@@ -94,6 +97,7 @@ export function createAgent(ports: AgentPorts): Agent {
       if (stopped) return;
       stopped = true;
       recorder.stop();
+      ports.changingLabels?.stop();
       for (const scraper of scrapers) scraper.stop();
       link.stop();
       queue.close();

@@ -8,6 +8,7 @@ import { clockSkew } from '../../core/clock-skew.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import type { AgentId, Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { sameLabels } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
 import { type HostService, sameServices } from '../../core/services/host-service.ts';
 import { type AgentEffect, agentMachine } from '../../machines/agent.ts';
@@ -51,6 +52,8 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   /** The name of the sender in warnings, and in the id of its statechart. */
   readonly name: string;
   readonly hello: vedette.v1.IHello & { readonly agentId: AgentId };
+  /** Labels besides those of the Hello. If they change, the next row begins a new session, because only a Hello has labels. */
+  readonly moreLabels?: () => Readonly<Record<string, string>> | undefined;
   /** Hosts that are alive, besides the one that the Hello names. */
   readonly hostsAlive: () => string[];
   /** The services of the host that the Hello names. */
@@ -86,6 +89,7 @@ interface Session {
   readonly wire: SessionWire;
   readonly subscription: Subscription;
   readonly batcher: Batcher;
+  readonly moreLabels: Readonly<Record<string, string>>;
   /** The unacknowledged batches, oldest first. */
   inflight: {
     readonly sequence: number;
@@ -210,11 +214,13 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
       wire,
       subscription,
       batcher: rows.openBatcher(),
+      moreLabels: ports.moreLabels?.() ?? {},
       inflight: [],
       accepted: false,
       brokerClockMs: null,
     };
-    wire.outbox.next({ hello: { ...ports.hello, ...session.batcher.offer } });
+    const labels = { ...ports.hello.labels, ...session.moreLabels };
+    wire.outbox.next({ hello: { ...ports.hello, labels, ...session.batcher.offer } });
   }
 
   function disconnect(): void {
@@ -372,7 +378,11 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
         clockSkewMs,
       };
     },
-    recorded: () => machine.send({ type: 'recorded', at: clock.monotonic() }),
+    recorded() {
+      const labels = ports.moreLabels?.();
+      const isOutdated = labels !== undefined && session?.accepted === true && !sameLabels(labels, session.moreLabels);
+      machine.send({ type: isOutdated ? 'moved' : 'recorded', at: clock.monotonic() });
+    },
     stop() {
       if (stopped) return;
       stopped = true;

@@ -1,5 +1,7 @@
-// The hosts, as they were at the start of a round of the rules. Targets that Prometheus has removed count as deleted.
+// The hosts, as they were at the start of a round of the rules. Targets that Prometheus has removed count as deleted, and so do nodes that have left
+// their cluster.
 import { describeError, unavailable } from '../../core/errors.ts';
+import { isLeaving, LEAVING_LABEL } from '../../core/kubernetes/leaving.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { createProblemLog, LASTING_MS } from '../agent/problem-log.ts';
@@ -22,6 +24,22 @@ export interface HostList {
 }
 
 const { patternsMax } = limits.queries;
+
+/** The jobs of a leaving node, and those with its name in the label `node`, neither fail nor fall silent: they end. */
+function withLeavingNodes(hosts: readonly HostAnswer[]): readonly HostAnswer[] {
+  const nodes = new Set<string | undefined>(hosts.flatMap(({ labels }) => labels[LEAVING_LABEL] ?? []));
+  if (nodes.size === 0) return hosts;
+  return hosts.map((host) => ({
+    ...host,
+    // The leader of its shard may be of an older release, or may not have removed it yet.
+    state: isLeaving(host) && host.state === 'offline' ? 'removed' : host.state,
+    jobs: host.jobs.map((job) =>
+      isLeaving(host) || nodes.has(job.labels['node'])
+        ? { ...job, isDown: false, state: job.state === 'silent' ? 'ended' : job.state }
+        : job,
+    ),
+  }));
+}
 
 export function createHostList(ports: {
   readonly pool: QueryPool;
@@ -52,8 +70,9 @@ export function createHostList(ports: {
     async refresh() {
       try {
         const answer = await fetchHosts([]);
-        hosts = new Map(answer.hosts.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
-        removed = answer.hosts.filter(({ state }) => state === 'removed');
+        const all = withLeavingNodes(answer.hosts);
+        hosts = new Map(all.flatMap((host) => (host.state === 'removed' ? [] : [[host.hostId, host]])));
+        removed = all.filter(({ state }) => state === 'removed');
         [isComplete, failure] = [answer.complete, null];
         report(answer.reason);
       } catch (error) {

@@ -5,6 +5,7 @@ import { invalidArgument } from '../../core/errors.ts';
 import type { HostRecord } from '../../core/frame.ts';
 import { agentsToProto } from '../../core/host-codec.ts';
 import { type BrokerId, type HostId, type Millis, parseHostId, type ShardId } from '../../core/ids.ts';
+import { isLeaving } from '../../core/kubernetes/leaving.ts';
 import { limits } from '../../core/limits.ts';
 import { learnHosts, matchHosts } from '../../core/own-hosts.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -68,8 +69,11 @@ function parseListing(request: vedette.v1.ListHostsRequest, directory: Directory
 }
 
 /** Deleted (`retired`) hosts, and targets that were removed a while ago, are listed only if they are requested by name. */
-function shouldList({ host, state, stateSinceMs = 0 }: HostRecord, { patterns }: Listing, now: Millis): boolean {
-  const isGone = state === 'retired' || (state === 'removed' && now - stateSinceMs >= removedListedMs);
+function shouldList(record: HostRecord, { patterns }: Listing, now: Millis): boolean {
+  const { host, state, stateSinceMs = 0 } = record;
+  // A node that has left must excuse the jobs of its pods for as long as `job-silent` could begin for them.
+  const listedMs = isLeaving(record) ? limits.jobs.beginsWithinMs : removedListedMs;
+  const isGone = state === 'retired' || (state === 'removed' && now - stateSinceMs >= listedMs);
   return !isGone || patterns.includes(host);
 }
 

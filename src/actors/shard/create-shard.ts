@@ -129,6 +129,7 @@ export function createShard(ports: ShardPorts): Shard {
     heartbeats: ports.heartbeats,
     heartbeatMs: ports.heartbeatMs,
     lostTime: ports.lostTime,
+    mayRemove: ports.mayLogSamples,
     series: () => series,
     announce: (update) => proposer.announce(update),
   });

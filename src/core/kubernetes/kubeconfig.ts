@@ -16,7 +16,10 @@ export interface Server {
 export function serverOfPod(environment: Readonly<Record<string, string | undefined>>, base: HttpSettings): Server {
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = '443' } = environment;
   if (host === '')
-    throw invalidArgument('api_server', 'KUBERNETES_SERVICE_HOST is not set; outside a pod, give a kubeconfig');
+    throw invalidArgument(
+      'api_server',
+      'KUBERNETES_SERVICE_HOST is not set; outside a pod, give a kubeconfig (docs/scraping.md)',
+    );
   const inAccount = (name: string) => ({ text: '', file: `${ACCOUNT_DIRECTORY}/${name}` });
   const authorization = { type: 'Bearer', credentials: inAccount('token') };
   return { url: `https://${joinAddress(host, port)}`, http: { ...base, ca: inAccount('ca.crt'), authorization } };

@@ -1,4 +1,4 @@
-// Reads an item of `kubernetes_sd_configs`. The rest of this folder is loaded only by agents that have one.
+// Reads an item of `kubernetes_sd_configs`. The code that uses it is loaded only by agents that have one.
 import { isHttp } from '../http-url.ts';
 import type { Fields } from '../scrape-targets/config-fields.ts';
 import { type HttpSettings, type Locate, readHttpSettings } from '../scrape-targets/http-settings.ts';

@@ -38,7 +38,7 @@ export function stateText(
     case 'unseen':
       return host.kind === 'target' ? 'not seen alive yet' : 'no heartbeat yet';
     case 'removed':
-      return 'target removed';
+      return host.kind === 'target' ? 'target removed' : 'removed';
     case 'retired':
       return 'deleted';
     default:

@@ -6,6 +6,7 @@
 import type { Observable } from 'rxjs';
 import type { AgentAddress, HostChange, HostRecord, HostRows, HostState, SampleRecord } from '../../../core/frame.ts';
 import type { BrokerId, HostId, Millis, ShardId } from '../../../core/ids.ts';
+import { isLeaving } from '../../../core/kubernetes/leaving.ts';
 import { limits } from '../../../core/limits.ts';
 import { isOwnHost } from '../../../core/own-hosts.ts';
 import { isProtocolForwarder } from '../../../core/protocols/reporting-hosts.ts';
@@ -65,6 +66,8 @@ export interface HostStatesPorts {
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
+  /** False until all brokers know the state `removed`. */
+  readonly mayRemove: () => boolean;
   readonly series: () => SeriesStore;
   readonly announce: (update: HostUpdate) => void;
 }
@@ -199,6 +202,8 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     // The statechart of a host that has just returned is ahead of its record.
     if (isDropped === true || kind === 'target' || (isAway(state) && stateOf(host) === state)) close(host);
     else open(host);
+    // A node that falls silent after it has announced its leaving has not failed. The alerts know that, too (alerts/host-list.ts).
+    if (stateOf(host) === 'offline' && isLeaving(hosts.get(host)) && ports.mayRemove()) tell(host, 'remove');
   }
 
   function checkRemoval(host: HostId): void {
@@ -272,7 +277,11 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       if (refresh === null) return;
       for (const record of samples) {
         const { host } = record;
-        const hasReturned = () => record.values.some(isMeasured) && targetState(ports.series(), host) === 'reports';
+        // Others may go on scraping a node that has left. Only its agent brings it back.
+        const hasReturned = () =>
+          !isLeaving(hosts.get(host)) &&
+          record.values.some(isMeasured) &&
+          targetState(ports.series(), host) === 'reports';
         if (stateOf(host) !== 'removed' || hasReturned()) noteRows(host);
         if (endsUp(record)) checkRemoval(host);
       }
