@@ -1,0 +1,101 @@
+{{/* The prefix of all names. It leaves room for the longest suffix within 63 characters. */}}
+{{- define "vedette.name" -}}
+{{- $name := ternary .Release.Name (printf "%s-vedette" .Release.Name) (contains "vedette" .Release.Name) | replace "." "-" -}}
+{{- if regexMatch "^[0-9]" $name }}{{ $name = printf "v%s" $name }}{{ end -}}
+{{- if gt (len $name) 40 }}{{ $name = printf "%s-%s" (trunc 33 $name) (sha256sum $name | trunc 6) }}{{ end -}}
+{{- $name -}}
+{{- end }}
+
+{{- define "vedette.brokerDomain" -}}
+{{ include "vedette.name" . }}-broker.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* The next templates take a list of the root and a component. Selectors cannot change, so the labels have no version. */}}
+{{- define "vedette.labels" -}}
+{ app.kubernetes.io/name: vedette, app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}, app.kubernetes.io/component: {{ last . }} }
+{{- end }}
+
+{{- define "vedette.metadata" -}}
+name: {{ include "vedette.name" (first .) }}-{{ last . }}
+namespace: {{ (first .).Release.Namespace | quote }}
+labels: {{ include "vedette.labels" . }}
+{{- end }}
+
+{{- define "vedette.secret" -}}
+{{ get (first .).Values.existingSecrets (last .) | default (printf "%s-%s" (include "vedette.name" (first .)) (last .)) }}
+{{- end }}
+
+{{/* The pod waits until the Secret has these keys. */}}
+{{- define "vedette.certsVolume" -}}
+name: certs
+secret:
+  secretName: {{ include "vedette.secret" . | quote }}
+  items:
+    - { key: ca.crt, path: ca.crt }
+    {{- if eq (last .) "agent" }}
+    - { key: token, path: token }
+    {{- else }}
+    - { key: tls.crt, path: {{ last . }}.crt }
+    - { key: tls.key, path: {{ last . }}.key }
+    {{- end }}
+{{- end }}
+
+{{- define "vedette.pod" -}}
+{{- $values := (first .).Values }}{{ $own := get $values (last .) -}}
+# A service named vedette would otherwise set variables that the program reads as flags.
+enableServiceLinks: false
+imagePullSecrets: {{ toJson $values.image.pullSecrets }}
+priorityClassName: {{ quote $values.priorityClassName }}
+nodeSelector: {{ toJson (merge (dict) $own.nodeSelector (dict "kubernetes.io/os" "linux")) }}
+tolerations: {{ toJson $own.tolerations }}
+{{- with $own.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
+{{- if ne (last .) "agent" }}
+{{- $fixed := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") "fsGroupChangePolicy" "OnRootMismatch" }}
+securityContext: {{ toJson (merge (dict) ($values.podSecurityContext | default dict) $fixed) }}
+{{- end }}
+{{- end }}
+
+{{- define "vedette.image" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{/* Ends with the list `env`, which the caller may continue. */}}
+{{- define "vedette.container" -}}
+{{ include "vedette.image" . }}
+workingDir: /
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
+env:
+  - { name: VEDETTE_CERTS, value: /certs }
+  # It comes from the ConfigMap, so that a change of the number of brokers restarts no pod.
+  - { name: VEDETTE_BROKERS, valueFrom: { configMapKeyRef: { name: {{ include "vedette.name" . }}-cluster, key: brokers } } }
+  {{- range .Values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{- define "vedette.flags" -}}
+{{- range $name, $given := . }}
+{{- $list := list $given }}
+{{- if kindIs "slice" $given }}{{ $list = $given }}{{ end }}
+{{- if kindIs "map" $given }}
+{{- $list = list }}{{ range $key, $value := $given }}{{ $list = append $list (printf "%s=%v" $key $value) }}{{ end }}
+{{- end }}
+{{- range $list }}
+{{- if kindIs "string" . }}
+- {{ printf "--%s=%s" $name . | quote }}
+{{- else if kindIs "bool" . }}
+{{- if . }}
+- --{{ $name }}
+{{- else if has $name (list "programs" "quic") }}{{/* Helm reads the word off as false. */}}
+- --{{ $name }}=off
+{{- end }}
+{{- else if not (kindIs "invalid" .) }}
+- --{{ $name }}={{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

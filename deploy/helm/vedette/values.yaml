@@ -1,0 +1,101 @@
+# docs/kubernetes.md is the guide. Each `flags` takes the flags of that command without their dashes, as a --config file does.
+
+image:
+  repository: vedette
+  # By default the version of the chart.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Such as [{ name: my-registry }].
+  pullSecrets: []
+
+broker:
+  # 1, or 3 and more. Before you lower it, remove the brokers from the cluster, as the guide shows.
+  replicas: 3
+  # Kubernetes allows no later change of these two.
+  storage:
+    size: 10Gi
+    # By default the cluster's default class.
+    className: ""
+  flags:
+    memory: 512M
+    retention: 7d
+    retention-bytes: 50%
+  # A memory limit should be 1.5 GB above `flags.memory`.
+  resources:
+    requests: { cpu: 100m, memory: 512Mi }
+  # These three also place the jobs. Without an affinity, brokers prefer different nodes.
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+dashboard:
+  replicas: 1
+  service: { type: ClusterIP, port: 8080, annotations: {} }
+  flags: {}
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  # Such as /vedette.
+  path: /
+  # The Secret with the certificate for `host`. Browsers keep a login only over HTTPS.
+  tlsSecret: ""
+  annotations: {}
+
+agent:
+  enabled: true
+  flags: {}
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+  nodeSelector: {}
+  tolerations: [{ operator: Exists }]
+  affinity: {}
+  # Keeps the samples that wait for a broker, in a folder for each release.
+  hostDataDirectory: /var/lib/vedette-kubernetes
+  # None, if the node's / is not a shared mount. The agent then misses file systems that are mounted after its start.
+  hostRootPropagation: HostToContainer
+  # For files that `scrape.configs` name, such as passwords.
+  extraVolumes: []
+  extraVolumeMounts: []
+  # More rules for the agent's ClusterRole. The chart adds those that the roles of kubernetes_sd_configs need.
+  extraRules: []
+
+scrape:
+  interval: 30s
+  kubelet: true
+  cadvisor: true
+  # Pods with the annotation prometheus.io/scrape: "true".
+  annotatedPods: true
+  # Most kubelets sign their own certificate, which cannot be verified.
+  verifyKubelet: false
+  # Your own `scrape_configs`, as in prometheus.yml. The agents share these targets.
+  configs: []
+
+# Rule files by name, as YAML or as text: --set-file rules.shop=shop.yml
+rules: {}
+
+# The jobs that fill the secrets and apply the rules.
+jobs:
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+
+# Secrets of your own, in place of those that the chart fills.
+existingSecrets:
+  # Give both or none. Each has ca.crt, tls.crt and tls.key.
+  broker: ""
+  dashboard: ""
+  # It has ca.crt and token.
+  agent: ""
+
+# For brokers, dashboards and jobs. Set the ids to null where the cluster assigns them.
+podSecurityContext: { runAsUser: 999, runAsGroup: 999, fsGroup: 999 }
+# For all pods.
+priorityClassName: ""
+extraEnv: []
+clusterDomain: cluster.local

@@ -1,0 +1,330 @@
+// level: slow
+// watchdog: 600s
+// needs: kubernetes
+// Installs the chart on a real API server. It has no kubelet, so this test runs the chart's scripts itself, beside a real broker.
+import { strict as assert } from 'node:assert';
+import { execFile } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { test } from 'uvu';
+import { parse } from 'yaml';
+import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { startKubernetes } from '../support/kubernetes.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette, type VedetteProcess } from '../support/vedette-process.ts';
+
+type Texts = Record<string, string>;
+interface Container {
+  readonly command?: string[];
+  readonly args: string[];
+  readonly env: { name: string; value?: string }[];
+}
+/** The fields that this test reads, of all kinds. */
+interface Resource {
+  readonly metadata: { readonly name: string; readonly generation: number };
+  readonly data?: Texts;
+  readonly spec: {
+    readonly template: {
+      readonly spec: { containers: [Container]; volumes: { secret?: { secretName: string } }[] };
+    };
+  };
+}
+
+const CHART = 'deploy/helm/vedette';
+const WAIT_MS = 90_000;
+const cluster = await startKubernetes({ controllers: true });
+const base = await freePortBase(2);
+const brokerAddress = `127.0.0.1:${base + 1}`;
+let broker: VedetteProcess | null = null;
+
+function writeFiles(files: Texts): string {
+  const directory = tempDirectory('chart');
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+  return directory;
+}
+
+const run = (program: string, words: readonly string[], env: Texts = {}) =>
+  promisify(execFile)(program, words, {
+    env: { ...process.env, PATH: `${resolve('bin')}:${process.env['PATH']}`, ...env },
+  });
+
+const valuesFile = (values: object) => join(writeFiles({ 'values.json': JSON.stringify(values) }), 'values.json');
+
+/** The release `vedette` in a namespace. */
+function releaseIn(namespace: string) {
+  const kubectl = (...words: string[]) => cluster.kubectl('-n', namespace, ...words);
+  const get = async (what: string) => JSON.parse(await kubectl('get', what, '-o', 'json')) as Resource;
+  const field = (what: string, path: string) => kubectl('get', what, '-o', `jsonpath=${path}`);
+  const podOf = async (what: string) => (await get(what)).spec.template.spec;
+  const setupJob = async () =>
+    (await kubectl('get', 'job', '-l', 'app.kubernetes.io/component=setup', '-o', 'name')).trim();
+  return {
+    ...{ kubectl, get, field, podOf, setupJob },
+    /** No hook would ever end. */
+    deploy: (values: object = {}) =>
+      cluster.helm(
+        'upgrade',
+        '-i',
+        'vedette',
+        CHART,
+        '-n',
+        namespace,
+        '--create-namespace',
+        '--no-hooks',
+        '-f',
+        valuesFile(values),
+      ),
+    async secret(name: string): Promise<Texts> {
+      const { data = {} } = await get(`secret/${name}`);
+      return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+    },
+    secretsOf: async (what: string) => (await podOf(what)).volumes.flatMap(({ secret }) => secret?.secretName ?? []),
+    may: (account: string, ...what: string[]) =>
+      kubectl('auth', 'can-i', `--as=system:serviceaccount:${namespace}:${account}`, ...what).then(
+        Boolean,
+        (error: Error) => {
+          assert.match(error.message, /^no$|: no$/m);
+          return false;
+        },
+      ),
+    /** Runs the script of the job with its settings and the rights of its service account. */
+    async runSetup(): Promise<string> {
+      const [{ env }] = (await podOf(await setupJob())).containers;
+      const script = writeFiles((await get('configmap/vedette-setup')).data ?? {});
+      const account = writeFiles({ token: await kubectl('create', 'token', 'vedette-setup') });
+      copyFileSync(cluster.caFile, join(account, 'ca.crt'));
+      const { stdout } = await run(process.execPath, [join(script, 'setup.mjs')], {
+        SETTINGS: env.find(({ name }) => name === 'SETTINGS')?.value ?? '',
+        SERVICE_ACCOUNT: account,
+        KUBERNETES_SERVICE_HOST: '127.0.0.1',
+        KUBERNETES_SERVICE_PORT: new URL(cluster.url).port,
+        VEDETTE_CERTS: tempDirectory('setup'),
+        VEDETTE_BROKERS: brokerAddress,
+      });
+      return stdout;
+    },
+  };
+}
+
+const main = releaseIn('monitoring');
+const ROLES = ['admin', 'agent', 'authority', 'broker', 'dashboard'];
+const allSecrets = async () => Promise.all(ROLES.map((role) => main.secret(`vedette-${role}`)));
+
+/** Runs a command with the token and the authority that a secret has. */
+async function runWith(secret: Texts, ...words: string[]): Promise<string> {
+  const env = {
+    VEDETTE_BROKERS: brokerAddress,
+    VEDETTE_CERTS: writeFiles(secret),
+    VEDETTE_TOKEN: secret['token'] ?? '',
+  };
+  return (await run('vedette', words, env)).stdout;
+}
+
+test.after(async () => {
+  broker?.child.kill('SIGKILL');
+  await cluster.stop();
+});
+
+test('the chart has the version of the program', () => {
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as Texts;
+  const chart = parse(readFileSync(`${CHART}/Chart.yaml`, 'utf8')) as Texts;
+  assert.deepEqual([chart['version'], chart['appVersion']], [version, version]);
+});
+
+test('brokers, dashboard and job get their pods where the restricted standard is enforced', async () => {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'monitoring', labels } });
+  const notes = await main.deploy();
+  assert.match(notes, /kubectl -n monitoring port-forward service\/vedette-dashboard 8080:8080/);
+  assert.match(notes, /kubectl -n monitoring get secret vedette-admin/);
+  const components = () => main.field('pods', '{.items[*].metadata.labels.app\\.kubernetes\\.io/component}');
+  await until('all pods exist', async () => (await components()) === 'broker broker broker dashboard setup', WAIT_MS);
+  assert.equal(await main.field('pvc', '{.items[*].spec.resources.requests.storage}'), '10Gi 10Gi 10Gi');
+  const protectedPods = () => main.field('pdb/vedette-broker', '{.status.desiredHealthy} of {.status.expectedPods}');
+  await until('the budget protects two of three brokers', async () => (await protectedPods()) === '2 of 3', WAIT_MS);
+});
+
+test('the agent may read nodes and pods, and the job may change only the secrets of its release', async () => {
+  const allowed = [
+    ['vedette-agent', 'watch', 'pods', '-A'],
+    ['vedette-agent', 'list', 'nodes', '-A'],
+    ['vedette-agent', 'get', 'nodes', '--subresource=metrics', '-A'],
+  ];
+  const refused = [
+    ['vedette-agent', 'get', 'secrets/vedette-broker'],
+    ['vedette-agent', 'get', 'nodes', '--subresource=proxy', '-A'],
+    ['vedette-agent', 'list', 'services', '-A'],
+    ['vedette-agent', 'delete', 'pods'],
+    ['vedette-setup', 'create', 'secrets'],
+    ['vedette-setup', 'get', 'secrets/other'],
+  ];
+  for (const [account = '', ...what] of allowed) assert.ok(await main.may(account, ...what), what.join(' '));
+  for (const [account = '', ...what] of refused) assert.ok(!(await main.may(account, ...what)), what.join(' '));
+});
+
+test('the job makes certificates, waits for a broker, and makes tokens; each role gets only its own key', async () => {
+  const setup = main.runSetup();
+  await until('the brokers have a key', async () => 'tls.key' in (await main.secret('vedette-broker')), WAIT_MS);
+  const { 'ca.crt': ca = '', 'tls.crt': certificate = '', 'tls.key': key = '' } = await main.secret('vedette-broker');
+  assert.ok(new X509Certificate(certificate).checkHost('vedette-broker-7.vedette-broker.monitoring.svc.cluster.local'));
+  assert.equal((await main.get('configmap/vedette-cluster')).data?.['founded'], undefined);
+  broker = startVedette(
+    ...['broker', '--id', 'b1', '--grpc', brokerAddress, '--http', `127.0.0.1:${base + 2}`, '--shards', '1'],
+    ...['--peers', `b1=${brokerAddress}`, '--data', tempDirectory('broker')],
+    ...['--certs', writeFiles({ 'ca.crt': ca, 'broker.crt': certificate, 'broker.key': key })],
+  );
+  assert.match(await setup, /the certificates and tokens are ready/);
+  const [admin = {}, agent = {}, , , dashboard = {}] = await allSecrets();
+  assert.match(await runWith(admin, 'tokens', 'list'), new RegExp(`${agent['id']} +agent +vedette-agent`));
+  assert.deepEqual(Object.keys(agent), ['ca.crt', 'id', 'token']);
+  assert.match(new X509Certificate(dashboard['tls.crt'] ?? '').subject, /OU=dashboard/);
+  for (const [kind, role] of Object.entries({ statefulset: 'broker', deployment: 'dashboard', daemonset: 'agent' }))
+    assert.deepEqual(await main.secretsOf(`${kind}/vedette-${role}`), [`vedette-${role}`]);
+});
+
+test('an upgrade to four brokers keeps the secrets, and changes no pod', async () => {
+  const state = async () => ({
+    secrets: await allSecrets(),
+    pods: await main.field('statefulset,deployment,daemonset', '{.items[*].spec.template}'),
+  });
+  const [before, job] = [await state(), await main.setupJob()];
+  await main.deploy({ broker: { replicas: 4 } });
+  assert.notEqual(await main.setupJob(), job);
+  assert.doesNotMatch(await main.runSetup(), /stored/);
+  assert.deepEqual(await state(), before);
+  assert.equal((await main.get('configmap/vedette-cluster')).data?.['founded'], 'true');
+});
+
+test('an empty volume founds a cluster only before there is one', async () => {
+  const [{ command = [] }] = (await main.podOf('statefulset/vedette-broker')).containers;
+  const { founders = '', brokers = '' } = (await main.get('configmap/vedette-cluster')).data ?? {};
+  const bin = tempDirectory('bin');
+  writeFileSync(join(bin, 'vedette'), '#!/bin/sh\necho "$4 $5"', { mode: 0o755 });
+  async function startOf(ordinal: number, FOUNDED: string, files: Texts = {}): Promise<string> {
+    const env = { POD_NAME: `vedette-broker-${ordinal}`, FOUNDED, FOUNDERS: founders, VEDETTE_BROKERS: brokers };
+    return (await run('/bin/sh', command.slice(1), { ...env, DATA: writeFiles(files), PATH: bin })).stdout.trim();
+  }
+  assert.equal(await startOf(0, ''), `--peers ${founders}`);
+  assert.equal(await startOf(2, ''), `--peers ${founders}`);
+  assert.equal(await startOf(3, ''), `--join ${brokers}`);
+  assert.equal(await startOf(0, 'true'), `--join ${brokers}`);
+  assert.equal(await startOf(0, 'true', { 'identity.json': '{}' }), '');
+});
+
+test('the next upgrade replaces a deleted certificate and a revoked token, and keeps the authority', async () => {
+  const [admin = {}, agent = {}, authority, own, dashboard = {}] = await allSecrets();
+  await runWith(admin, 'tokens', 'revoke', agent['id'] ?? '');
+  await main.kubectl('delete', 'secret', 'vedette-dashboard');
+  await main.deploy();
+  await main.runSetup();
+  const after = await allSecrets();
+  assert.deepEqual([after[0], after[2], after[3]], [admin, authority, own]);
+  assert.notEqual(after[1]?.['token'], agent['token']);
+  const renewed = new X509Certificate(after[4]?.['tls.crt'] ?? '');
+  assert.notEqual(renewed.toString(), new X509Certificate(dashboard['tls.crt'] ?? '').toString());
+  assert.ok(renewed.verify(new X509Certificate(dashboard['ca.crt'] ?? '').publicKey));
+});
+
+test('rule files are applied, and the rules of a removed file are deleted', async () => {
+  const admin = await main.secret('vedette-admin');
+  const fileOf = (alert: string) => ({ groups: [{ name: 'shop', rules: [{ alert, expr: 'up == 0' }] }] });
+  const directory = tempDirectory('rules');
+  async function apply(rules: object): Promise<string> {
+    await main.deploy({ rules });
+    writeFileSync(
+      join(directory, 'values.yml'),
+      (await main.get('configmap/vedette-rules')).data?.['values.yml'] ?? '',
+    );
+    assert.match(await cluster.helm('get', 'hooks', 'vedette', '-n', 'monitoring'), /alerts apply --prune/);
+    await runWith(admin, 'alerts', 'apply', '--prune', join(directory, 'values.yml'));
+    return ((await runWith(admin, 'alerts', 'export')).match(/^ {2}(?:Shop|Till)Down/gm) ?? []).sort().join('');
+  }
+  const saved = '\ufeff---\r\ngroups:\r\n- name: till\r\n  rules: [{ alert: TillDown, expr: up == 0 }]\r\n';
+  assert.equal(await apply({ shop: fileOf('ShopDown'), till: saved }), '  ShopDown  TillDown');
+  assert.equal(await apply({ till: saved }), '  TillDown');
+  assert.equal(await apply({}), '');
+});
+
+test("the scrape config is valid, also with a user's jobs, and the agent gets the rights for their roles", async () => {
+  const own = { job_name: 'own', kubernetes_sd_configs: [{ role: 'endpointslice' }] };
+  async function jobsOf(scrape: object): Promise<string> {
+    await main.deploy({ scrape });
+    const config = join(writeFiles((await main.get('configmap/vedette-agent')).data ?? {}), 'prometheus.yml');
+    const [{ args }] = (await main.podOf('daemonset/vedette-agent')).containers;
+    const flags = args.filter((arg) => !/^--(?:scrape-config|token-file|host-root|kubernetes-node)/.test(arg));
+    const words = [...flags.map((arg) => arg.replace('$(NODE_NAME)', 'node-1')), '--scrape-config', config, '--check'];
+    await run('vedette', words, { VEDETTE_BROKERS: brokerAddress, NODE_NAME: 'node-1' });
+    return [config, join(config, '../values.yml')]
+      .flatMap((file) => readFileSync(file, 'utf8').match(/(?<=job_name: ).*/g) ?? [])
+      .join(' ');
+  }
+  assert.equal(await jobsOf({ kubelet: false, cadvisor: false, annotatedPods: false }), '');
+  assert.equal(await jobsOf({ configs: [own] }), 'kubernetes-nodes kubernetes-nodes-cadvisor kubernetes-pods own');
+  for (const resource of ['endpointslices', 'services'])
+    assert.ok(await main.may('vedette-agent', 'watch', resource, '-A'));
+});
+
+test('one broker, with a storage class, tolerations, an image and an Ingress with a path', async () => {
+  const small = releaseIn('small');
+  const notes = await small.deploy({
+    image: { repository: 'registry.example:5000/vedette', tag: '1.10' },
+    broker: { replicas: 1, storage: { className: 'fast' }, tolerations: [{ key: 'db', operator: 'Exists' }] },
+    agent: { flags: { label: { region: 'eu' }, 'run-checks': true, programs: false } },
+    ingress: { enabled: true, host: 'example.com', path: '/vedette/', tlsSecret: 'public' },
+  });
+  assert.match(notes, /Open https:\/\/example\.com\/vedette\/\n/);
+  const path = '{.spec.replicas} {..storageClassName} {..tolerations[0].key} {..image}';
+  assert.equal(await small.field('statefulset/vedette-broker', path), '1 fast db registry.example:5000/vedette:1.10');
+  assert.match((await small.get('configmap/vedette-cluster')).data?.['founders'] ?? '', /^vedette-broker-0=[^,]+$/);
+  assert.equal(
+    await small.field('ingress/vedette-dashboard', '{..host} {..path} {..secretName}'),
+    'example.com /vedette public',
+  );
+  assert.match(await small.field('deployment/vedette-dashboard', '{..args}'), /"--base-path=\/vedette"/);
+  assert.match(
+    await small.field('daemonset/vedette-agent', '{..args}'),
+    /"--label=region=eu","--programs=off","--run-checks"/,
+  );
+});
+
+test('with existing secrets, the job only reads them, and makes the tokens', async () => {
+  const other = releaseIn('other');
+  await cluster.kubectl('create', 'namespace', 'other');
+  for (const role of ['broker', 'dashboard']) {
+    const [metadata, stringData] = [{ name: `my-${role}`, namespace: 'other' }, await main.secret(`vedette-${role}`)];
+    await cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata, stringData });
+  }
+  await other.deploy({ existingSecrets: { broker: 'my-broker', dashboard: 'my-dashboard' } });
+  await other.runSetup();
+  assert.deepEqual(await other.secretsOf('statefulset/vedette-broker'), ['my-broker']);
+  assert.deepEqual(await other.secretsOf('deployment/vedette-dashboard'), ['my-dashboard']);
+  assert.match(await runWith(await other.secret('vedette-admin'), 'cluster', 'status'), /leader b1/);
+  assert.ok(!(await other.may('vedette-setup', 'patch', 'secrets/my-broker')));
+  await assert.rejects(other.secret('vedette-authority'), /not found/);
+});
+
+test('the longest name of a release gives valid names', async () => {
+  await cluster.helm('install', `1.${'a'.repeat(51)}`, CHART, '-n', 'default', '--no-hooks');
+  const pods = () => cluster.kubectl('-n', 'default', 'get', 'pods', '-o', 'name');
+  await until('the last broker has its pod', async () => (await pods()).includes('-broker-2'), WAIT_MS);
+});
+
+test('a wrong value is refused with its name', async () => {
+  const wrong: [object, RegExp][] = [
+    [{ broker: { replicas: 2 } }, /broker.replicas/],
+    [{ broker: { replica: 3 } }, /replica'? (?:is )?not allowed/],
+    [{ broker: { storage: { size: '10GB' } } }, /broker.storage.size/],
+    [{ image: { tag: 1.1 } }, /image.tag.*string/],
+    [{ ingress: { path: 'vedette' } }, /ingress.path/],
+    [{ ingress: { enabled: true } }, /ingress.enabled needs ingress.host/],
+    [{ scrape: { configs: [{ name: 'shop' }] } }, /job_name/],
+    [{ existingSecrets: { broker: 'mine' } }, /give both, or none/],
+  ];
+  for (const [values, message] of wrong)
+    await assert.rejects(cluster.helm('template', CHART, '-f', valuesFile(values)), message);
+});
+
+test.run();
