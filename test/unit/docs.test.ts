@@ -7,7 +7,20 @@ import { basename, dirname, join } from 'node:path';
 import { test } from 'uvu';
 import { referencePages } from '../../scripts/reference/pages.ts';
 
-const FOLDERS = ['bench', 'bin', 'docs', 'examples', 'native', 'proto', 'scenarios', 'scripts', 'src', 'test', 'web'];
+const FOLDERS = [
+  'bench',
+  'bin',
+  'deploy',
+  'docs',
+  'examples',
+  'native',
+  'proto',
+  'scenarios',
+  'scripts',
+  'src',
+  'test',
+  'web',
+];
 const files = FOLDERS.flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
 );
