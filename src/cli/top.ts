@@ -46,6 +46,7 @@ export const topCommand: Command = {
     },
     programs: { variable: 'VEDETTE_TOP_PROGRAMS', help: 'rank programs; METRIC is then cpu (the default) or memory' },
     total: { help: 'with --programs: add up each program over all hosts' },
+    workloads: { help: 'rank the workloads of Kubernetes, over all hosts; METRIC as with --programs' },
     once: { help: 'print once and exit; the default with --until, or if the output is not a terminal' },
     json: { help: 'print JSON once, as the HTTP API does' },
   },
@@ -59,7 +60,7 @@ const rankedMetric = (metric: string, fn: string): string =>
   metric === DISK_USE && fn !== 'sum' && fn !== 'count' ? FULLEST_DISK : metric;
 
 async function runTop(values: Values): Promise<number> {
-  const hasPrograms = values.switch('programs');
+  const hasPrograms = values.switch('programs') || values.switch('workloads');
   const [word = hasPrograms ? 'cpu' : undefined, extra] = values.words;
   if (word === undefined)
     throw invalidArgument('words', 'missing METRIC; try vedette top system.cpu.utilization, or vedette top --programs');
@@ -70,7 +71,8 @@ async function runTop(values: Values): Promise<number> {
   const chosen = values.optional('fn');
   const k = parseCount(values.text('k'), 'k', 1, limits.compute.topMax);
   const labels = values.optional('labels');
-  if (hasPrograms && labels !== undefined) throw invalidArgument('labels', '--labels does not work with --programs');
+  if (hasPrograms && labels !== undefined)
+    throw invalidArgument('labels', '--labels does not work with --programs or --workloads');
   if (hasPrograms) return topPrograms(values, word, period, k);
   if (values.switch('total')) throw invalidArgument('total', '--total needs --programs');
   return askCluster(values, async (ask) => {
@@ -123,11 +125,18 @@ function topPrograms(values: Values, by: string, period: Period, k: number): Pro
     throw invalidArgument('words', `programs are ranked by cpu or memory, not by ${JSON.stringify(by)}`);
   if ((values.optional('fn') ?? 'avg') !== 'avg')
     throw invalidArgument('fn', 'programs are ranked by their mean; leave out --fn');
-  const query = { by, total: values.switch('total') ? 'true' : 'false', ...period.range, k: String(k) } as const;
+  const subject = values.switch('workloads') ? 'workloads' : 'programs';
+  // Brokers of release 0.2.0 refuse the parameter `workloads`.
+  const grouping =
+    subject === 'workloads'
+      ? ({ workloads: 'true' } as const)
+      : ({ total: values.switch('total') ? 'true' : 'false' } as const);
+  const query = { by, ...grouping, ...period.range, k: String(k) } as const;
   const { stdout } = process;
   return askCluster(values, async (ask) => {
     const askPrograms = () => ask('GET /api/v1/programs', { query });
-    const nextLines = async () => programLines(by, period.text, await askPrograms(), widthOf(stdout), paintFor(stdout));
+    const nextLines = async () =>
+      programLines({ subject, by, period: period.text }, await askPrograms(), widthOf(stdout), paintFor(stdout));
     if (!values.switch('json')) return show(values, await nextLines(), nextLines);
     stdout.write(jsonLine(await askPrograms()));
     return 0;

@@ -452,6 +452,34 @@ test('an unknown address shows an error with a link to the first page', async ({
   await page.locator(`[data-host="${HOT}"]`).waitFor();
 });
 
+test('workloads have their own ranking, and the many metrics of a node are folded until somebody looks for one', async ({
+  page,
+  cluster,
+}) => {
+  await page.goto(`${cluster.url}/top?programs=cpu`);
+  await page.getByRole('button', { name: 'Workloads' }).click();
+  await page.getByText('No host has reported workloads').waitFor();
+  const series = (name: string, own: object = {}) => ({
+    labels: Object.entries({ __name__: name, instance: 'web-1', ...own }).map(([name, value]) => ({ name, value })),
+    samples: [{ timestamp: Date.now(), value: 2 }],
+  });
+  const java = { process_executable_name: 'java', k8s_namespace_name: 'shop', k8s_workload_name: 'checkout' };
+  const ofKubelet = Array.from({ length: 50 }, (_, at) => series(`kubelet_${at}`));
+  await remoteWrite(cluster, [series('process_cpu_usage', java), ...ofKubelet]);
+  let requests = 0;
+  page.on('request', (request) => (requests += Number(request.url().includes('kubelet_'))));
+  await page.locator('.race li', { hasText: /shop\/checkout java\s*web-1/ }).click();
+  const others = page.locator('.other-metrics');
+  await others.getByRole('button', { name: 'Show all' }).scrollIntoViewIfNeeded();
+  assert.equal([await others.locator('.metric').count(), requests], [0, 0]);
+  await others.getByLabel('Search metrics').fill('kubelet 49');
+  await others.locator('[data-metric="kubelet_49"] .plot').waitFor();
+  assert.is(await others.locator('.metric').count(), 1);
+  await others.getByLabel('Search metrics').fill('');
+  await others.getByRole('button', { name: 'Show all' }).click();
+  assert.is(await others.locator('[data-metric^="kubelet_"]').count(), 50);
+});
+
 test('there were no errors in the browser', ({ problems }) => {
   assert.equal(
     problems.filter((problem) => !/status of 40[04]/.test(problem)),

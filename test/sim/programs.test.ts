@@ -8,7 +8,9 @@ import { addPrograms } from '../../src/actors/agent/host-readings.ts';
 import { createSampleBuilder } from '../../src/actors/agent/sample-builder.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { programRoutes } from '../../src/actors/queries/program-routes.ts';
-import { OTHER, PROGRAM_CPU, programLabels, UNIT_NAME } from '../../src/core/programs/program.ts';
+import { programLines } from '../../src/cli/top-programs.ts';
+import { changeSentence } from '../../src/core/explain/sentences.ts';
+import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, programLabels, UNIT_NAME } from '../../src/core/programs/program.ts';
 import { allReady, answerOf, readRows, startAgent, started, stopSettled } from '../support/scenes.ts';
 
 const test = suite('programs in a cluster');
@@ -75,6 +77,65 @@ test('hundreds of lists during an outage cost no row; a program that has left en
   assert.equal(await rank(cluster, { k: '2' }), [java, { ...java, hostId: 'h1' }]);
   assert.equal(await rank(cluster, { k: '1', total: 'true', by: 'memory' }), [{ ...java, hosts: 2, value: 2e9 }]);
   assert.is((await rank(cluster, { hosts: 'h0' }))[1]?.value, 8 / rows);
+});
+
+const inPod = (name: string, namespace: string, workload: string) =>
+  programLabels(name, {
+    'container.name': `${workload}/app`,
+    'k8s.namespace.name': namespace,
+    'k8s.workload.name': workload,
+  });
+
+function node(): Collector {
+  const builder = createSampleBuilder(Number.POSITIVE_INFINITY, () => {});
+  const programs = [
+    { labels: inPod('java', 'shop', 'checkout'), cores: 2, bytes: 1e9 },
+    { labels: inPod('envoy', 'shop', 'checkout'), cores: 1, bytes: 1e8 },
+    { labels: inPod('java', 'test', 'checkout'), cores: 0.5, bytes: 1e9 },
+    { labels: programLabels('kubelet', { [UNIT_NAME]: 'kubelet.service' }), cores: 1.5, bytes: 1e8 },
+    { labels: programLabels(OTHER, {}), cores: 1, bytes: 1e9 },
+  ];
+  return {
+    collect(timestamp) {
+      addPrograms(builder, { programs, io: [] });
+      return builder.finish(timestamp);
+    },
+  };
+}
+
+test('a workload ranks with all its programs on all nodes, apart from its namesake in another namespace', async () => {
+  const cluster = await started(1, 1, 1);
+  const agents = ['n0', 'n1'].map((id) => startAgent(cluster, id, 1, 1_000, { collector: node() }).agent);
+  await cluster.advance(10_000);
+  await stopSettled(cluster, agents);
+  const programs = await rank(cluster, { workloads: 'true' });
+  const answer = { programs, hostsConsidered: 2, complete: true };
+  const lines = programLines({ subject: 'workloads', by: 'cpu', period: '5m' }, answer as never, 46, (_, text) => text);
+  assert.equal(
+    lines.map((line) => line.split(/ {2,}/).slice(0, 4).join('|')),
+    [
+      'CPU of workloads, avg of 5m|2 hosts',
+      '',
+      'shop/checkout|java|2 hosts|6.00 cores',
+      'test/checkout|java|2 hosts|1.00 cores',
+    ],
+  );
+  const first = async (query: Record<string, string>) => {
+    const [{ name, namespace, workload, value } = {} as never] = await rank(cluster, query);
+    return [name, namespace, workload, value];
+  };
+  assert.equal(await first({}), ['java', 'shop', 'checkout', 2]);
+  assert.equal(await first({ total: 'true' }), ['java', undefined, undefined, 5]);
+});
+
+test('an explanation names the workload of a program', () => {
+  const change = {
+    metric: PROGRAM_MEMORY,
+    labels: inPod('java', 'shop', 'checkout'),
+    before: 2 ** 30,
+    during: 3 * 2 ** 30,
+  };
+  assert.is(changeSentence([change as never], false), '`java` in `shop/checkout` uses 2 GiB more memory');
 });
 
 test.run();

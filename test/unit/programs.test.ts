@@ -195,7 +195,7 @@ test('containers are found with every runtime, driver and version of cgroups', a
 
 /** A node with pods. `run` starts a program in a new container, and gives the container the kubelet's link to its log. */
 function node(ports: Partial<ProcCollectorPorts> = {}) {
-  const { host, start, after, end } = machine({ hostNames: ['Node-1'], ...ports });
+  const { host, start, set, after, end } = machine({ hostNames: ['Node-1'], ...ports });
   mkdirSync(`${host.root}/var/log/containers`, { recursive: true });
   let count = 0;
   const newId = () => String(++count).padStart(12, '0').padEnd(64, 'e');
@@ -209,7 +209,7 @@ function node(ports: Partial<ProcCollectorPorts> = {}) {
     await until(`${program} is listed`, () => program in after().mib);
     return after();
   }
-  return { host, start, after, end, newId, run, once };
+  return { host, start, set, after, end, newId, run, once };
 }
 
 test('programs in pods have their namespace and workload with every runtime and driver, and pause containers are left out', async () => {
@@ -245,6 +245,13 @@ test('a workload keeps its series across a deployment, and its namesake in anoth
   assert.equal([now.mib['java in shop/checkout'], now.mib['java in test/checkout']], [300, 300]);
   const programsIn = ({ series }: Sample) => series.filter(({ metric }) => metric.startsWith('process.'));
   assert.equal(programsIn(now.sample), programsIn(before.sample));
+});
+
+test('a small and idle program in a pod is among the largest as soon as it has its name', async () => {
+  const { run, once, set } = node();
+  set(run('nginx', 'web-0'), { mib: 5 });
+  const { sample } = await once('nginx in shop/web');
+  assert.ok(sample.timestamp < NOW + 5 * 60_000);
 });
 
 test('a workload is the name of its pod without what Kubernetes has added', async () => {

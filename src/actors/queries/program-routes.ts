@@ -2,7 +2,7 @@
 import { limits } from '../../core/limits.ts';
 import { labelsFrom } from '../../core/names.ts';
 import { OTHER, PROGRAM_CPU, PROGRAM_MEMORY, PROGRAM_NAME } from '../../core/programs/program.ts';
-import { highest, meansOf, type RankedProgram, totalsOf } from '../../core/programs/ranking.ts';
+import { highest, meansOf, type RankedProgram, totalsOf, workloadsOf } from '../../core/programs/ranking.ts';
 import type { vedette } from '../../core/proto.ts';
 import { parseCount } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -20,7 +20,9 @@ export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
   route('GET /api/v1/programs', async ({ query, signal }) => {
     checkParameters(query, 'GET /api/v1/programs');
     const metric = choiceOf(query, 'by', ['cpu', 'memory']) === 'cpu' ? PROGRAM_CPU : PROGRAM_MEMORY;
-    const isTotal = ['true', '1'].includes(choiceOf(query, 'total', ['false', 'true', '0', '1']));
+    const isSet = (name: string) => ['true', '1'].includes(choiceOf(query, name, ['false', 'true', '0', '1']));
+    const [isTotal, isByWorkload] = [isSet('total'), isSet('workloads')];
+    const addUp = isByWorkload ? workloadsOf : isTotal ? totalsOf : null;
     const k = parseCount(query.get('k') || '10', 'k', 1, limits.compute.topMax);
     const now = clock.now();
     const range = rangeOf(query, now);
@@ -52,11 +54,11 @@ export const programRoutes = (pool: QueryPool, clock: Clock): Route[] => [
         samples: counts?.[0] ?? 0,
       }));
       programs = programs.concat(meansOf(sums));
-      if (!isTotal) programs = highest(programs, k);
+      if (addUp === null) programs = highest(programs, k);
     }
     const warnings = hostIds.length > 0 ? [] : await nameWarnings(pool, clock, { metrics: [], hosts, by: [] }, signal);
     return {
-      programs: highest(isTotal ? totalsOf(programs) : programs, k),
+      programs: highest(addUp?.(programs) ?? programs, k),
       hostsConsidered: hostIds.length,
       ...completeJson(state),
       ...estimateJson(state),

@@ -16,6 +16,8 @@ export interface HostUsage {
   readonly bytes: number;
   readonly coresMax: number;
   readonly bytesMax: number;
+  /** True while programs are missing, because the names of their containers are being looked up. */
+  readonly isPartial: boolean;
 }
 
 /** A program deserves a place if it reaches one of these. */
@@ -38,6 +40,8 @@ export class BusiestPrograms {
   #means: Map<string, Means> | null = null;
   #labels = new Map<string, ProgramUsage['labels']>();
   #aheadSeconds = 0;
+  /** True if the largest programs were last chosen while some were missing. */
+  #choosesAgain = false;
 
   constructor(max: number) {
     this.#list = new ShortList(max);
@@ -66,7 +70,9 @@ export class BusiestPrograms {
     const memoryPart = 1 - Math.exp(-elapsedMs / MEMORY_MEAN_MS) || 0;
     const isFirst = this.#means === null;
     const means = (this.#means ??= new Map<string, Means>());
-    const sizes = this.#list.isRound(now) ? Float64Array.from(all.values(), ({ bytes }) => bytes).sort() : null;
+    const choosesLargest = this.#list.isRound(now) || this.#choosesAgain;
+    this.#choosesAgain = choosesLargest && host.isPartial;
+    const sizes = choosesLargest ? Float64Array.from(all.values(), ({ bytes }) => bytes).sort() : null;
     const largeBytes = sizes === null ? BUSY.bytes : Math.min(BUSY.bytes, (sizes.at(-LARGEST - 1) ?? 0) + 1);
     const busy: Candidate[] = [];
     all.forEach(({ cores, bytes }, key) => {

@@ -41,13 +41,21 @@ export function metricLines(
   return hostValues({ ...values, each: 'host' });
 }
 
+const programMetric = (resource: 'cpu' | 'memory') =>
+  resource === 'cpu' ? 'process_cpu_usage' : 'process_memory_usage_bytes';
+
+export function workloadValues(resource: 'cpu' | 'memory', workloads: readonly string[]): PanelSpec {
+  const series = selector(programMetric(resource), oneOf('k8s_workload_name', workloads));
+  const promql = `sum by (k8s_namespace_name, k8s_workload_name) (${series})`;
+  return { queries: [{ promql, name: '{{k8s_namespace_name}}/{{k8s_workload_name}}' }] };
+}
+
 /** @param hosts empty to add up each program over all hosts. */
 export function programValues(
   resource: 'cpu' | 'memory',
   names: readonly string[],
   hosts: readonly string[],
 ): PanelSpec {
-  const metric = resource === 'cpu' ? 'process_cpu_usage' : 'process_memory_usage_bytes';
-  const series = selector(metric, oneOf('process_executable_name', names), oneOf('instance', hosts));
+  const series = selector(programMetric(resource), oneOf('process_executable_name', names), oneOf('instance', hosts));
   return { queries: [{ promql: hosts.length === 0 ? `sum by (process_executable_name) (${series})` : series }] };
 }

@@ -1,8 +1,14 @@
 // The series of programs.
-import { CONTAINER_NAME, PROGRAM_CPU, PROGRAM_MEMORY, UNIT_NAME } from '../../../src/core/programs/program.ts';
+import {
+  CONTAINER_NAME,
+  NAMESPACE_NAME,
+  PROGRAM_CPU,
+  PROGRAM_MEMORY,
+  UNIT_NAME,
+} from '../../../src/core/programs/program.ts';
 import { bytes, fixed } from '../parts/format.ts';
 
-export { OTHER, PROGRAM_NAME } from '../../../src/core/programs/program.ts';
+export { OTHER, placeName, PROGRAM_NAME, workloadName } from '../../../src/core/programs/program.ts';
 
 export const PROGRAM_METRICS = { cpu: PROGRAM_CPU, memory: PROGRAM_MEMORY } as const;
 export type Resource = keyof typeof PROGRAM_METRICS;
@@ -12,7 +18,7 @@ export const RESOURCES = [
   ['memory', 'Memory'],
 ] as const;
 
-export const PLACE_LABELS = [CONTAINER_NAME, UNIT_NAME] as const;
+export const PLACE_LABELS = [CONTAINER_NAME, NAMESPACE_NAME, UNIT_NAME] as const;
 
 type Value = number | null | undefined;
 

@@ -54,12 +54,12 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
   if (/ \/proc proc \S*hidepid=/.test(readText(`${root}/proc/self/mounts`)) && readText(`${root}/proc/1/stat`) === '')
     warn("/proc has the option hidepid, so other users' programs count as `other`. Add the agent's user to its gid");
 
-  /** Null while the name of its container is being looked up, and for the program that only holds the network of a pod. */
-  function nameOf(identity: Identity, now: Millis): Named | null {
+  /** Undefined while the name of its container is being looked up. Null for the program that only holds the network of a pod. */
+  function nameOf(identity: Identity, now: Millis): Named | null | undefined {
     const { name, cgroup } = identity;
     const id = cgroup?.container?.id ?? '';
     const found = id === '' ? null : names.of(id, now);
-    if (found === undefined) return null;
+    if (found === undefined) return undefined;
     if (found === null && cgroup?.container?.inPod && (names.knowsPods() || name === 'pause')) return null;
     const place = found?.place ?? placeOf(cgroup);
     const placeKey = Object.entries(place).join();
@@ -79,9 +79,11 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
     const hostTicks = (1000 * (processSeconds - (last?.processSeconds ?? Number.NaN))) / TICK_MS;
     const all = new Map<string, ProgramUsage>();
     const cgroups = new Map<string, PlacedCgroup>();
+    let isPartial = false;
     for (const { identity, ticks, privatePages, sharedPages } of table.scan(pids, hostTicks, elapsedMs)) {
       const program = named.get(identity) ?? nameOf(identity, now);
-      if (program === null) continue;
+      isPartial ||= program === undefined;
+      if (!program) continue;
       if (program.cgroup !== null) cgroups.set(identity.cgroup?.path ?? '', program.cgroup);
       // Several cgroups can have the same name, such as the same unit of two users.
       const same = all.get(program.key);
@@ -94,6 +96,7 @@ export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHos
       bytes: memory.total - memory.available,
       coresMax: stat?.cores.size || 1,
       bytesMax: memory.total,
+      isPartial,
     });
     const readings = { programs, io: diskBytes === null ? [] : readIo(now, cgroups, diskBytes) };
     last = { at: now, processSeconds, busySeconds, readings };

@@ -125,9 +125,11 @@ const TopK = z.object({
 const Programs = z.object({
   programs: z.array(
     z.object({
-      name: text,
+      name: text.describe('For a workload, its largest program.'),
       unit: text.describe('Its unit of systemd; empty if it has none, or several.'),
       container: text.describe('Its container; empty if it has none, or several.'),
+      namespace: text.optional().describe('The namespace of its workload.'),
+      workload: text.optional().describe('Its workload in Kubernetes; missing if it has none, or several.'),
       hostId: text.describe('For a total, the host with its largest part.'),
       hosts: count,
       value,

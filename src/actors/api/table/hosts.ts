@@ -71,6 +71,10 @@ export const hosts = {
     query: {
       by: { about: '`cpu` gives cores, and `memory` bytes.', choices: ['cpu', 'memory'] },
       total: { about: 'Adds up the programs with the same name, over all hosts.', type: 'boolean' },
+      workloads: {
+        about: 'Adds up the programs of each workload of Kubernetes instead, and leaves out the others.',
+        type: 'boolean',
+      },
       hosts: selection.hosts,
       labels: { about: 'Labels of the host: `region=eu,rack=r*`.' },
       ...range,

@@ -188,7 +188,7 @@ export const detailCharts: readonly DetailChart[] = [
     metrics: ['container.disk.io'],
     fn: 'rate',
     scale: byteRateScale,
-    nameOf: by('container.name', 'disk.io.direction'),
+    nameOf: (series) => by('k8s.namespace.name', 'container.name', 'disk.io.direction')(series).trimStart(),
   },
 ];
 

@@ -1,6 +1,6 @@
 // Charts of the metrics that have no chart of their own on this page: those of exporters, of scraped services, and of programs that report by
 // remote write or OTLP.
-import { createMemo, For, Show } from 'solid-js';
+import { createMemo, createSignal, For, Show } from 'solid-js';
 import type { TimeView } from '../../charts/time-view.ts';
 import { query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
@@ -9,6 +9,9 @@ import { MetricChart } from './metric-chart.tsx';
 
 /** Most exporters also report these metrics about themselves. They come last. */
 const ABOUT_EXPORTER = /^(?:go|process|promhttp|scrape)_/;
+
+/** More metrics than these are folded, unless the page has nothing else. The kubelet and cAdvisor alone bring hundreds. */
+const UNFOLDED_MAX = 40;
 
 type MetricList = ReadonlySet<string>;
 
@@ -20,7 +23,7 @@ function isTotal(metric: string, names: MetricList): boolean {
 
 export function OtherMetrics(props: {
   hostId: string;
-  title: string;
+  title: 'Other metrics' | 'All metrics';
   metrics: MetricList;
   view: TimeView;
   onAlert: (start: RuleDraft) => void;
@@ -33,6 +36,8 @@ export function OtherMetrics(props: {
     const words = search().toLowerCase().split(/\s+/);
     return names().filter((name) => words.every((word) => name.toLowerCase().includes(word)));
   });
+  const [isOpened, setOpened] = createSignal(false);
+  const canFold = () => props.title === 'Other metrics' && names().length > UNFOLDED_MAX && search().trim() === '';
   return (
     <section class="other-metrics">
       <header>
@@ -40,6 +45,11 @@ export function OtherMetrics(props: {
         <span class="muted small">
           {shown().length < names().length ? `${shown().length} of ${names().length}` : names().length}
         </span>
+        <Show when={canFold()}>
+          <button type="button" aria-expanded={isOpened()} onClick={() => setOpened(!isOpened())}>
+            {isOpened() ? 'Hide' : 'Show all'}
+          </button>
+        </Show>
         <input
           type="search"
           placeholder="Search metrics"
@@ -57,7 +67,7 @@ export function OtherMetrics(props: {
         </p>
       </Show>
       <div class="metric-charts">
-        <For each={shown()}>
+        <For each={canFold() && !isOpened() ? [] : shown()}>
           {(name) => (
             <MetricChart
               hostId={props.hostId}

@@ -63,7 +63,7 @@ export const WindowChooser = () => (
   />
 );
 
-export const CountChooser = (props: { label: 'Hosts' | 'Programs' }) => (
+export const CountChooser = (props: { label: 'Hosts' | 'Programs' | 'Workloads' }) => (
   <select aria-label={`${props.label} shown`} onChange={(event) => setQuery({ k: event.currentTarget.value })}>
     <For each={COUNTS}>
       {(k) => (

@@ -1,15 +1,15 @@
-// The programs that use the most CPU or memory in the fleet.
+// The programs or workloads that use the most CPU or memory in the fleet.
 import { createEffect, createMemo, createSignal, Index, on, onCleanup, Show } from 'solid-js';
 import { link, query, setQuery } from '../../frame/address.ts';
 import { ExploreLink } from '../../panels/explore-link.tsx';
-import { programValues } from '../../panels/fleet-queries.ts';
+import { programValues, workloadValues } from '../../panels/fleet-queries.ts';
 import { type Json, messageOf, request } from '../../parts/api.ts';
 import { count } from '../../parts/format.ts';
 import { MomentChooser } from '../../parts/moment-chooser.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
 import { hostName } from '../../store/host.ts';
 import { moment, rangeUntil } from '../../store/moment.ts';
-import { amountOf, type Resource, RESOURCES } from '../../store/programs.ts';
+import { amountOf, type Resource, RESOURCES, workloadName } from '../../store/programs.ts';
 import {
   chosenCount,
   chosenWindow,
@@ -26,31 +26,61 @@ import { chosenLabels, LabelChooser, LabelNotice, labelsParameter } from './top-
 const GROUPINGS = [
   ['false', 'On each host'],
   ['true', 'Total'],
+  ['workloads', 'Workloads'],
 ] as const;
 const REFRESH_MIN_MS = 3_000;
 
-const NoPrograms = () => (
+type Program = Json<'Programs'>['programs'][number];
+type Answer = Json<'Programs'> & { readonly by: Resource; readonly hasWorkloads: boolean };
+
+/** The name of a line, and what follows it in small letters. */
+function namesOf({ name, namespace, workload, container, unit }: Program, isWorkload: boolean): [string, string] {
+  const place = workloadName(namespace, workload) || container || unit;
+  return isWorkload ? [place, name] : [name, place];
+}
+
+function exploreSpec({ by, programs, hasWorkloads }: Answer, isTotal: boolean) {
+  if (hasWorkloads)
+    return workloadValues(
+      by,
+      programs.map(({ workload = '' }) => workload),
+    );
+  const hosts = isTotal ? [] : programs.map(({ hostId }) => hostName(hostId));
+  return programValues(
+    by,
+    programs.map(({ name }) => name),
+    hosts,
+  );
+}
+
+const NoPrograms = (props: { hasWorkloads: boolean }) => (
   <section class="card empty">
-    <h2>No host {query('labels') && 'with these labels '}has reported programs in this time</h2>
+    <h2>
+      No host {query('labels') && 'with these labels '}has reported {props.hasWorkloads ? 'workloads' : 'programs'} in
+      this time
+    </h2>
     <p class="muted">
-      Agents report them, unless they run with <code>--programs off</code>.
+      Agents {props.hasWorkloads && 'on the nodes of Kubernetes '}report them, unless they run with{' '}
+      <code>--programs off</code>.
     </p>
   </section>
 );
 
 export function TopPrograms() {
   const by = createMemo((): Resource => (query('programs') === 'memory' ? 'memory' : 'cpu'));
-  const total = createMemo(() => (query('total') === 'true' ? 'true' : 'false'));
+  const total = createMemo(() => GROUPINGS.find(([value]) => value === query('total'))?.[0] ?? 'false');
   const [window, k, until] = [createMemo(chosenWindow), createMemo(chosenCount), createMemo(moment)];
   /** The old answer stays, with its own unit, until the new one arrives. */
-  const [answer, setAnswer] = createSignal<(Json<'Programs'> & { readonly by: Resource }) | null>(null);
+  const [answer, setAnswer] = createSignal<Answer | null>(null);
   const [problem, setProblem] = createSignal('');
   // The answer for one time must not stand for another.
   createEffect(on(until, () => setAnswer(null)));
   createEffect(() => {
     const at = until();
     const range = at === null ? { start: `-${window()}s` } : rangeUntil(at, window());
-    const asked = { by: by(), total: total(), ...range, k: String(k()), ...labelsParameter(chosenLabels()) };
+    const grouping = total();
+    const sums = grouping === 'workloads' ? ({ workloads: 'true' } as const) : { total: grouping };
+    const asked = { by: by(), ...sums, ...range, k: String(k()), ...labelsParameter(chosenLabels()) };
     const pauseMs = Math.max(REFRESH_MIN_MS, refreshMs(window()));
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOutdated = false;
@@ -58,7 +88,7 @@ export function TopPrograms() {
       const found = await request('GET /api/v1/programs', { query: asked }).catch(messageOf);
       if (isOutdated) return;
       setProblem(typeof found === 'string' ? found : '');
-      setAnswer(typeof found === 'string' ? null : { ...found, by: asked.by });
+      setAnswer(typeof found === 'string' ? null : { ...found, by: asked.by, hasWorkloads: grouping === 'workloads' });
       if (at === null || typeof found === 'string') timer = setTimeout(() => void load(), pauseMs);
     }
     void load();
@@ -72,6 +102,7 @@ export function TopPrograms() {
     (answer()?.complete === false && `Some hosts are missing: ${answer()?.incompleteReason}`) ||
     answer()?.estimateReason;
   const programs = () => answer()?.programs ?? [];
+  const names = (program: Program) => namesOf(program, answer()?.hasWorkloads === true);
 
   return (
     <>
@@ -81,15 +112,8 @@ export function TopPrograms() {
         <Show when={answer()}>
           {(found) => <span class="muted">mean use on {count(found().hostsConsidered, 'host')}</span>}
         </Show>
-        <Show when={programs().length > 0}>
-          <ExploreLink
-            spec={programValues(
-              by(),
-              programs().map(({ name }) => name),
-              total() === 'true' ? [] : programs().map(({ hostId }) => hostName(hostId)),
-            )}
-            when={rankedTime()}
-          />
+        <Show when={programs().length > 0 && answer()}>
+          {(found) => <ExploreLink spec={exploreSpec(found(), total() === 'true')} when={rankedTime()} />}
         </Show>
         <div class="controls">
           <Segmented
@@ -102,11 +126,11 @@ export function TopPrograms() {
             label="Grouping"
             choices={GROUPINGS}
             chosen={total()}
-            onChoose={(chosen) => setQuery({ total: chosen === 'true' ? chosen : null })}
+            onChoose={(chosen) => setQuery({ total: chosen === 'false' ? null : chosen })}
           />
           <LabelChooser />
           <WindowChooser />
-          <CountChooser label="Programs" />
+          <CountChooser label={total() === 'workloads' ? 'Workloads' : 'Programs'} />
           <MomentChooser step={window()} />
         </div>
       </div>
@@ -121,7 +145,7 @@ export function TopPrograms() {
         <p class="muted">Waiting for the brokers …</p>
       </Show>
       <Show when={answer()?.programs.length === 0}>
-        <NoPrograms />
+        <NoPrograms hasWorkloads={answer()?.hasWorkloads === true} />
       </Show>
       <Show when={programs().length > 0}>
         <section class="card race of-programs">
@@ -131,8 +155,8 @@ export function TopPrograms() {
                 <li>
                   <a class="lane" href={link(rankedHostPath(program().hostId))}>
                     <span class="rank">{at + 1}</span>
-                    <b title={`${program().name} ${program().container || program().unit}`}>
-                      {program().name} <span class="muted small">{program().container || program().unit}</span>
+                    <b title={names(program()).join(' ')}>
+                      {names(program())[0]} <span class="muted small">{names(program())[1]}</span>
                     </b>
                     <span class="where" title={`The most on ${hostName(program().hostId)}`}>
                       {program().hosts > 1 ? count(program().hosts, 'host') : hostName(program().hostId)}

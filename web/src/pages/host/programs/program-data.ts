@@ -3,14 +3,21 @@ import type { Line } from '../../../charts/line-chart.tsx';
 import { request } from '../../../parts/api.ts';
 import type { Table } from '../../../store/host-rows.ts';
 import { sum } from '../../../store/points.ts';
-import { OTHER, PLACE_LABELS, PROGRAM_METRICS, PROGRAM_NAME, type Resource } from '../../../store/programs.ts';
+import {
+  OTHER,
+  PLACE_LABELS,
+  placeName,
+  PROGRAM_METRICS,
+  PROGRAM_NAME,
+  type Resource,
+} from '../../../store/programs.ts';
 import type { PastRange } from '../past.ts';
 
 /** The values are NaN where the program is not in the host's list. */
 export interface Program extends Readonly<Record<Resource, readonly number[]>> {
   readonly key: string;
   readonly name: string;
-  /** Its container or unit, or ''. */
+  /** Its workload, container or unit, or ''. */
   readonly place: string;
 }
 
@@ -35,7 +42,7 @@ function join(times: readonly number[], parts: readonly Part[]): ProgramTable {
   const byKey = new Map<string, Program>();
   for (const { metric, labels, values } of parts) {
     const key = keyOf(labels);
-    const place = PLACE_LABELS.map((label) => labels[label]).find(Boolean) ?? '';
+    const place = placeName(labels);
     const program = byKey.get(key) ?? { key, name: labels[PROGRAM_NAME] ?? '', place, cpu: [], memory: [] };
     byKey.set(key, { ...program, [metric === PROGRAM_METRICS.cpu ? 'cpu' : 'memory']: values });
   }

@@ -122,7 +122,7 @@ function Moment(props: { table: ProgramTable; step: number | undefined; view: Ti
           <thead>
             <tr>
               <th>Program</th>
-              <th>Unit or container</th>
+              <th>Runs in</th>
               <td class="bar-cell" />
               <For each={RESOURCES}>
                 {([resource, label]) => (
