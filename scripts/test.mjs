@@ -23,6 +23,23 @@ const NEEDS = {
   curl: { programs: ['curl'], debian: 'curl', variable: 'VEDETTE_CURL' },
   nginx: { programs: ['nginx'], debian: 'nginx', variable: 'VEDETTE_NGINX' },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
+  postgresql: { programs: ['pg_createcluster'], debian: 'postgresql', variable: 'VEDETTE_PG_CREATECLUSTER' },
+  ip: { programs: ['ip'], debian: 'iproute2', variable: 'VEDETTE_IP' },
+  'postgres-exporter': {
+    programs: ['prometheus-postgres-exporter'],
+    debian: 'prometheus-postgres-exporter',
+    variable: 'VEDETTE_POSTGRES_EXPORTER',
+  },
+  'redis-exporter': {
+    programs: ['prometheus-redis-exporter'],
+    debian: 'prometheus-redis-exporter',
+    variable: 'VEDETTE_REDIS_EXPORTER',
+  },
+  'nginx-exporter': {
+    programs: ['prometheus-nginx-exporter'],
+    debian: 'prometheus-nginx-exporter',
+    variable: 'VEDETTE_NGINX_EXPORTER',
+  },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
   fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },
   prometheus: { programs: ['prometheus'], debian: 'prometheus', variable: 'VEDETTE_PROMETHEUS' },

@@ -27,6 +27,7 @@ import { httpOptionsOf, scrapeHttpFlags } from './common/http-flags.ts';
 import { hostLabels } from './common/host-labels.ts';
 import { kubernetesNodeFlag, ownNodeOf } from './common/kubernetes-node.ts';
 import { scrapeConfigFlags, scrapeConfigOf, scrapeGroupOf } from './common/scrape-config.ts';
+import { serviceFlags, servicesOf } from './common/services.ts';
 import { reporterFlags, runReporter } from './common/reporter.ts';
 import { fail, reloadOnHangUp } from './common/process.ts';
 import { protectData } from './common/protect-data.ts';
@@ -64,6 +65,7 @@ export const agentCommand: Command = {
     programs: programsFlag,
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
+    ...serviceFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -108,11 +110,17 @@ async function runAgent(values: Values): Promise<number> {
   if (scrapeMs < 1_000) throw invalidArgument('scrape-interval', '--scrape-interval must be at least 1s');
   const [group, watchConfig] = [scrapeGroupOf(values), await scrapeConfigOf(values)];
   const watchNode = await ownNodeOf(values);
+  const services = await servicesOf(values);
   const disk = createNodeDisk();
   const directory = values.text('data');
   const scrapes = `${directory}/scrapes`;
   // Loaded on demand, because most agents scrape nothing. The scrapes of an earlier run are sent even without --scrape.
-  const isScraping = targets.length > 0 || textfile !== undefined || watchConfig !== null || hasRecords(disk, scrapes);
+  const isScraping =
+    services.isReading ||
+    targets.length > 0 ||
+    textfile !== undefined ||
+    watchConfig !== null ||
+    hasRecords(disk, scrapes);
   const scraping = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
   const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
@@ -128,12 +136,14 @@ async function runAgent(values: Values): Promise<number> {
     // The lock of this queue also covers the schemas and the counters.
     const ownDisk = waitingDisk();
     const queue = queueIn(`${directory}/queue`, warn, ownDisk);
+    const found = services.start({ hostId, clock, warn, intervalMs: scrapeMs });
     return createAgent({
       ...ports,
       hostId,
       labels: allLabels,
       ...(watchNode && { changingLabels: watchNode(ports) }),
       intervalMs,
+      ...(found && { services: found }),
       collector: createProcCollector({
         clock,
         warn,
@@ -148,7 +158,7 @@ async function runAgent(values: Values): Promise<number> {
         startScraper: (broker) =>
           scraping.withTargetSync({ ...ports, hostId, broker, group }, (sharing) => {
             const scraper = scraping.startScraper({
-              ...{ ...ports, ...sharing, hostId, broker, targets },
+              ...{ ...ports, ...sharing, hostId, broker, targets, found },
               ...(textfile !== undefined && { textfiles: { job: TEXTFILE_JOB, directory: resolve(textfile) } }),
               intervalMs: scrapeMs,
               fetchPage: (url, signal) => scraping.fetchPage(url, signal, options),

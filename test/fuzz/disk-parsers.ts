@@ -51,6 +51,11 @@ import { SteadyCounters } from '../../src/core/linux/steady-counters.ts';
 import { matchNames, matchSeries } from '../../src/core/names.ts';
 import { parseCgroupIo, parseOwnerCgroup, parseProcessStat } from '../../src/core/programs/process-files.ts';
 import { parseSharedPages, programName } from '../../src/core/programs/process-files.ts';
+import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
+import { isLoopbackHost, parseListeners, parseSocketPaths } from '../../src/core/services/listeners.ts';
+import { parseNginxConfig } from '../../src/core/services/nginx-config.ts';
+import { redisPage } from '../../src/core/services/redis-info.ts';
+import { parseServiceSettings } from '../../src/core/services/settings.ts';
 import { parseStorageUrl } from '../../src/core/storage-url.ts';
 import { parseAddresses, parseDuration, parseHostNames, parsePeers, parseSize } from '../../src/core/units.ts';
 import { createRandom } from '../../src/streams/random.ts';
@@ -208,6 +213,29 @@ export const diskParsers: readonly Parser[] = [
     'names of history files',
     ['shard-3.1700000000000-1700003600000.1-900.parquet', 'x.parquet'],
     parseHistoryFile,
+  ),
+  ofText(
+    'services: sockets',
+    [
+      '   1: 0100007F:1538 00000000:0000 0A 0:0 00:0 0   101   0 26279 1\n',
+      '0: 2 0 00010000 0001 01 7 /run/.s.PGSQL.5432\n',
+    ],
+    (text) => [parseListeners(text), parseSocketPaths(text)],
+  ),
+  ofText(
+    'services: nginx',
+    ['http { include a/*; # }\n server { listen 80; server_name "a\\"" ${b}; location = /s { stub_status; } } }'],
+    (text) => parseNginxConfig(text, () => ['listen 81; }']),
+  ),
+  ofText(
+    'services: INFO',
+    [
+      'role:slave\r\nused_memory:1\r\ndb1:keys=1,expires=0\r\nslave0:ip=::1,port=1,lag=0\r\ncmdstat_a|b:calls=1,usec=2\r\n',
+    ],
+    redisPage,
+  ),
+  ofText('services: settings', ['redis:6380.address=[::1]:80,caddy=off,nginx.address=http://localhost/s'], (text) =>
+    parseServiceSettings(text, KNOWN_SERVICES, isLoopbackHost),
   ),
   ofText('rows in Redis', ['{"t":[1700000000000],"m":{"system.cpu.utilization":[0.25]}}'], parseRow),
   ofText('names of series in Redis', ['system.memory.usage{a=used,b="x,\\"y\\""}'], parseSeriesName),

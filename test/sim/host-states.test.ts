@@ -231,7 +231,7 @@ test('a host is listed with the services of its agent, which change while it run
   const cluster = await started(7, 3, 1);
   const found = { name: 'redis', port: 6379, state: 'found', remedy: 'vedette agent --services auto' } as const;
   let services: readonly HostService[] = [found];
-  const { agent } = startAgent(cluster, 'db', 1, 1_000, { services: () => services });
+  const { agent } = startAgent(cluster, 'db', 1, 1_000, { services: { list: () => services, stop() {} } });
   const listed = async () =>
     (await listHosts(cluster, 2, ['db'])).flatMap((host) => servicesFromProto(host.services ?? []));
   await cluster.advance(8_000);

@@ -19,8 +19,7 @@ export interface AgentPorts extends ReporterPorts {
   readonly changingLabels?: { labels(): Readonly<Record<string, string>>; stop(): void };
   readonly intervalMs: Millis;
   readonly collector: Collector;
-  /** Returns the services that were found on the host (services/watch-services.ts). */
-  readonly services?: () => readonly HostService[];
+  readonly services?: AgentServices;
   /** Starts the scraper of this host's services (scrape/scraper.ts). @param broker returns the address of the broker that has the session. */
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
@@ -28,6 +27,13 @@ export interface AgentPorts extends ReporterPorts {
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;
+}
+
+/** The services that are found on the host (services/watch-services.ts). */
+export interface AgentServices {
+  /** Null until the host has been scanned. */
+  list(): readonly HostService[] | null;
+  stop(): void;
 }
 
 export interface AgentStatus extends BrokerLinkStatus {
@@ -72,6 +78,7 @@ export function createAgent(ports: AgentPorts): Agent {
     hello: { agentId, hostId, labels: { ...labels }, version, intervalMs: ports.intervalMs },
     moreLabels: () => ports.changingLabels?.labels(),
     hostsAlive: () => [],
+    services: () => (ports.services === undefined ? [] : ports.services.list()),
     rows: {
       openBatcher: () => createBatcher(queue, schemas, options, noteLostRow),
       ackThrough: (sequence) => queue.ackThrough(sequence),
@@ -98,6 +105,7 @@ export function createAgent(ports: AgentPorts): Agent {
       stopped = true;
       recorder.stop();
       ports.changingLabels?.stop();
+      ports.services?.stop();
       for (const scraper of scrapers) scraper.stop();
       link.stop();
       queue.close();

@@ -56,8 +56,8 @@ export interface BrokerLinkPorts extends Omit<ReporterPorts, 'agentId' | 'versio
   readonly moreLabels?: () => Readonly<Record<string, string>> | undefined;
   /** Hosts that are alive, besides the one that the Hello names. */
   readonly hostsAlive: () => string[];
-  /** The services of the host that the Hello names. */
-  readonly services?: () => readonly HostService[];
+  /** The services of the host that the Hello names; null while they are not known. */
+  readonly services?: () => readonly HostService[] | null;
   readonly rows: WaitingRows;
   readonly options?: { readonly [Name in keyof typeof limits.agent]?: Millis };
 }
@@ -183,7 +183,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
 
   function dueServices(): Pick<vedette.v1.IHeartbeat, 'services'> {
     const [services, at, told] = [ports.services?.(), clock.monotonic(), session?.told];
-    if (services === undefined || session === null) return {};
+    if (!services || session === null) return {};
     if (told && at - told.at < limits.services.repeatMs && sameServices(services, told.services)) return {};
     session.told = { services, at };
     return { services: { services: [...services] } };

@@ -32,6 +32,7 @@ import {
 import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/http-flags.ts';
 import { logFormatFlag } from '../common/log.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
+import { passServices, serviceFlags } from '../common/services.ts';
 import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { ask, watchTrouble } from './up-figures.ts';
@@ -58,6 +59,7 @@ export const upCommand: Command = {
     storage: storageFlag,
     'remote-write': remoteWriteFlag,
     ...remoteWriteHttpFlags,
+    ...serviceFlags,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -112,6 +114,7 @@ function passOtherSystems(values: Values): void {
     process.env['VEDETTE_SCRAPE'] = scrape;
   }
   passHttpFlags(values);
+  passServices(values);
 }
 
 /** @throws VedetteError INVALID_ARGUMENT that names the flag. */

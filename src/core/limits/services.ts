@@ -1,5 +1,5 @@
 // Limits of the services that an agent finds on its host.
-import { KIB } from './units.ts';
+import { KIB, MIB } from './units.ts';
 
 export const services = {
   /** The services in the list of one host, and their size. The later ones are left out. */
@@ -12,4 +12,28 @@ export const services = {
   remedyMax: 1_000,
   /** An agent sends its list with the first heartbeat after a change, and again at this interval. */
   repeatMs: 20_000,
+  /** The interval at which the listening ports are read, unless `--scrape-interval` is shorter. The processes are read when these change. */
+  listenersEveryMs: 10_000,
+  /** The processes are also read at this interval, and at the shorter one while a service is refused or down. */
+  scanMs: 5 * 60_000,
+  waitingScanMs: 30_000,
+  /** The processes of one program that are looked at, oldest first. */
+  processesMax: 1_000,
+  /** A process with more open files counts as one whose files are hidden. */
+  descriptorsMax: 1_000,
+  /** A refusal is tried again at the first interval, so many times, and then at the second. A busy server always gets the first. */
+  retryMs: 30_000,
+  quickRetries: 10,
+  rareRetryMs: 15 * 60_000,
+  /** The configuration files of one nginx together, and the depth of their includes. The rest is left out. */
+  configBytesMax: 32 * MIB,
+  includesDeepMax: 8,
+  /** The answer of Redis, and all answers of PostgreSQL in one reading. A longer one counts as no answer. */
+  infoBytesMax: 1 * MIB,
+  rowsBytesMax: 16 * MIB,
+  /** PostgreSQL cancels a query after this time. Only its series are left out. */
+  statementMs: 2_000,
+  /** The sizes of databases and of the WAL are read at every fourth reading, and more rarely after a failure. */
+  costlyEveryReadings: 4,
+  failedEveryReadings: 60,
 } as const;

@@ -18,7 +18,7 @@ import type { Clock, Timer } from '../../../streams/clock.ts';
 import { createPace, type Pace, runPaced } from '../../../streams/run-work.ts';
 import { createProblemLog } from '../problem-log.ts';
 
-export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare'> {
+export interface ScrapedTarget extends Target, Pick<ScrapeOptions, 'rules' | 'namesError' | 'isBare' | 'canEnd'> {
   /** Gives the pieces of its page. Throws if it does not respond in time. */
   readonly read: (pace: Pace, signal: AbortSignal) => AsyncIterable<string>;
 }
@@ -143,10 +143,19 @@ export class RunningTarget {
 
   async #scrape(target: ScrapedTarget, at: Millis): Promise<void> {
     const { clock, signal, options, recordsFailure } = this.#ports;
-    const { rules, namesError = false, isBare = false } = target;
+    const { rules, namesError = false, isBare = false, canEnd = false } = target;
     const known = (this.#known ??= new KnownSeries(target.labels));
     const bounds = { ...limits.scrape, ...options };
-    const scrape = new Scrape({ known, at, number: ++this.#scrapes, rules, namesError, isBare, limits: bounds });
+    const scrape = new Scrape({
+      known,
+      at,
+      number: ++this.#scrapes,
+      rules,
+      namesError,
+      isBare,
+      canEnd,
+      limits: bounds,
+    });
     const pace = createPace(clock, signal);
     const began = clock.monotonic();
     let isRecorded = true;

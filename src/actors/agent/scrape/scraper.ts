@@ -1,7 +1,8 @@
 // Reads the metrics that services serve for Prometheus, and sends them to the brokers.
 //
 //   --scrape, --textfile ─┬▶ targets ─▶ a page at each interval ─▶ requests of remote write ─▶ queue on disk ─▶ sender ─▶ broker
-//   --scrape-config ──────┘
+//   --scrape-config ──────┤
+//   --services auto ──────┘
 //
 // The scrapes have their own queue, so they cannot push the host's rows out. A page is read in pieces and in turns (streams/run-work.ts), so it
 // is never in memory as a whole, and the agent samples on time. An agent without services does not load this folder.
@@ -27,6 +28,15 @@ export interface ScrapeTarget {
   readonly url: string;
 }
 
+/** The services that the agent finds by itself (services/watch-services.ts). */
+export interface FoundTargets {
+  targets(): readonly ScrapedTarget[];
+  /** @param changed is called when the targets may have changed. */
+  follow(changed: () => void): void;
+  /** Takes the URLs of all other targets, so that nothing is scraped twice. */
+  leaveOut(urls: readonly string[]): void;
+}
+
 export interface ScraperPorts
   extends Omit<ScrapeSenderPorts, 'signal' | 'answered'>,
     Pick<RunningTargetPorts, 'owns' | 'recordsFailure' | 'options'> {
@@ -38,6 +48,7 @@ export interface ScraperPorts
   readonly intervalMs: Millis;
   /** Gives the pieces of a page of `targets`. Throws if the service does not respond in time. */
   readonly fetchPage: (url: string, signal: AbortSignal) => AsyncIterable<string>;
+  readonly found?: FoundTargets | undefined;
   /** Starts `watchConfig` of config-targets.ts. It is a port, because that file loads the packages for YAML and patterns. */
   readonly watchConfig?: ((changed: (targets: readonly ScrapedTarget[]) => void) => ConfigTargets) | undefined;
 }
@@ -115,9 +126,24 @@ export function startScraper(ports: ScraperPorts): Scraper {
 
   const sender = startScrapeSender({ ...ports, answered, signal });
   const [own, targetPorts] = [ownTargets(ports), { ...ports, record, signal }];
-  running = follow(running, own, targetPorts);
-  const config = ports.watchConfig?.((targets) => {
-    running = follow(running, [...own, ...targets], targetPorts);
+  let given: readonly ScrapedTarget[] = [];
+  let found: readonly ScrapedTarget[] = [];
+
+  function take(targets: readonly ScrapedTarget[]): void {
+    if (targets !== given) ports.found?.leaveOut(targets.map(({ url }) => url));
+    [given, found] = [targets, ports.found?.targets() ?? []];
+    running = follow(running, [...given, ...found], targetPorts);
+  }
+
+  take(own);
+  const config = ports.watchConfig?.((targets) => take([...own, ...targets]));
+  ports.found?.follow(() => {
+    const now = ports.found?.targets() ?? [];
+    if (
+      now.length !== found.length ||
+      now.some((target, at) => target.key !== found[at]?.key || target.url !== found[at].url)
+    )
+      take(given);
   });
 
   /** Refused samples count, too. With a token for too few hosts, not even `up` is stored, so no other alert would fire. */

@@ -57,6 +57,8 @@ export interface ScrapeOptions {
   readonly namesError?: boolean;
   /** True to leave out `up` and `scrape_*`. */
   readonly isBare?: boolean;
+  /** True if the target can end while the agent runs, although it has no `rules`. */
+  readonly canEnd?: boolean;
   readonly rules?: PageRules | undefined;
   /** The time of the samples without a timestamp. */
   readonly at: Millis;
@@ -166,8 +168,8 @@ export class Scrape {
       // The page may have a series of this name. It is kept, unless it is `up`.
       if (isUp && series.scrape === number && name !== 'up') continue;
       series.type = 'gauge';
-      // Only a target of a file can end.
-      series.isMarked = rules !== undefined;
+      // A target of --scrape cannot end.
+      series.isMarked = rules !== undefined || this.#options.canEnd === true;
       written.add(series);
       encoder.add(series, at, value);
     }

@@ -1,0 +1,96 @@
+// Decides what happens to each service, from what was found, what is remembered, the user's settings, and what is scraped already.
+import { limits } from '../../../core/limits.ts';
+import { endpointOf, type ServiceSettings } from '../../../core/services/settings.ts';
+import type { Found, KnownService } from './reader.ts';
+import type { FoundService } from './scan-host.ts';
+
+export interface PlannedService {
+  readonly known: KnownService;
+  readonly name: string;
+  readonly port: number;
+  /** Null if it does not listen. */
+  readonly found: Found | null;
+  readonly settings: Partial<ServiceSettings>;
+  readonly wasRead: boolean;
+  /** Set if its metrics come another way: the name of an exporter, or SCRAPED. */
+  readonly readBy?: string | undefined;
+  /** True if it is remembered, but must be forgotten: it is off, has moved, or is read another way. */
+  readonly isLeaving?: boolean;
+}
+
+export interface RememberedService {
+  readonly name: string;
+  readonly port: number;
+  readonly home: string;
+}
+
+export const idOf = ({ name, port }: Omit<RememberedService, 'home'>): string => `${name}-${port}`;
+
+export interface Facts {
+  readonly services: readonly KnownService[];
+  readonly settings: readonly ServiceSettings[];
+  readonly found: readonly FoundService[];
+  readonly remembered: readonly RememberedService[];
+  /** The ports of this host that --scrape and --scrape-config have. */
+  readonly scrapedPorts: ReadonlySet<number>;
+}
+
+export const SCRAPED = '--scrape';
+
+function ofKind(known: KnownService, facts: Facts): PlannedService[] {
+  const { name, ports } = known;
+  const given = facts.settings.filter((one) => one.name === name);
+  const remembered = facts.remembered.filter((one) => one.name === name);
+  const all = new Map<number, Pick<PlannedService, 'found' | 'settings'>>();
+  const general = given.find(({ port }) => port === null);
+  // A password is meant for one server, and anybody can start another.
+  const settingsOf = (port: number) =>
+    given.find((one) => one.port === port) ?? (ports.includes(port) ? general : undefined) ?? {};
+  const found = facts.found.filter((one) => one.known === known);
+  for (const settings of given) {
+    const { address } = settings;
+    if (address === undefined) continue;
+    const port = settings.port ?? endpointOf(address)?.port ?? 0;
+    all.set(port, { found: { port, address }, settings });
+  }
+  for (const one of found) {
+    const isReplaced = general?.address !== undefined && ports.includes(one.port);
+    if (!all.has(one.port) && !isReplaced) all.set(one.port, { found: one, settings: settingsOf(one.port) });
+  }
+  for (const { port } of remembered) if (!all.has(port)) all.set(port, { found: null, settings: settingsOf(port) });
+  return [...all].flatMap(([port, one]) => {
+    const before = remembered.find((other) => other.port === port);
+    const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
+    const hasMoved = one.found === null && found.some((other) => other.port === port || other.home === before?.home);
+    if (isOff && before === undefined) return [];
+    return [{ known, name, port, ...one, wasRead: before !== undefined, isLeaving: isOff || hasMoved }];
+  });
+}
+
+/** The environment of an exporter is hidden. So it is taken to read the server on the usual port, or the only one of its kind. */
+function readBy(service: PlannedService, all: readonly PlannedService[], facts: Facts): string | undefined {
+  const { known, port, found } = service;
+  const pagePort = endpointOf(found?.address ?? '')?.port ?? port;
+  if (known.up === undefined && facts.scrapedPorts.has(pagePort)) return SCRAPED;
+  const exporter = facts.services.find(({ exports }) => exports === known.name);
+  // One that the agent reads may be alone only because the exporter's server has stopped.
+  const isAlone = !service.wasRead && !all.some((other) => other.known === known && other !== service);
+  if (exporter === undefined || !(isAlone || known.ports.includes(port))) return undefined;
+  const runs = all.some((other) => other.known === exporter);
+  // An exporter in a container shows only by its port.
+  const isScraped = exporter.ports.some((one) => facts.scrapedPorts.has(one));
+  const isOff = facts.settings.some(({ name, isOff: off }) => off && name === exporter.name);
+  return runs || (isScraped && !isOff) ? exporter.name : undefined;
+}
+
+/** Returns the services by their ids, in a steady order. */
+export function planServices(facts: Facts): Map<string, PlannedService> {
+  const all = facts.services.flatMap((known) => ofKind(known, facts).sort((a, b) => a.port - b.port));
+  const staying = all.filter(({ isLeaving }) => !isLeaving);
+  const planned = all.map((service) =>
+    service.isLeaving ? service : { ...service, readBy: readBy(service, staying, facts) },
+  );
+  // If there are too many, new ones must not push out those that are read.
+  let room = limits.services.listMax - planned.filter(({ wasRead }) => wasRead).length;
+  return new Map(planned.filter(({ wasRead }) => wasRead || room-- > 0).map((service) => [idOf(service), service]));
+}

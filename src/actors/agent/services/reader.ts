@@ -1,0 +1,95 @@
+// What a file of readers/ exports, and what it is given.
+import type { Duplex } from 'node:stream';
+import type { Listener, ServiceProcess } from '../../../core/services/listeners.ts';
+import type { NamedService, ServiceSettings } from '../../../core/services/settings.ts';
+
+export interface KnownService extends NamedService {
+  /** The names of its programs. */
+  readonly programs: readonly string[];
+  /** Its usual ports, the preferred one first. */
+  readonly ports: readonly number[];
+  /** The metric that is 0 while it is down. Without one, the service has its own page, and the job's `up` says that. */
+  readonly up?: string;
+  /** Loads its reader. Without one, the agent scrapes its /metrics. */
+  readonly load?: () => Promise<Reader>;
+  /** For an exporter, the name of the service whose reader it replaces. */
+  readonly exports?: string;
+  /** The piece of its configuration that turns /metrics on, at the first of its ports. */
+  readonly setup?: string;
+}
+
+/** A server on this host. */
+export interface Found {
+  readonly port: number;
+  /** A URL, HOST:PORT, or the path of a socket. */
+  readonly address: string;
+  /** The name of the user that runs it. */
+  readonly owner?: string;
+  /** The name of its virtual host. */
+  readonly serverName?: string | undefined;
+  /** Identifies it, if its port may change. */
+  readonly home?: string;
+  /** Set if it cannot be read, as a sentence. Then the agent does not connect. */
+  readonly obstacle?: string;
+  /** The step that makes it serve its page. */
+  readonly remedy?: string | undefined;
+}
+
+export interface HostView {
+  /** The directory that stands for `/`; '' except in tests. */
+  readonly root: string;
+  readonly listeners: readonly Listener[];
+  userName(uid: number): string;
+}
+
+export interface HttpAccess {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly basicAuth?: { readonly username: string; readonly password: string };
+  readonly insecure?: boolean;
+  readonly redirectsMax?: number | undefined;
+}
+
+export interface Network {
+  readonly connect: (address: string, signal: AbortSignal) => Promise<Duplex>;
+  readonly fetchPage: (url: string, signal: AbortSignal, access: HttpAccess) => AsyncIterable<string>;
+}
+
+export interface Access {
+  readonly found: Found;
+  readonly settings: Partial<ServiceSettings>;
+  /** The user that runs the agent. */
+  readonly user: string;
+  /** '' if the user has given none. */
+  readonly password: string;
+  /** A command that asks for the password, and stores it where the agent looks. */
+  readonly passwordRemedy: string;
+  /** A command that makes the agent try again. */
+  readonly retryCommand: string;
+  /** Aborted after any failure, and when the service is no longer read. That closes its connections. */
+  readonly signal: AbortSignal;
+  /** Logs that a part of the page is missing. */
+  warn(problem: string): void;
+  connect(): Promise<Duplex>;
+  /** Gives the page at its address. Throws a Refusal if the server answers with something else. */
+  fetchPage(): AsyncIterable<string>;
+}
+
+export interface Reader {
+  /** Returns the servers that these processes run. It connects to nothing. */
+  find(processes: readonly ServiceProcess[], host: HostView, known: KnownService): Found[];
+  /** Returns a function that reads one page, without the metric `up`. It is called again until it fails. */
+  open(access: Access): () => Promise<string>;
+}
+
+/** The server works, but will not let the agent read until somebody changes something. @param message a sentence. */
+export class Refusal extends Error {
+  readonly remedy: string | undefined;
+
+  constructor(message: string, remedy?: string) {
+    super(message);
+    this.remedy = remedy;
+  }
+}
+
+/** The server is starting, full or slow, and needs no help to answer later. */
+export class Busy extends Error {}

@@ -1,0 +1,30 @@
+// Exporters, and programs that have their own /metrics. The scraper reads their pages; this only checks that there is one.
+import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
+import { type Found, type Reader, Refusal } from '../reader.ts';
+
+const FIRST_CHARACTERS = 200;
+
+export const ownPage: Reader = {
+  find(processes, { listeners }, { ports, setup }) {
+    const found = processes.flatMap((process): Found[] => {
+      const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
+      const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
+      const own = listenersOf(process, listeners);
+      const [at] = (told === undefined ? ports : [Number(told)]).flatMap((port) =>
+        own.filter((one) => one.port === port),
+      );
+      return at === undefined ? [] : [{ port: at.port, address: `http://${addressOf(at)}${path}`, remedy: setup }];
+    });
+    const [port = 0] = ports;
+    const isServer = processes.some((process) => listenersOf(process, listeners).length > 0);
+    if (found.length > 0 || setup === undefined || !isServer) return found;
+    const obstacle = `It serves no metrics on port ${port}; add this to its configuration, and restart it.`;
+    return [{ port, address: '', obstacle, remedy: setup }];
+  },
+  open: (access) => async () => {
+    let text = '';
+    for await (const piece of access.fetchPage()) if ((text += piece).length >= FIRST_CHARACTERS) break;
+    if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
+    throw new Refusal(`${access.found.address} is no page of metrics.`, access.found.remedy);
+  },
+};

@@ -1,0 +1,195 @@
+// Reads PostgreSQL by its socket, as the agent's own user. The connection stays open, so that the agent still reads a server that has no
+// connections left.
+import { statSync } from 'node:fs';
+import type Postgres from 'postgres';
+import { limits } from '../../../../core/limits.ts';
+import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/services/listeners.ts';
+import { Page } from '../../../../core/services/page.ts';
+import { shellWord } from '../../../../core/services/shell.ts';
+import { readText } from '../../host/files.ts';
+import { type Access, Busy, type Found, type Reader, Refusal } from '../reader.ts';
+import { QUERIES, type Query } from './postgresql-queries.ts';
+
+type Sql = Postgres.Sql;
+type Row = Readonly<Record<string, unknown>>;
+
+const { rowsBytesMax, statementMs, costlyEveryReadings, failedEveryReadings } = limits.services;
+const SOCKET = /\/\.s\.PGSQL\.(\d{1,5})$/;
+const VERSION_MIN = 100_000;
+
+/** Loaded at the first connection, so that an agent that only lists the server does not pay for it. */
+let driver: Promise<{ default: typeof Postgres }> | undefined;
+
+function ownerOf(path: string): number | undefined {
+  try {
+    return statSync(path).uid;
+  } catch {
+    return undefined;
+  }
+}
+
+const roleOf = ({ settings, user }: Access): string => settings.user ?? user;
+const databaseOf = ({ settings }: Access): string => settings.database ?? 'postgres';
+const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+
+function remedies(access: Access) {
+  const { port, address, owner = 'postgres' } = access.found;
+  const sudo = `sudo -u ${shellWord(owner)}`;
+  const place = SOCKET.test(address) ? ` -h ${shellWord(address.replace(SOCKET, ''))}` : '';
+  const psql = `${sudo} psql -X${place} -p ${port}${access.settings.database ? ` -d ${shellWord(databaseOf(access))}` : ''}`;
+  const run = (sql: string) => `${psql} -c ${shellWord(sql)} && ${access.retryCommand}`;
+  const line = `1i local ${quoted(databaseOf(access))} ${quoted(roleOf(access))} peer`;
+  const allow = `${sudo} sed -i ${shellWord(line)} "$(${psql} -Atc 'SHOW hba_file')" && ${run('SELECT pg_reload_conf()')}`;
+  return { run, allow, mayUsePeer: SOCKET.test(address) && roleOf(access) === access.user };
+}
+
+function passwordRefusal(access: Access): Refusal {
+  const { allow, mayUsePeer } = remedies(access);
+  return mayUsePeer
+    ? new Refusal(`Its pg_hba.conf does not let the user ${access.user} in without a password.`, allow)
+    : new Refusal(
+        `It needs the password of the role ${roleOf(access)}, which must be in pg_monitor.`,
+        access.passwordRemedy,
+      );
+}
+
+/** The server translates its messages, but not its codes and the names of its functions. */
+function explained(error: unknown, access: Access): unknown {
+  if (!(error instanceof Error) || error.name !== 'PostgresError') return error;
+  const { code = '', routine, message } = error as Error & { code?: string; routine?: string };
+  const [{ run, allow, mayUsePeer }, role] = [remedies(access), quoted(roleOf(access))];
+  if (/^5[37]/.test(code)) return new Busy(message);
+  if (code === '28P01')
+    return new Refusal(`It does not accept the password of the role ${role}.`, access.passwordRemedy);
+  if (code === '28000' && routine === 'InitializeSessionUserId')
+    return /not permitted/.test(message)
+      ? new Refusal(`The role ${role} may not log in.`, run(`ALTER ROLE ${role} LOGIN`))
+      : new Refusal(
+          `It has no role ${role}; if it is a standby, create the role on its primary.`,
+          run(`CREATE ROLE ${role} LOGIN IN ROLE pg_monitor`),
+        );
+  if (code === '28000' && mayUsePeer) return new Refusal(`Its pg_hba.conf does not let the role ${role} in.`, allow);
+  if (code === '42501')
+    return new Refusal(
+      `It answers: ${message}.`,
+      run(`GRANT CONNECT ON DATABASE ${quoted(databaseOf(access))} TO ${role}`),
+    );
+  const remedy = code === '3D000' ? `--service postgresql:${access.found.port}.database=template1` : undefined;
+  return new Refusal(`It answers: ${message}.`, remedy);
+}
+
+/** @param received is told the size of each piece, and returns false if that is too much. */
+async function connect(access: Access, received: (bytes: number) => boolean): Promise<Sql> {
+  const { default: postgres } = await (driver ??= import('postgres'));
+  let connections = 0;
+  const sql = postgres({
+    ...{ host: 'localhost', port: access.found.port, user: roleOf(access), database: databaseOf(access), ssl: false },
+    ...{
+      max: 1,
+      backoff: () => 0,
+      max_lifetime: null,
+      idle_timeout: 0,
+      fetch_types: false,
+      prepare: false,
+      onnotice() {},
+    },
+    connection: { application_name: 'vedette', search_path: 'pg_catalog', statement_timeout: statementMs },
+    // Without this function, the package would look in PGPASSWORD and ~/.pgpass.
+    password() {
+      if (access.password === '') throw passwordRefusal(access);
+      return access.password;
+    },
+    // The package would connect to a full server again and again.
+    async socket() {
+      if (connections++ > 0) throw new Busy('it has no connections left, or has closed that of the agent');
+      const socket = await access.connect();
+      return socket.on('data', ({ length }: Buffer) => {
+        if (!received(length)) socket.destroy(new Error('its answer is too long'));
+      });
+    },
+  });
+  access.signal.addEventListener('abort', () => void sql.end({ timeout: 0 }).catch(() => {}));
+  return sql;
+}
+
+/** @returns the version of the server. */
+async function checkServer(sql: Sql, access: Access): Promise<number> {
+  const [first] = await sql.unsafe(`SELECT current_setting('server_version_num') AS version,
+    (SELECT pg_has_role(oid, 'USAGE') FROM pg_roles WHERE rolname = 'pg_monitor') AS may`);
+  const [version, role] = [Number(first?.['version']), quoted(roleOf(access))];
+  if (!(version >= VERSION_MIN)) throw new Refusal('The agent reads only PostgreSQL 10 and later.');
+  if (first?.['may'] === true) return version;
+  const remedy = remedies(access).run(`ALTER ROLE ${role} INHERIT; GRANT pg_monitor TO ${role}`);
+  throw new Refusal(`The role ${role} may not read its statistics.`, remedy);
+}
+
+function addRows(page: Page, server: string, query: Query, rows: readonly Row[]): void {
+  const { prefix, suffix = '', labels = [], counters } = query;
+  for (const row of rows) {
+    const own = {
+      ...Object.fromEntries(labels.map((label) => [label, `${(row[label] as string | null) ?? ''}`])),
+      server,
+    };
+    for (const [column, value] of Object.entries(row))
+      if (!labels.includes(column) && typeof value !== 'object')
+        page.add(`${prefix}_${column}${suffix}`, Number(value), own, counters?.test(column));
+  }
+}
+
+export const postgresql: Reader = {
+  find(processes, { root, listeners, userName }, { ports }) {
+    const users = new Set(processes.map(({ uid }) => uid));
+    const paths = parseSocketPaths(readText(`${root}/proc/net/unix`)).filter((path) => SOCKET.test(path));
+    // Anybody can write to /tmp, so the other places come first. PgBouncer has such a socket, too, but no lock beside it.
+    paths.sort((a, b) => Number(a.startsWith('/tmp/')) - Number(b.startsWith('/tmp/')));
+    const bySocket = paths.flatMap((address): Found[] => {
+      const uid = ownerOf(`${root}${address}.lock`) ?? -1;
+      return users.has(uid) ? [{ port: Number(SOCKET.exec(address)?.[1]), address, owner: userName(uid) }] : [];
+    });
+    const byPort = processes.flatMap((process) => {
+      if (process.title.startsWith('postgres: ')) return [];
+      const port = Number(/ (?:-p ?|--port=|-c port=)(\d+)/.exec(process.title)?.[1] ?? ports[0]);
+      const listener = listenersOf(process, listeners).find((one) => one.port === port);
+      return listener === undefined ? [] : [{ port, address: addressOf(listener), owner: userName(process.uid) }];
+    });
+    return [...bySocket, ...byPort];
+  },
+  open(access) {
+    const server = access.found.address.replace(SOCKET, ':$1');
+    /** The answers that are used again, until the reading with this number. */
+    const kept = new Map<Query, { readonly rows: readonly Row[]; readonly until: number }>();
+    let [readings, bytes, version] = [0, 0, 0];
+    let sql: Sql | undefined;
+
+    async function rowsOf(query: Query, client: Sql): Promise<readonly Row[]> {
+      const known = kept.get(query);
+      if (known !== undefined && readings < known.until) return known.rows;
+      try {
+        const rows = await client.unsafe(query.sql);
+        if (query.isCostly) kept.set(query, { rows, until: readings + costlyEveryReadings });
+        return rows;
+      } catch (error) {
+        // A query that is too slow or forbidden costs only its own series. Each try is a line in the server's log.
+        if (!(error instanceof Error && 'code' in error && /^(?:57014|42...|58P01)$/.test(String(error.code))))
+          throw error;
+        kept.set(query, { rows: [], until: readings + (query.isCostly ? failedEveryReadings : costlyEveryReadings) });
+        access.warn(`${query.prefix}_* is left out: ${error.message}`);
+        return [];
+      }
+    }
+
+    return async () => {
+      [readings, bytes] = [readings + 1, 0];
+      try {
+        sql ??= await connect(access, (more) => (bytes += more) <= rowsBytesMax);
+        version ||= await checkServer(sql, access);
+        const page = new Page();
+        for (const query of QUERIES)
+          if (version >= (query.since ?? 0)) addRows(page, server, query, await rowsOf(query, sql));
+        return page.text;
+      } catch (error) {
+        throw explained(error, access);
+      }
+    };
+  },
+};

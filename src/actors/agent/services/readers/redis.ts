@@ -1,0 +1,75 @@
+// Reads Redis and Valkey with INFO. The connection stays open, so that the agent still reads a server that has no connections left.
+import { limits } from '../../../../core/limits.ts';
+import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
+import { redisPage } from '../../../../core/services/redis-info.ts';
+import { shellWord } from '../../../../core/services/shell.ts';
+import { type Access, Busy, type Found, type Reader, Refusal } from '../reader.ts';
+
+type Ask = (...words: string[]) => Promise<string>;
+
+function errorOf(message: string, { passwordRemedy, password, settings }: Access): Error {
+  if (/^(?:LOADING|BUSY|MASTERDOWN|ERR max number of clients)/.test(message)) return new Busy(message);
+  if (message.startsWith('NOAUTH')) return new Refusal('It needs a password.', passwordRemedy);
+  if (/^(?:WRONGPASS|ERR invalid password)/.test(message))
+    return new Refusal('It does not accept the password.', passwordRemedy);
+  if (message.startsWith('NOPERM'))
+    return new Refusal(
+      'It does not allow INFO; run this in redis-cli.',
+      `ACL SETUSER ${settings.user ?? 'default'} +info`,
+    );
+  if (message.startsWith('DENIED'))
+    return new Refusal('Its protected mode allows only loopback; add that to its line "bind".', 'bind 127.0.0.1');
+  // The error for an unknown command quotes its arguments.
+  return new Refusal(`It answers: ${password === '' ? message : message.replaceAll(password, '…')}`);
+}
+
+async function connect(access: Access): Promise<Ask> {
+  const socket = await access.connect().catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
+    throw new Refusal(
+      'The agent may not use its socket; set unixsocketperm to 770, run this, and restart the agent.',
+      `sudo usermod -aG ${shellWord(access.found.owner ?? 'redis')} ${shellWord(access.user)}`,
+    );
+  });
+  const pieces: AsyncIterator<string> = socket.setEncoding('latin1')[Symbol.asyncIterator]();
+  const ask: Ask = async (...words) => {
+    socket.write(`*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`);
+    for (let text = ''; text.length <= limits.services.infoBytesMax; ) {
+      const piece = await pieces.next();
+      if (piece.done === true) throw new Error('it closed the connection');
+      text += piece.value;
+      if (!/^[-+$]/.test(text)) throw new Refusal('It does not answer as Redis does.');
+      const end = text.indexOf('\r\n');
+      if (end < 0) continue;
+      if (text[0] === '-') throw errorOf(text.slice(1, end), access);
+      if (text[0] === '+' || text.length >= end + 4 + Number(text.slice(1, end))) return text.slice(end + 2);
+    }
+    throw new Error('its answer is too long');
+  };
+  const { password, settings } = access;
+  if (password !== '')
+    await ask('AUTH', ...(settings.user === undefined ? [] : [settings.user]), password).catch((error: unknown) => {
+      // A server that no longer has a password lets everybody read.
+      if (!(error instanceof Refusal && /without any password|no password is set/.test(error.message))) throw error;
+    });
+  return ask;
+}
+
+export const redis: Reader = {
+  find: (processes, { listeners, userName }, { ports }) =>
+    processes.flatMap((process): Found[] => {
+      const [title, owner] = [process.title, userName(process.uid)];
+      const socket = /^\S+ unixsocket:(\/\S+)/.exec(title)?.[1];
+      if (socket !== undefined) return [{ port: 0, address: socket, owner }];
+      const port = Number((/^\S+ \S*:(\d+)(?: |$)/.exec(title) ?? / --port (\d+)/.exec(title))?.[1] ?? ports[0]);
+      const listener = listenersOf(process, listeners).find((one) => one.port === port);
+      return listener === undefined ? [] : [{ port, address: addressOf(listener), owner }];
+    }),
+  open(access) {
+    let connection: Promise<Ask> | undefined;
+    return async () => {
+      const ask = await (connection ??= connect(access));
+      return redisPage(await ask('INFO', 'all'));
+    };
+  },
+};

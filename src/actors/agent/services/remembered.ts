@@ -1,0 +1,56 @@
+// Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
+// has its `home` (reader.ts). The user deletes the file of a service that was removed on purpose.
+import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { namesIn, readWord } from '../host/files.ts';
+import { idOf, type RememberedService } from './plan.ts';
+
+export interface Remembered {
+  list(): RememberedService[];
+  add(service: RememberedService): void;
+  remove(service: Omit<RememberedService, 'home'>): void;
+  /** Changes when somebody touches the directory. */
+  touchedAt(): number;
+}
+
+/** The queue is on the same disk, and reports its problems. */
+function succeeds(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function rememberedIn(directory: string): Remembered {
+  /** Those that the disk has not taken yet. */
+  const unsaved = new Map<string, RememberedService>();
+  function save(): void {
+    succeeds(() => mkdirSync(directory, { recursive: true }));
+    for (const [id, { home }] of unsaved)
+      if (succeeds(() => writeFileSync(`${directory}/${id}`, home))) unsaved.delete(id);
+  }
+  return {
+    list() {
+      save();
+      const saved = namesIn(directory).flatMap((id) => {
+        const [, name, port] = /^(.+)-(\d{1,5})$/.exec(id) ?? [];
+        return name === undefined ? [] : [{ name, port: Number(port), home: readWord(`${directory}/${id}`) }];
+      });
+      return [...saved, ...unsaved.values()];
+    },
+    add(service) {
+      unsaved.set(idOf(service), service);
+      save();
+    },
+    remove(service) {
+      unsaved.delete(idOf(service));
+      succeeds(() => rmSync(`${directory}/${idOf(service)}`));
+    },
+    touchedAt() {
+      let at = 0;
+      succeeds(() => (at = statSync(directory).mtimeMs));
+      return at;
+    },
+  };
+}

@@ -1,0 +1,222 @@
+// An agent finds Debian's PostgreSQL, Redis and nginx, and a user follows its hints. The tests build on each other.
+// level: slow
+// watchdog: 400s
+// needs: postgresql redis-server nginx postgres-exporter redis-exporter nginx-exporter curl ip
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { readSample, readSeries } from '../../src/core/protocols/scrape/exposition.ts';
+import { shellWord } from '../../src/core/services/shell.ts';
+import { mayMakeHost, type ServiceHost, startServiceHost } from '../support/service-host.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('services');
+const WAIT_MS = 60_000;
+const PSQL = 'sudo -u postgres psql -qAt';
+const MAIN = '$(ls /etc/postgresql) main';
+let host: ServiceHost;
+
+const as = (user: string) => `setpriv --reuid ${user} --regid $(id -g ${user}) --clear-groups`;
+const startAgent = (flags: string) =>
+  host.start(
+    'agent',
+    `${as('nobody')} vedette agent --brokers 127.0.0.1:7411 --host-id db --data /run/agent --programs off --scrape-interval 1s ${flags}`,
+  );
+
+async function restartAgent(flags: string): Promise<void> {
+  await host.stop('agent');
+  await startAgent(flags);
+}
+
+async function listed(): Promise<Pick<Json<'Host'>, 'services' | 'jobs'>> {
+  const text = await host.run('curl -sf 127.0.0.1:7511/api/v1/hosts/db || true');
+  return text === '' ? { services: [], jobs: [] } : (JSON.parse(text) as Json<'Host'>);
+}
+
+async function query(promql: string) {
+  const text = await host.run(
+    `curl -s 127.0.0.1:7511/prometheus/api/v1/query --data-urlencode ${shellWord(`query=${promql}`)}`,
+  );
+  const { data } = JSON.parse(text) as {
+    data: { result: { metric: Record<string, string>; value: [number, string] }[] };
+  };
+  return data.result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) }));
+}
+
+async function becomes(what: string, read: () => Promise<unknown>, wanted: unknown): Promise<void> {
+  let last: unknown;
+  const isEqual = async () => JSON.stringify((last = await read())) === JSON.stringify(wanted);
+  await until(what, isEqual, WAIT_MS).catch(async (error: unknown) => {
+    console.log((await listed()).services, await host.run('tail /var/log/agent.log'));
+    assert.equal(last, wanted, what);
+    throw error;
+  });
+}
+
+const valuesBecome = (promql: string, ...wanted: number[]) =>
+  becomes(promql, async () => (await query(promql)).map(({ value }) => value), wanted);
+const statesBecome = (...wanted: string[]) =>
+  becomes(
+    'the services',
+    async () => (await listed()).services.map((one) => `${one.name} ${one.port} ${one.state}`),
+    wanted,
+  );
+
+/** Waits for the reason, and pastes its remedy into a shell. */
+async function follow(port: number, reason: RegExp, typed = ''): Promise<void> {
+  const service = async () => (await listed()).services.find((one) => one.port === port);
+  await becomes(`${reason}`, async () => reason.test((await service())?.reason ?? ''), true);
+  await host.run(`{ ${(await service())?.remedy}\n} <<< ${shellWord(typed)}`);
+}
+
+test.before(async () => {
+  host = await startServiceHost();
+  const addresses = '--peers b=127.0.0.1:7411 --grpc 127.0.0.1:7411 --http 127.0.0.1:7511';
+  await host.start('broker', `vedette broker --id b ${addresses} --shards 1 --data /run/broker`);
+});
+test.after(() => host.close());
+
+test('by default, the agent lists the services, and connects to none', async () => {
+  await startAgent('');
+  await statesBecome('postgresql 5432 found', 'redis 6379 found', 'nginx 80 found');
+  assert.equal(new Set((await listed()).services.map(({ remedy }) => remedy)), new Set(['--services auto']));
+  assert.match(await host.run('redis-cli info stats'), 'total_connections_received:1\r');
+  assert.not.match(await host.run('cat /var/log/postgresql/*'), /nobody|invalid/);
+  assert.is(await host.run('cat /var/log/nginx/access.log'), '');
+});
+
+test('following only the hints gives the series of all three', async () => {
+  await restartAgent('--services auto');
+  await statesBecome('postgresql 5432 refused', 'redis 6379 read', 'nginx 80 refused');
+  await valuesBecome('{__name__=~"(pg|redis|nginx)_up"}', 1);
+  await follow(5432, /no role "nobody"/);
+  await follow(80, /no page with stub_status/);
+  await statesBecome('postgresql 5432 read', 'redis 6379 read', 'nginx 80 read');
+  await valuesBecome('{__name__=~"(pg|redis|nginx)_up"}', 1, 1, 1);
+  assert.is(await host.run('cat /var/log/nginx/access.log'), '');
+});
+
+test('a second cluster and a second Redis stay apart, and their replication is measured', async () => {
+  await host.run(`v=$(ls /etc/postgresql); pg_createcluster $v copy -p 5433 -- --no-sync; d=/var/lib/postgresql/$v/copy; rm -r $d
+    sudo -u postgres pg_basebackup -D $d -R -C -S copy -c fast -N
+    sed -i '1i local all nobody scram-sha-256' /etc/postgresql/$v/copy/pg_hba.conf; pg_ctlcluster $v copy start`);
+  const flags = "--port 6380 --dir /run/redis --replicaof 127.0.0.1 6379 --requirepass 's3 $cret'";
+  await host.run('redis-cli config set repl-diskless-sync-delay 0');
+  await host.start('replica', `${as('redis')} redis-server ${flags}`);
+  await follow(5433, /pg_hba.conf/);
+  await follow(6380, /needs a password/, 'wrong');
+  await follow(6380, /does not accept the password/, 's3 $cret');
+  await valuesBecome('sort(pg_replication_is_replica)', 0, 1);
+  await valuesBecome('pg_replication_slots_active{slot_name="copy",port="5432"}', 1);
+  await valuesBecome('pg_stat_replication_pg_wal_lsn_diff{slot_name="copy",state="streaming"}', 0);
+  await valuesBecome('redis_master_link_up{port="6380",master_port="6379"}', 1);
+  await valuesBecome('count(redis_connected_slave_lag_seconds{port="6379",slave_port="6380"})', 1);
+  await host.run(`${PSQL} -c 'CREATE TABLE a ()'`);
+  await becomes('the copy', () => host.run(`${PSQL} -p 5433 -c "SELECT to_regclass('a')"`), 'a\n');
+  await host.run(`${PSQL} -p 5433 -c 'SELECT pg_wal_replay_pause()'; ${PSQL} -c 'CREATE TABLE b ()'`);
+  await valuesBecome('pg_replication_lag_seconds{port="5433"} > bool 0', 1);
+  await valuesBecome('pg_stat_replication_pg_wal_lsn_diff > bool 0', 1);
+});
+
+/** Debian's exporters are older than these names. */
+const NEWER =
+  /^(?:pg_(?:wal|postmaster|database_wraparound|stat_checkpointer)_|pg_replication_(?:is|la)|redis_(?:max_clients|total_system))/;
+/** Time passes between two readings, and the readers themselves change these. */
+const MOVING =
+  /^redis_(?:uptime|cpu|mem|net|comm|conn|master_repl)|^nginx_|^pg_stat_(?:activity|bgwriter|database_(?:xact|blks|tup|numb|sess|active|idle))|^pg_locks|lsn_diff/;
+
+test("the series have the names, labels and values of Debian's exporters, which replace the readers", async () => {
+  await host.run(`${PSQL} -c 'CREATE DATABASE "a ""shop"""'; redis-cli -n 3 mset a 1 b 2; redis-cli -n 3 expire a 9999
+    redis-cli get nothing; redis-cli config set maxmemory 100mb; curl -s 127.0.0.1/[1-50]`);
+  await restartAgent('--services auto --service postgres_exporter=off,redis_exporter=off,nginx_exporter=off');
+  const source = 'DATA_SOURCE_NAME="host=/var/run/postgresql user=postgres"';
+  await host.start('pg', `${source} ${as('postgres')} ${process.env['VEDETTE_POSTGRES_EXPORTER']}`);
+  await host.start('redis', `${as('daemon')} ${process.env['VEDETTE_REDIS_EXPORTER']}`);
+  const page = '-nginx.scrape-uri http://127.0.0.1:8008/vedette_status';
+  await host.start('nginx', `${as('daemon')} ${process.env['VEDETTE_NGINX_EXPORTER']} ${page}`);
+  // Only later versions of postgres_exporter name the slot of a replica.
+  const keyOf = ({ instance: _, job: __, port: ___, slot_name: slot = '', ...labels }: Record<string, string>) =>
+    JSON.stringify(
+      Object.entries({ ...labels, slot: labels['state'] ? '' : slot })
+        .filter(([, value]) => value !== '')
+        .sort(([a], [b]) => (a < b ? -1 : 1)),
+    );
+  async function differences(): Promise<string[]> {
+    const text = await host.run('curl -s 127.0.0.1:{9187,9121,9113}/metrics || true');
+    const theirs = text.split('\n').flatMap((line) => {
+      const sample = /^[a-z]/.test(line) ? readSample(line) : '';
+      const labels = typeof sample === 'string' ? '' : readSeries(sample.series);
+      return typeof labels === 'string' || typeof sample === 'string'
+        ? []
+        : [{ labels: Object.fromEntries(labels), value: sample.value }];
+    });
+    const ours = await query('{__name__=~"(pg|redis|nginx)_.+",port=~"5432|6379|80"}');
+    if (ours.length < 250) return [`only ${ours.length} series`];
+    return ours.flatMap(({ labels, value }) => {
+      const name = labels['__name__'] ?? '';
+      // The exporter of Redis has more labels here.
+      const isSame = (other: Record<string, string>) =>
+        name === 'redis_instance_info'
+          ? keyOf({ ...other, ...labels }) === keyOf(other)
+          : keyOf(other) === keyOf(labels);
+      const other = theirs.find((one) => isSame(one.labels))?.value ?? Number.NaN;
+      const slack = MOVING.test(name) ? 20 + other / 2 : 0;
+      return NEWER.test(name) || Math.abs(value - other) <= slack ? [] : [`${keyOf(labels)}: ${value}, not ${other}`];
+    });
+  }
+  await becomes('the differences', differences, []);
+  await valuesBecome(
+    'pg_database_wraparound_age_datfrozenxid_seconds{datname="postgres",port="5432"}',
+    Number(await host.run(`${PSQL} -c "SELECT age(datfrozenxid) FROM pg_database WHERE datname = 'postgres'"`)),
+  );
+
+  await restartAgent('--services auto --scrape cache=http://localhost:9121/metrics');
+  const jobs = async () =>
+    (await query('{__name__=~"(pg|redis|nginx)_up"}'))
+      .map(({ labels }) => `${labels['job']} ${labels['port'] ?? ''}`)
+      .sort();
+  await becomes('the jobs', jobs, [
+    'cache ',
+    'nginx_exporter 9113',
+    'postgres_exporter 9187',
+    'postgresql 5433',
+    'redis 6380',
+  ]);
+  assert.equal(
+    (await listed()).services.filter(({ state }) => state !== 'read'),
+    [],
+  );
+  await restartAgent('--services auto --service postgres_exporter=off,redis_exporter=off,nginx_exporter=off');
+  await valuesBecome('count({__name__=~"(pg|redis|nginx)_up",job=~"postgresql|redis|nginx"} == 1)', 5);
+  for (const name of ['pg', 'redis', 'nginx']) await host.stop(name);
+});
+
+test('a server without free connections is still read, and one that hangs delays no other', async () => {
+  await host.run('redis-cli config set maxclients 1');
+  await valuesBecome('redis_config_maxclients{port="6379"}', 1);
+  await host.run('kill -STOP $(cat /run/replica.job)');
+  await valuesBecome('redis_up{port="6380"}', 0);
+  await valuesBecome('count_over_time(redis_up{port="6379"}[10s]) > bool 2', 1);
+  await host.run('kill -CONT $(cat /run/replica.job)');
+  await valuesBecome('redis_up', 1, 1);
+});
+
+test('a server that stops is down, also after a restart of the agent, until it returns or its file is deleted', async () => {
+  await host.run(`pg_ctlcluster ${MAIN} stop; nginx -s stop`);
+  await valuesBecome('pg_up{port="5432"} or on (job) nginx_up{job="nginx"}', 0, 0);
+  await host.stop('agent');
+  const stoppedAt = Date.now() / 1000;
+  await startAgent('--services auto');
+  await valuesBecome(`timestamp(pg_up{port="5432"}) > bool ${stoppedAt}`, 1);
+  await valuesBecome('max_over_time(pg_up{port="5432"}[2s])', 0);
+  await valuesBecome('min(min_over_time(up{job=~"postgresql|redis|nginx"}[1h]))', 1);
+  await host.run(`pg_ctlcluster ${MAIN} start`);
+  await valuesBecome('pg_up{port="5432"}', 1);
+  const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};
+  await host.run(`rm ${/delete (\S+)\.$/.exec(reason)?.[1]}`);
+  await valuesBecome('{job="nginx"}');
+  assert.not.ok((await listed()).services.some(({ name }) => name === 'nginx'));
+});
+
+if (mayMakeHost) test.run();
+else console.log('# this user cannot make namespaces, so the tests with real services are left out');

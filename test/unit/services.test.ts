@@ -1,0 +1,313 @@
+// The services of a made-up /proc, with servers in memory and a virtual clock. test/integration/services.test.ts has the real ones.
+import { mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
+import { rememberedIn } from '../../src/actors/agent/services/remembered.ts';
+import { RunningService } from '../../src/actors/agent/services/running-service.ts';
+import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
+import { watchServices } from '../../src/actors/agent/services/watch-services.ts';
+import { isLoopbackHost, parseListeners } from '../../src/core/services/listeners.ts';
+import { parseServiceSettings } from '../../src/core/services/settings.ts';
+import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+
+await Promise.all(KNOWN_SERVICES.map(readerOf));
+const settingsOf = (text: string) => parseServiceSettings(text, KNOWN_SERVICES, isLoopbackHost);
+const ME = process.getuid?.() ?? 0;
+const INFO = '$21\r\nconnected_clients:7\r\n\r\n';
+const STATUS = 'Active connections: 2 \nserver accepts handled requests\n 5 4 9 \nReading: 0 Writing: 1 Waiting: 1 \n';
+
+function makeHost({ reads = true, settings = '' } = {}) {
+  const [root, clock] = [tempDirectory('services'), createVirtualClock()];
+  const directory = `${root}/data`;
+  const ports = new Map<number, number>();
+  /** The addresses of all connections, and what was sent. */
+  const [asked, sent]: [string[], string[]] = [[], []];
+  const servers = new Map<string, (request: string, socket: Duplex) => string | Buffer>();
+  function write(path: string, text: string): void {
+    mkdirSync(dirname(root + path), { recursive: true });
+    writeFileSync(root + path, text);
+  }
+  /** A null user closes the port. */
+  function listen(port: number, uid: number | null): void {
+    if (uid === null) ports.delete(port);
+    else ports.set(port, uid);
+    const hex = (number: number) => number.toString(16).toUpperCase().padStart(4, '0');
+    const lines = [...ports].map(
+      ([at, user]) => `  0: 00000000:${hex(at)} 00000000:0000 0A 0:0 00:0 0 ${user} 0 ${at} 1\n`,
+    );
+    write('/proc/net/tcp', lines.join(''));
+  }
+  function run(pid: number, uid: number, name: string, title: string): void {
+    write(`/proc/${pid}/comm`, `${name.slice(0, 15)}\n`);
+    write(`/proc/${pid}/cmdline`, title.replaceAll(' ', '\0'));
+    write(`/proc/${pid}/status`, `Name:\tx\nUid:\t${uid}\t${uid}\t${uid}\t${uid}\n`);
+  }
+  function connect(address: string): Promise<Duplex> {
+    asked.push(address);
+    const socket: Duplex = new Duplex({
+      read() {},
+      write(piece: Buffer, _, done) {
+        sent.push(piece.toString());
+        socket.push(servers.get(address)?.(piece.toString(), socket) ?? '');
+        done();
+      },
+    });
+    return Promise.resolve(socket);
+  }
+  async function* fetchPage(url: string, _: AbortSignal, { headers }: { headers?: Readonly<Record<string, string>> }) {
+    asked.push(url);
+    const server = await Promise.resolve(servers.get(url));
+    if (server === undefined) throw new Error('HTTP 404');
+    yield String(server(headers?.['host'] ?? '', new Duplex()));
+  }
+  const common = { clock, warn() {}, intervalMs: 15_000, hostId: 'db', user: 'me', directory, connect, fetchPage };
+  const remembered = rememberedIn(directory);
+  const services = watchServices({
+    ...{ ...common, root, services: KNOWN_SERVICES, settings: settingsOf(settings), isOwnHost: isLoopbackHost },
+    consent: { remedy: 'allow it' },
+    reading: reads
+      ? { remembered, start: (plan, changed) => new RunningService(plan, { ...common, remembered, changed }) }
+      : null,
+  });
+  async function pass(seconds: number): Promise<void> {
+    for (let step = 0; step <= seconds / 5; step++) {
+      clock.advance(step === 0 ? 0 : 5_000);
+      for (let turn = 0; turn < 10; turn++) await setImmediate(clock.advance(0));
+    }
+  }
+  async function scrape(port: number): Promise<string> {
+    let page = '';
+    const target = services.targets().find(({ labels }) => labels['port'] === `${port}`);
+    for await (const piece of target?.read(() => null, new AbortController().signal) ?? []) page += piece;
+    return page;
+  }
+  function redis(port: number, answer: (request: string, socket: Duplex) => string): void {
+    run(port, 104, 'redis-server', `/usr/bin/redis-server *:${port}`);
+    listen(port, 104);
+    servers.set(`127.0.0.1:${port}`, answer);
+  }
+  const list = () => services.list() ?? [];
+  const states = () => list().map(({ name, port, state }) => `${name} ${port} ${state}`);
+  return { root, directory, services, servers, asked, sent, write, listen, run, redis, pass, scrape, list, states };
+}
+
+test('program and port must both fit, and without consent the agent connects to nothing', async () => {
+  const host = makeHost({ reads: false });
+  host.redis(6380, () => INFO);
+  // Another user has the usual port, and a container has its own network.
+  host.run(1, 105, 'valkey-server', 'valkey-server');
+  host.listen(6379, 0);
+  host.run(2, 0, 'etcd', 'etcd');
+  host.write('/proc/2/net/tcp', '');
+  host.listen(2379, 0);
+  // Its files are open to the agent, and the port is not among them.
+  host.run(3, 0, 'caddy', 'caddy run');
+  mkdirSync(`${host.root}/proc/3/fd`);
+  symlinkSync('socket:[1]', `${host.root}/proc/3/fd/3`);
+  host.listen(2019, 0);
+  host.run(4, 9, 'prometheus-mysqld-exporter', '/usr/bin/prometheus-mysqld-exporter --web.listen-address=:9555');
+  host.listen(9555, 9);
+  host.listen(9100, 9);
+  // The second socket is that of PgBouncer.
+  host.run(5, ME, 'postgres', '/usr/lib/postgresql/15/bin/postgres -D /data');
+  host.write(
+    '/proc/net/unix',
+    [5433, 6432].map((port) => `0: 2 0 00010000 0001 01 7 /run/.s.PGSQL.${port}\n`).join(''),
+  );
+  host.write('/run/.s.PGSQL.5433.lock', '');
+  await host.pass(60);
+  assert.equal(host.states(), ['postgresql 5433 found', 'redis 6380 found', 'mysqld_exporter 9555 found']);
+  assert.ok(host.list().every(({ remedy }) => remedy === 'allow it'));
+  assert.equal(host.asked, []);
+  host.listen(6380, null);
+  host.services.leaveOut(['http://localhost:9555/metrics', 'http://other:9187/metrics']);
+  await host.pass(10);
+  assert.equal(host.states(), ['postgresql 5433 found', 'mysqld_exporter 9555 read']);
+});
+
+test('a listener is reached on loopback if it can be, and else at its own address', () => {
+  const hosts = ['0500000A', '0'.repeat(32), '0000000000000000FFFF00000200007F', 'B80D0120000000000000000001000000'];
+  const lines = hosts.map((hex) => ` 0: ${hex}:0050 0:0000 0A 0:0 0:0 0 1 0 5\n`).join('');
+  assert.equal(
+    parseListeners(`${lines} 1: 0100007F:0051 0:0000 01 0:0 0:0 0 1 0 5\n`).map(({ host }) => host),
+    ['[::1]', '127.0.0.2', '10.0.0.5', '[2001:0db8:0000:0000:0000:0000:0000:0001]'],
+  );
+});
+
+test('a refusal gives no series and is tried rarely, but at once after its remedy; a full server is tried often', async () => {
+  const host = makeHost();
+  host.redis(6379, (request) =>
+    request.includes('pässword') ? '+OK\r\n' : host.sent.at(-2)?.includes('AUTH') ? INFO : '-NOAUTH\r\n',
+  );
+  host.redis(6380, () => '-ERR max number of clients reached\r\n');
+  await host.pass(3_600);
+  assert.equal(host.states(), ['redis 6379 refused', 'redis 6380 found']);
+  assert.equal(host.services.targets(), []);
+  const tries = (port: number) => host.asked.filter((address) => address.endsWith(`${port}`)).length;
+  assert.equal([tries(6379), tries(6380)], [14, 121]);
+  assert.not.ok(host.sent.some((request) => request.includes('AUTH')));
+  host.listen(6380, null);
+  await host.pass(10);
+  host.write('/data/redis-6379.password', '\ufeffpässword\r\n');
+  await host.pass(10);
+  assert.equal(host.states(), ['redis 6379 read']);
+  assert.match(host.sent.at(-2) ?? '', '$9\r\npässword\r\n');
+});
+
+test('a PostgreSQL without free connections is asked once each time; a missing role is tried again when the directory is touched', async () => {
+  const host = makeHost({ settings: 'postgresql.address=/run/.s.PGSQL.5432' });
+  let fields = 'C53300\0Mtoo many clients';
+  host.servers.set('/run/.s.PGSQL.5432', () => {
+    const message = Buffer.from(`E\0\0\0\0SFATAL\0${fields}\0\0`);
+    message.writeUInt32BE(message.length - 1, 1);
+    return message;
+  });
+  await host.pass(0);
+  await until('the package is loaded', () => host.asked.length > 0);
+  await host.pass(900);
+  assert.equal([host.states(), host.asked.length], [['postgresql 5432 found'], 31]);
+  fields = 'C28000\0MRolle »me« existiert nicht\0RInitializeSessionUserId';
+  await host.pass(600);
+  assert.match(
+    host.list()[0]?.remedy ?? '',
+    `-c 'CREATE ROLE "me" LOGIN IN ROLE pg_monitor' && sudo touch -c ${host.directory}`,
+  );
+  const before = host.asked.length;
+  utimesSync(host.directory, 1, 1);
+  await host.pass(20);
+  assert.is(host.asked.length, before + 1);
+});
+
+test('a server that hangs or answers endlessly is down, and the others are read meanwhile', async () => {
+  const host = makeHost();
+  for (const port of [7001, 7002, 7003]) host.redis(port, () => INFO);
+  await host.pass(10);
+  host.servers.set('127.0.0.1:7001', () => '');
+  host.servers.set('127.0.0.1:7002', (_, socket) => {
+    socket._read = () => socket.push('x'.repeat(65_536));
+    return '$99999999999\r\n';
+  });
+  const hanging = host.scrape(7001);
+  assert.match(await host.scrape(7002), /redis_up 0\n$/);
+  assert.match(await host.scrape(7003), /redis_up 1\n[^]*redis_connected_clients 7\n/);
+  await host.pass(15);
+  assert.match(await hanging, /redis_up 0\n$/);
+  assert.equal(
+    host.list().map(({ reason }) => reason),
+    ['It does not answer: no answer in 10 s.', 'It does not answer: its answer is too long.', undefined],
+  );
+});
+
+test('a program that takes the port of a stopped service is not asked', async () => {
+  const host = makeHost();
+  host.redis(6379, () => INFO);
+  await host.pass(10);
+  host.listen(6379, null);
+  await host.pass(10);
+  host.listen(6379, 1000);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 0');
+  assert.is(host.asked.length, 1);
+  rmSync(`${host.directory}/redis-6379`);
+  await host.pass(10);
+  assert.equal([host.list(), host.services.targets()], [[], []]);
+});
+
+test('settings give an address or a password to one server, and turn others off', async () => {
+  const file = `${tempDirectory('password')}/secret`;
+  writeFileSync(file, 'hush\n');
+  const host = makeHost({ settings: `redis.password-file=${file},redis:7002=off,redis:7003.address=localhost:1` });
+  for (const port of [6379, 7001, 7002]) host.redis(port, (request) => (request.includes('AUTH') ? '+OK\r\n' : INFO));
+  host.servers.set('localhost:1', () => INFO);
+  await host.pass(10);
+  assert.equal(host.states(), ['redis 6379 read', 'redis 7001 read', 'redis 7003 read']);
+  assert.is(host.sent.filter((request) => request.includes('hush')).length, 1);
+});
+
+test('a wrong setting is named', () => {
+  for (const [text, message] of Object.entries({
+    'postgres=off': 'there is no service "postgres"; did you mean postgresql?',
+    'redis.pasword-file=/a': 'redis has no setting "pasword-file"; did you mean password-file?',
+    'redis=on': 'redis can only be off',
+    'redis:99999=off': 'the highest is 65535',
+    'redis.password-file=a': 'must be an absolute path',
+    'redis.address=localhost': 'redis.address must be HOST:PORT',
+    'redis.address=db.example:6379': 'names db.example; it must be localhost or an IP address of this host',
+    'nginx.address=http://a:b@localhost/': 'must be a URL without a password',
+    'nginx.database=a': 'only postgresql has this setting',
+  }))
+    assert.throws(
+      () => settingsOf(text),
+      (error: Error) => error.message.includes(message),
+      text,
+    );
+});
+
+test('the page of nginx is found in its configuration, and a new port is no second nginx', async () => {
+  const host = makeHost();
+  host.write(
+    '/etc/nginx/nginx.conf',
+    'stream { server { listen 25; } }\r\nhttp { # }\r\n include sites/*; include nginx.conf/x; }',
+  );
+  const site = (port: number) =>
+    `server { listen [::]:${port} ssl; server_name *.a "b.example"; add_header a "};"; location = /s { stub_status on; } }`;
+  host.write('/etc/nginx/sites/a', site(8443));
+  host.run(1, 0, 'nginx', 'nginx: master process /usr/sbin/nginx -g daemon on;');
+  for (const port of [22, 25, 8443, 8008]) host.listen(port, 0);
+  await host.pass(10);
+  assert.equal([host.states(), host.asked], [['nginx 8443 refused'], ['https://127.0.0.1:8443/s']]);
+  assert.match(
+    host.list()[0]?.remedy ?? '',
+    /:8009;.* tee \/etc\/nginx\/sites\/vedette-status.conf && sudo \/usr\/sbin\/nginx -s reload$/,
+  );
+  for (const port of [8443, 9443])
+    host.servers.set(`https://127.0.0.1:${port}/s`, (name) => (name === 'b.example' ? STATUS : ''));
+  await host.pass(30);
+  assert.match(
+    await host.scrape(8443),
+    /nginx_up 1\n[^]*handled counter\nnginx_connections_handled 4\n[^]*nginx_http_requests_total 9\n/,
+  );
+  host.write('/etc/nginx/sites/a', site(9443));
+  host.run(2, 33, 'nginx', 'nginx: worker process');
+  host.listen(8443, null);
+  host.listen(9443, 0);
+  await host.pass(10);
+  assert.is(await host.scrape(8443), 'nginx_up NaN\n');
+  assert.equal([host.states(), host.services.targets().length], [['nginx 9443 read'], 1]);
+});
+
+test("root is not told to load another user's nginx, whose includes may be endless", async () => {
+  const host = makeHost();
+  host.write(
+    '/home/a/n.conf',
+    `http { include *; include *; include *; include *; include *; server { listen 8081; } }`,
+  );
+  host.run(1, 1000, 'nginx', 'nginx: master process /home/a/nginx -c /home/a/n.conf');
+  host.listen(8081, 1000);
+  await host.pass(0);
+  assert.match(host.list()[0]?.remedy ?? '', /^# Add this to the block "http".*\nserver \{.*\}$/);
+});
+
+test('a program with its own page is scraped, or told how to turn it on', async () => {
+  const host = makeHost();
+  host.run(1, 0, 'haproxy', '/usr/sbin/haproxy -Ws');
+  host.listen(80, 0);
+  host.run(2, 7, 'caddy', 'caddy run');
+  host.listen(2019, 7);
+  host.servers.set('http://127.0.0.1:2019/metrics', () => '<html>');
+  await host.pass(10);
+  assert.equal([host.states(), host.asked.length], [['caddy 2019 refused', 'haproxy 8405 refused'], 1]);
+  assert.match(host.list()[1]?.remedy ?? '', 'bind 127.0.0.1:8405');
+  host.listen(8405, 0);
+  host.servers.set('http://127.0.0.1:8405/metrics', () => 'haproxy_process_nbproc 1\n');
+  await host.pass(10);
+  assert.is(await host.scrape(8405), 'haproxy_process_nbproc 1\n');
+});
+
+test.run();
