@@ -196,9 +196,9 @@ test('a server without free connections is still read, and one that hangs delays
   await valuesBecome('redis_config_maxclients{port="6379"}', 1);
   await host.run('kill -STOP $(cat /run/replica.job)');
   await valuesBecome('redis_up{port="6380"}', 0);
-  await valuesBecome('count_over_time(redis_up{port="6379"}[10s]) > bool 2', 1);
+  await valuesBecome(`timestamp(redis_config_maxclients{port="6379"}) > bool ${Date.now() / 1000}`, 1);
   await host.run('kill -CONT $(cat /run/replica.job)');
-  await valuesBecome('redis_up', 1, 1);
+  await valuesBecome('redis_up{job="redis"}', 1, 1);
 });
 
 test('a server that stops is down, also after a restart of the agent, until it returns or its file is deleted', async () => {
