@@ -9,7 +9,10 @@ const NAMESPACES = ['--net', '--pid', '--fork', '--mount-proc', '--kill-child'];
 
 export const mayMakeHost = process.getuid?.() === 0 && spawnSync('unshare', [...NAMESPACES, 'true']).status === 0;
 
-/** The program is mounted, because other users may not be able to enter the checkout. `sudo` may not be installed. */
+/**
+ * The program is mounted, because other users may not be able to enter the checkout. `sudo` may not be installed. The host ends with its
+ * standard input, so also if the test is killed.
+ */
 const SET_UP = `set -e
 ip link set lo up
 for d in /run /dev/shm /var/log /etc/postgresql /var/lib/postgresql /var/lib/redis /var/lib/nginx; do mount -t tmpfs -o mode=755 tmpfs $d; done
@@ -27,7 +30,7 @@ pg_createcluster --start $(ls /usr/lib/postgresql | tail -1) main -- --no-sync >
 runuser -u redis -- redis-server /etc/redis/redis.conf
 nginx
 echo ready
-while :; do sleep 3600 & wait; done`;
+cat; exit`;
 
 export interface ServiceHost {
   /** Runs a command of bash there, as root. Rejects if it fails. */
