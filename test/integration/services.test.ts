@@ -214,7 +214,7 @@ test('a server that stops is down, also after a restart of the agent, until it r
   await valuesBecome('pg_up{port="5432"}', 1);
   const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};
   await host.run(`rm ${/delete (\S+)\.$/.exec(reason)?.[1]}`);
-  await valuesBecome('{job="nginx"}');
+  await valuesBecome('{job="nginx",__name__!="ALERTS"}');
   assert.not.ok((await listed()).services.some(({ name }) => name === 'nginx'));
 });
 
