@@ -44,10 +44,12 @@ steps:
       value: 1000,
       to: 9000,
     }
+  - { at: 1s, fault: metric, target: "agent:host-2", metric: pg_replication_is_streaming, value: 0 }
 expect:
   - { alert-once: postgresql-down }
   - { alert-once: postgresql-connections-full }
   - { alert-once: postgresql-replication-broken }
+  - { alert-once: postgresql-replica-cut-off }
   - { alert-once: postgresql-replica-late }
   - { alert-once: postgresql-replica-behind }
   - { alert-once: postgresql-archiving-fails }

@@ -59,6 +59,14 @@ const OF_POSTGRESQL: Readonly<Record<string, Entry>> = {
     message: `${POSTGRESQL} has lost the replica of its slot {labels.slot_name}`,
     why: 'The replica gets no changes, and the slot keeps WAL until the disk is full. Start the replica, or drop the slot.',
   },
+  'postgresql-replica-cut-off': {
+    ...IS_ZERO,
+    metric: 'pg_replication_is_streaming',
+    for: '2m',
+    topic: 'pg_replication_is_streaming|pg_stat_wal_receiver_\\w+',
+    message: `${POSTGRESQL} has lost its primary`,
+    why: 'Its clients read old data, and a failover would lose changes. Its log has the reason.',
+  },
   'postgresql-replica-late': {
     // Before version 0.14, postgres_exporter gives the age of the last transaction, which also grows while nobody writes.
     promql:

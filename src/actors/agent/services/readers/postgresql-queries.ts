@@ -45,6 +45,12 @@ export const QUERIES: readonly Query[] = [
       CASE WHEN NOT pg_is_in_recovery() OR pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() THEN 0 ELSE ${REPLAY_AGE} END AS lag_seconds`,
   },
   {
+    // postgres_exporter lacks this one. A replica that is cut off has no lag, because it has replayed all that it got.
+    prefix: 'pg_replication',
+    sql: `SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming') AS is_streaming
+      WHERE pg_is_in_recovery() AND current_setting('primary_conninfo', true) <> ''`,
+  },
+  {
     prefix: 'pg_replication_slots',
     sql: `SELECT slot_name, database, active, pg_wal_lsn_diff(${POSITION}, restart_lsn) FROM pg_replication_slots`,
     labels: ['slot_name', 'database'],

@@ -78,7 +78,9 @@ const POSTGRESQL: readonly ServiceChart[] = [
   {
     title: 'Transaction ids used',
     unit: '1',
-    lines: { used: `max by (${SERVER}) (${now('pg_database_wraparound_age_datfrozenxid_seconds')}) / 2^31` },
+    lines: {
+      used: `round(max by (${SERVER}) (${now('pg_database_wraparound_age_datfrozenxid_seconds')}) / 2^31, 0.0001)`,
+    },
     onAxis: ['postgresql-ids-running-out'],
   },
   {
@@ -96,6 +98,7 @@ const POSTGRESQL: readonly ServiceChart[] = [
     unit: 's',
     lines: { lag: now('pg_replication_lag_seconds') },
     onAxis: ['postgresql-replica-late'],
+    rules: ['postgresql-replica-cut-off'],
   },
 ];
 
