@@ -40,6 +40,7 @@ const NEEDS = {
     debian: 'prometheus-nginx-exporter',
     variable: 'VEDETTE_NGINX_EXPORTER',
   },
+  journalctl: { programs: ['journalctl'], debian: 'systemd', variable: 'VEDETTE_JOURNALCTL' },
   zsh: { programs: ['zsh'], debian: 'zsh', variable: 'VEDETTE_ZSH' },
   fish: { programs: ['fish'], debian: 'fish', variable: 'VEDETTE_FISH' },
   prometheus: { programs: ['prometheus'], debian: 'prometheus', variable: 'VEDETTE_PROMETHEUS' },

@@ -69,6 +69,7 @@ steps:
     target: "agent:host-1"
     metric: "systemd.unit.state{systemd.unit.name=nginx.service}"
     value: 1
+  - { at: 1s, fault: metric, target: "agent:host-1", metric: "system.memory.oom_kills", value: 0, to: 3, for: 100s }
 expect:
   - { alert-once: disk-full }
   - { alert-once: inodes-full }
@@ -84,3 +85,4 @@ expect:
   - { alert-once: textfile-failing }
   - { alert-once: scrape-config-failing }
   - { alert-once: unit-failed }
+  - { alert-once: oom-kill }

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { counterFileAt } from '../actors/agent/host/counter-file.ts';
 import { checkHostRoot } from '../actors/agent/host/host-root.ts';
+import type { LastWordsPorts } from '../actors/agent/last-words.ts';
 import { createProcCollector } from '../actors/agent/proc-collector.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { createAgent } from '../actors/agent/agent.ts';
@@ -45,6 +46,10 @@ export const programsFlag: Flag = {
   help: 'report the busiest programs by name, and the disk I/O of units and containers',
 };
 
+export const journalFlag: Flag = {
+  help: "add the journal's last lines to the alerts about failed units and OOM kills; only admins see them",
+};
+
 export const agentCommand: Command = {
   name: 'agent',
   summary: SUMMARIES.agent,
@@ -66,6 +71,7 @@ export const agentCommand: Command = {
     'host-root': { value: 'DIR', help: 'in a container: measure the host, whose / is mounted at this directory' },
     'kubernetes-node': kubernetesNodeFlag,
     ...serviceFlags,
+    journal: journalFlag,
     scrape: scrapeFlag,
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
@@ -123,6 +129,7 @@ async function runAgent(values: Values): Promise<number> {
     hasRecords(disk, scrapes);
   const scraping = isScraping ? await loadScraping() : null;
   const checks = values.switch('run-checks') ? await loadChecks() : null;
+  const journal = values.switch('journal') ? await loadJournal() : null;
   const allLabels = { 'host.name': hostname(), 'os.type': process.platform, 'host.arch': process.arch, ...labels };
   return runReporter(`agent ${hostId}`, values, (ports) => {
     protectData(directory);
@@ -176,6 +183,7 @@ async function runAgent(values: Values): Promise<number> {
             queue: queueIn(`${directory}/checks`, (message) => warn(`checks: ${message}`)),
           }),
       }),
+      ...(journal && { startLastWords: (broker) => journal({ ...ports, hostId, broker }) }),
       queue,
       schemas: openSchemaTable(ownDisk, directory, warn),
     });
@@ -217,6 +225,12 @@ async function loadChecks() {
   const { startCheckRunner } = await import('../actors/checks/runner.ts');
   const { createNodeProbe } = await import('../actors/transports/probes/node-probe.ts');
   return { startCheckRunner, probe: createNodeProbe() };
+}
+
+async function loadJournal() {
+  const { startLastWords } = await import('../actors/agent/last-words.ts');
+  const { createJournalctl } = await import('../actors/transports/journalctl.ts');
+  return (ports: Omit<LastWordsPorts, 'journalctl'>) => startLastWords({ ...ports, journalctl: createJournalctl() });
 }
 
 async function loadScraping() {

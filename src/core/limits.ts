@@ -7,6 +7,7 @@ import { checks } from './limits/checks.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
 import { http } from './limits/http.ts';
 import { kubernetes } from './limits/kubernetes.ts';
+import { logLines } from './limits/log-lines.ts';
 import { imports, protocols, remoteWrite } from './limits/protocols.ts';
 import { log, raft, snapshots } from './limits/raft.ts';
 import { compute, explain, promql, queries, stepCache, subscriptions, webTransport } from './limits/reading.ts';
@@ -225,6 +226,7 @@ export const limits = {
     retryMaxMs: 60_000,
   },
   alerts,
+  logLines,
   checks,
   agent,
   fleet,

@@ -23,6 +23,7 @@ import { VedetteError } from '../../src/core/errors.ts';
 import { parseHistoryFile } from '../../src/core/history/files.ts';
 import type { BrokerId, ClusterId, GroupId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
+import { parseJournal } from '../../src/core/log-lines/journal.ts';
 import { readConfig as readScrapeConfig } from '../../src/core/scrape-targets/config.ts';
 import { targetsOfDocker, targetsOfGroups } from '../../src/core/scrape-targets/found-targets.ts';
 import type { DockerSettings } from '../../src/core/scrape-targets/source-settings.ts';
@@ -371,6 +372,14 @@ export const diskParsers: readonly Parser[] = [
         query: () => [sampleOf(TEMPLATE_LABELS, Number.NaN)],
         spend() {},
       }),
+  ),
+  ofText(
+    'output of journalctl',
+    [
+      '{"MESSAGE":"Out of memory","__REALTIME_TIMESTAMP":"2000","INVOCATION_ID":"a"}\n{"MESSAGE":null,"INVOCATION_ID":["a","b"]}',
+      '{"MESSAGE":[27,91,49,109,255,10],"__REALTIME_TIMESTAMP":"1000","_SYSTEMD_UNIT":"a.service"}\n{"MESSAGE":[[1],"a"]}',
+    ],
+    (output) => ['a.service', 'kernel'].map((unit) => parseJournal(unit, output, 0)),
   ),
   ofText(
     'files of the kernel',

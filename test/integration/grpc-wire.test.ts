@@ -48,6 +48,7 @@ const service: MonitorService = {
   syncChecks: nobody,
   readVotes: nobody,
   syncTargets: nobody,
+  sendLogLines: nobody,
   write: nobody,
   listHosts: nobody,
   listBrokers: nobody,

@@ -241,9 +241,9 @@ test('each role is refused every gRPC method that it does not need', async () =>
   const allowed: Record<string, string> = {
     nobody: 'Check List Watch',
     viewer: `${forAll} ${reads}`,
-    agent: `${forAll} ${reports} SyncChecks SyncTargets`,
+    agent: `${forAll} ${reports} SyncChecks SyncTargets SendLogLines`,
     dashboard: `${forAll} ${reads} ${reports}`,
-    admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets ${changes}`,
+    admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets SendLogLines ${changes}`,
   };
   const session = connect(`https://${grpc}`, { ca: certificatesOf(null).current.ca });
   session.unref();

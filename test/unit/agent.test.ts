@@ -74,6 +74,7 @@ function start({
     syncChecks: unexpectedCall,
     readVotes: unexpectedCall,
     syncTargets: unexpectedCall,
+    sendLogLines: unexpectedCall,
     write: unexpectedCall,
     listHosts: unexpectedCall,
     listBrokers: () => Promise.resolve(vedette.v1.ListBrokersResponse.create({})),

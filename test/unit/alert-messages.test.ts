@@ -370,4 +370,36 @@ test('a rule with an unknown function does not keep the others from being listed
   );
 });
 
+const withLines = (texts: readonly string[], number = 1): NotifiedAlert => ({
+  ...alert(number, `web_${number} has failed`, ''),
+  logLines: texts.map((text) => ({ atMs: NOW, unit: 'a.service', text })),
+});
+const bodyOf = (url: string, ...alerts: NotifiedAlert[]) => payloadOf(parseReceiver({ url }), alerts, NOW).body;
+
+test('log lines stay text in every service', () => {
+  const failed = withLines(['@everyone <!channel> <b>x</b> [a](https://evil.example) `b`']);
+  for (const kind of Object.keys(URLS) as Kind[]) {
+    const body = bodyOf(URLS[kind], failed);
+    assert.match(body, '│ 02:00:00 ', kind);
+    if (kind !== 'email' && kind !== 'ntfy') assert.not.match(body, /@everyone|(?<!\\)<(?:!channel|b>x)/, kind);
+    if (!['email', 'ntfy', 'telegram'].includes(kind)) assert.not.match(body, '[a](', kind);
+  }
+  assert.match(bodyOf('http://am:9093/api/v2/alerts', failed), '"log_lines":"02:00:00 @everyone');
+  assert.match(
+    bodyOf('https://events.pagerduty.com/v2/enqueue?routing_key=1', failed),
+    '"log_lines":"02:00:00 @everyone',
+  );
+});
+
+test('log lines get only the room that is left, the newest first', () => {
+  const texts = Array.from({ length: 20 }, (_, at) => `${'x'.repeat(190)} line ${at}.`);
+  const contentOf = (...alerts: NotifiedAlert[]) =>
+    (JSON.parse(bodyOf(URLS.discord, ...alerts)) as { content: string }).content;
+  const one = contentOf(withLines(texts));
+  assert.ok(one.length <= 2_000);
+  assert.match(one, /Last 9 of 20 log lines.*line 19\.$/s);
+  const many = contentOf(...Array.from({ length: 12 }, (_, at) => ({ ...withLines(texts, at), rule: `rule-${at}` })));
+  assert.match(many, /web\\_11 has failed.*\(Log lines are left out\.\)$/s);
+});
+
 test.run();

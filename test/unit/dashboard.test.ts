@@ -51,6 +51,7 @@ function dashboard(answer: Partial<MonitorClient> = {}, fetchJson: FetchJson = (
     syncChecks: never,
     readVotes: never,
     syncTargets: never,
+    sendLogLines: never,
     write: never,
     listHosts: never,
     async listBrokers() {

@@ -62,6 +62,19 @@ test('only the agent may ask the kernel about the clock, and it cannot set it', 
   assert.match(unitOf('broker'), '\nProtectClock=yes\n');
 });
 
+test('only an agent with --journal gets the group that may read it', () => {
+  for (const [value, hasGroup] of [
+    ['true', true],
+    ['off', false],
+    [null, false],
+  ] as const) {
+    const plan = planInstall('agent', new Map(value === null ? [] : [['journal', value]]), archive);
+    const unit = textOf(plan, '/etc/systemd/system/vedette-agent.service');
+    assert.is(unit.includes('\nSupplementaryGroups=systemd-journal\n'), hasGroup);
+    assert.is(plan.command.includes('--groups=systemd-journal'), hasGroup);
+  }
+});
+
 test('the sandbox of an agent does not hide the processes of other users', () => {
   const unit = textOf(planInstall('agent', new Map(), archive), '/etc/systemd/system/vedette-agent.service');
   assert.not.match(unit, /ProtectProc|ProcSubset|PrivatePIDs|PrivateUsers/);

@@ -35,6 +35,7 @@ function story(fields: object, others: Readonly<Record<string, object>> = {}) {
         isLeading: () => true,
         hasFeature: () => true,
         isExplaining: () => false,
+        linesOf: () => undefined,
         isAnnounced: () => false,
         hosts: () => new Map(),
       },

@@ -175,6 +175,10 @@ export function createMemoryClient(
           await service.syncTargets(copy(v1.SyncTargetsRequest, request), context(options?.forwarded)),
         ),
       ),
+    sendLogLines: (request) =>
+      call(async (service) =>
+        copy(v1.SendLogLinesResponse, await service.sendLogLines(copy(v1.HostExcerpts, request), context(false))),
+      ),
     listHosts: (request, options) =>
       call(async (service) =>
         copy(

@@ -35,6 +35,7 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.CheckService/SyncChecks': 'agent',
   '/vedette.v1.CheckService/ReadVotes': 'broker',
   '/vedette.v1.TargetService/SyncTargets': 'agent',
+  '/vedette.v1.LogLineService/SendLogLines': 'agent',
 
   '/vedette.v1.AdminService/GetStatus': 'viewer',
   '/vedette.v1.AdminService/ListNodes': 'viewer',

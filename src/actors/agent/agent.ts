@@ -8,6 +8,7 @@ import type { HostService } from '../../core/services/host-service.ts';
 import { createBatcher } from './batcher.ts';
 import { type BrokerLinkStatus, openBrokerLink, type ReporterPorts } from './broker-link.ts';
 import type { Collector } from './collector.ts';
+import type { LastWords } from './last-words.ts';
 import { startRecorder } from './recorder.ts';
 import type { SchemaTable } from './schema-table.ts';
 import type { SampleQueue } from '../stores/queue.ts';
@@ -24,6 +25,8 @@ export interface AgentPorts extends ReporterPorts {
   readonly startScraper?: (broker: () => string | null) => AgentScraper;
   /** Like `startScraper`, for the runner of checks (checks/runner.ts). */
   readonly startChecks?: (broker: () => string | null) => AgentScraper;
+  /** Likewise, for --journal. */
+  readonly startLastWords?: (broker: () => string | null) => LastWords;
   readonly queue: SampleQueue;
   readonly schemas: SchemaTable;
   readonly options?: Partial<typeof limits.agent>;
@@ -84,7 +87,14 @@ export function createAgent(ports: AgentPorts): Agent {
       ackThrough: (sequence) => queue.ackThrough(sequence),
     },
   });
-  const recorder = startRecorder({ ...ports, recorded: () => link.recorded() });
+  const lastWords = ports.startLastWords?.(() => link.status.broker);
+  const recorder = startRecorder({
+    ...ports,
+    recorded(sample) {
+      link.recorded();
+      lastWords?.observe(sample);
+    },
+  });
 
   const scrapers = [ports.startScraper, ports.startChecks].flatMap((start) => start?.(() => link.status.broker) ?? []);
 
@@ -106,6 +116,7 @@ export function createAgent(ports: AgentPorts): Agent {
       recorder.stop();
       ports.changingLabels?.stop();
       ports.services?.stop();
+      lastWords?.stop();
       for (const scraper of scrapers) scraper.stop();
       link.stop();
       queue.close();

@@ -20,7 +20,7 @@ export interface RecorderPorts {
   readonly schemas: SchemaTable;
   readonly intervalMs: Millis;
   /** Called when a row was added to the queue. */
-  readonly recorded: () => void;
+  readonly recorded: (sample: Sample) => void;
   readonly warn: (message: string) => void;
 }
 
@@ -67,9 +67,10 @@ export function startRecorder(ports: RecorderPorts): Recorder {
   }
 
   function record(timestamp: Millis): void {
-    addToQueue(ports, collector.collect(timestamp));
+    const sample = collector.collect(timestamp);
+    addToQueue(ports, sample);
     rows++;
-    ports.recorded();
+    ports.recorded(sample);
   }
 
   // Rates need an earlier reading, so the first sample is dropped.

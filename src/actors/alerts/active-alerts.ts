@@ -13,10 +13,12 @@ import { isInEffect, selectionOf } from '../../core/alerts/silence.ts';
 import type { ControlChange } from '../../core/control/control-state.ts';
 import { needsFormat } from '../../core/control/features.ts';
 import { VedetteError } from '../../core/errors.ts';
+import type { Excerpts } from '../../core/log-lines/excerpts.ts';
 import type { AlertJson, Alerts } from './alerts.ts';
 
 export interface ActiveAlertsPorts {
   readonly dispatch: () => Dispatch;
+  readonly linesOf: Excerpts['linesOf'];
   readonly hasLeader: () => boolean;
   readonly hasNewFormats: () => boolean;
   /** True once the cluster has the format `jobs`. A leader of release 0.2.0 would record an ended alert again. */
@@ -72,12 +74,22 @@ function firedAlert({ alerts }: Dispatch, id: string): AgreedAlert {
 
 export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list' | 'acknowledge' | 'end'> {
   return {
-    list() {
+    list({ id, withLogLines } = { id: null, withLogLines: false }) {
       const dispatch = ports.dispatch();
       const describe = describer(dispatch);
+      function withLines(alert: AgreedAlert): AlertJson {
+        const logLines = ports.linesOf(alert) ?? [];
+        if (logLines.length === 0) return describe(alert);
+        return { ...describe(alert), logLineCount: logLines.length, ...(withLogLines && { logLines }) };
+      }
+      const listed = (alerts: readonly AgreedAlert[]) =>
+        alerts
+          .filter((alert) => !id || alertId(alert) === id)
+          .sort(newestFirst)
+          .map(withLines);
       return {
-        alerts: [...dispatch.alerts.active.values()].sort(newestFirst).map(describe),
-        past: dispatch.alerts.past.slice(-PAST_KEPT).sort(newestFirst).map(describe),
+        alerts: listed([...dispatch.alerts.active.values()]),
+        past: listed(dispatch.alerts.past.slice(-PAST_KEPT)),
         complete: ports.hasLeader(),
       };
     },

@@ -3,7 +3,7 @@ import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts'
 import { invalidArgument } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { type Caller, localCaller } from '../api/caller.ts';
+import { asksForLogs, type Caller, localCaller } from '../api/caller.ts';
 import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import { documentRoutes, saveDocument } from '../control/document-routes.ts';
 import { withHealth } from '../promql/rule-errors.ts';
@@ -31,7 +31,9 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       put: alerts.putSilence,
       remove: alerts.deleteSilence,
     }),
-    route('GET /api/v1/alerts', () => alerts.list()),
+    route('GET /api/v1/alerts', ({ query, caller }) =>
+      alerts.list({ id: query.get('id'), withLogLines: asksForLogs(query, caller) }),
+    ),
     route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by }, caller = localCaller }) =>
       changed(await alerts.acknowledge(id, nameOf(caller, by)), `acknowledged the alert ${id}`),
     ),

@@ -19,7 +19,10 @@ export type RuleTest = Json<'RuleTest'>;
 /** Promises reject only with a VedetteError. */
 export interface Alerts {
   /** Active alerts, and the latest past ones, newest first. */
-  list(): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
+  list(options?: {
+    readonly id: string | null;
+    readonly withLogLines: boolean;
+  }): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
   /** Stops the escalations and reminders of an alert that has fired, until it ends. Only the first call counts. */
   acknowledge(id: string, by: string): Promise<AlertJson>;
   /** Ends an alert that has fired. It begins again if its rule still finds the problem; `job-silent` does not. */

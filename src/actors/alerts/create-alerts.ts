@@ -1,5 +1,6 @@
 // Assembles the alerts of a broker. Every broker answers requests from the control group's state. Only the leader of this group evaluates
 // rules and sends their notifications. Problems that keep it from doing so are reported by unrecorded-alarm.ts.
+import type { Alert } from '../../core/alerts/alert-log.ts';
 import { createDispatch } from '../../core/alerts/dispatch.ts';
 import { receiverKind } from '../../core/alerts/kinds.ts';
 import { ABOUT_CLUSTER, type NotifiedAlert, TEST_RULE } from '../../core/alerts/notification.ts';
@@ -116,6 +117,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
       now: clock.now(),
     });
   const labelsOf = (id: string) => (readings.hosts().has(id) ? labelsOfHost(readings.hosts().get(id)) : undefined);
+  const linesOf = (alert: Alert) => state.excerpts.linesOf(alert);
   const silences = () => [...documents.silences().values()];
   const explainer = createExplainer({
     ...common,
@@ -142,6 +144,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     hasFeature: (feature) => control.features.has(feature),
     isAnnounced: (alert) => overloadAlarm.hasAnnounced(alert),
     isExplaining: (alert) => explainer.isExplaining(alert),
+    linesOf,
     send,
     random: ports.random,
   });
@@ -191,7 +194,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   return {
-    ...createActiveAlerts({ dispatch, hasLeader, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
+    ...createActiveAlerts({ dispatch, linesOf, hasLeader, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
     ...silenceStore,
     ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
     ...createReceivers({

@@ -27,6 +27,7 @@ import type { ControlChange } from '../../core/control/control-state.ts';
 import type { Feature } from '../../core/control/features.ts';
 import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
+import { type Excerpts, isAboutFailure } from '../../core/log-lines/excerpts.ts';
 import { backoffDelay } from '../../streams/backoff.ts';
 import { type Clock, timeRange } from '../../streams/clock.ts';
 import type { Random } from '../../streams/random.ts';
@@ -45,6 +46,7 @@ export interface NotifierPorts {
   readonly isAnnounced: (alert: AgreedAlert) => boolean;
   /** True while the broker is finding out what has changed on the alert's host. */
   readonly isExplaining: (alert: AgreedAlert) => boolean;
+  readonly linesOf: Excerpts['linesOf'];
   /** Resolves to false if the change was not made, or may not have been. */
   readonly record: (change: ControlChange) => Promise<boolean>;
   readonly send: SendAlerts;
@@ -105,6 +107,28 @@ function notificationOf({ name, receiver }: Outbox, { alert, occasion }: Due, di
   };
 }
 
+/** Only a receiver that asks for log lines gets them, and only in its first message about a failure. */
+function withLogLines(
+  { linesOf }: NotifierPorts,
+  receiver: Receiver,
+  { alert }: Due,
+  sent: NotifiedAlert,
+): NotifiedAlert {
+  const logLines = receiver.logLines && sent.endedMs === null && sent.lastSentMs === undefined ? linesOf(alert) : [];
+  return logLines?.length ? { ...sent, logLines } : sent;
+}
+
+/** The time for which a message waits for what is still being found out about its alerts. */
+function extraWaitMs(ports: NotifierPorts, receiver: Receiver, news: readonly AgreedAlert[]): Millis {
+  const lacksLines = (alert: AgreedAlert) =>
+    alert.state !== 'ended' &&
+    isAboutFailure(alert) &&
+    alert.firedMs - alert.beganMs < limits.logLines.waitMs &&
+    !ports.linesOf(alert)?.length;
+  if (receiver.logLines && news.some(lacksLines)) return limits.logLines.waitMs;
+  return news.some(ports.isExplaining) ? limits.alerts.explanations.waitMs : 0;
+}
+
 /** @param dispatch the state in which the message was made. */
 function recordsOf(
   ports: NotifierPorts,
@@ -162,7 +186,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
   async function deliver(outbox: Outbox, due: readonly Due[], dispatch: Dispatch): Promise<void> {
     const { name, receiver } = outbox;
     const began = clock.monotonic();
-    const alerts = due.map((each) => notificationOf(outbox, each, dispatch));
+    const alerts = due.map((each) => withLogLines(ports, receiver, each, notificationOf(outbox, each, dispatch)));
     const outcome = await ports.send(receiver, alerts);
     // This broker may have stopped leading meanwhile.
     if (outboxes.get(name) !== outbox) return;
@@ -213,7 +237,7 @@ export function createNotifier(ports: NotifierPorts): Notifier {
     };
     outbox.gathering = news.length === 0 ? null : gather(outbox.gathering, news, awaited, at);
     if (due.length === 0 && (isChanged || !outcomes.has(outbox.name))) outcomes.set(outbox.name, null);
-    const extraMs = news.some(ports.isExplaining) ? limits.alerts.explanations.waitMs : 0;
+    const extraMs = extraWaitMs(ports, receiver, news);
     const isWaiting = at < outbox.retryAt || (outbox.gathering !== null && !isGathered(outbox.gathering, at - extraMs));
     return due.length === 0 || isWaiting ? null : deliver(outbox, due, dispatch);
   }

@@ -4,6 +4,7 @@
 //   1. An alert that a service refuses costs only itself. A refused message is split in halves, until the others have arrived.
 //   2. When the caller tries again, the requests and the recipients that succeeded are not repeated. Only this process remembers them.
 //   3. No request is made while the service has asked to wait.
+//   4. Log lines never cost an alert its message, and never get into a reason, which viewers can read.
 import type { Failure } from '../../core/alerts/messages/answers.ts';
 import { alertsPerRequest, payloadOf } from '../../core/alerts/messages/payloads.ts';
 import { type NotifiedAlert, oldestFirst } from '../../core/alerts/notification.ts';
@@ -64,7 +65,7 @@ const keyOf = ({ id, endedMs, lastSentMs, acknowledged, series }: NotifiedAlert)
 const hasArrived = (known: Progress | undefined): boolean => known?.owed.length === 0 && known.refusal === null;
 
 /** Resolves to null if the message has arrived. */
-async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
+async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
   const { alerts, recipients } = part;
   const [alert] = alerts;
   try {
@@ -82,6 +83,17 @@ async function request(send: SendMessage, clock: Clock, receiver: Receiver, part
     if (error instanceof NotSent) return error;
     return new NotSent({ fault: 'passing', reason: describeError(error), afterMs: null });
   }
+}
+
+/** Like `attempt`. A filter or a firewall may refuse a message for its log lines, so it is then sent without them. */
+async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
+  const error = await attempt(send, clock, receiver, part);
+  if (error === null || !part.alerts.some(({ logLines }) => logLines)) return error;
+  const { failure, deferred } = error;
+  if (failure.fault !== 'passing' && failure.afterMs === null && deferred === null)
+    return attempt(send, clock, receiver, { ...part, alerts: part.alerts.map(({ logLines: _, ...alert }) => alert) });
+  // The words of the service follow the colon, and may quote the message.
+  return new NotSent({ ...failure, reason: failure.reason.replace(/: .*/s, '') }, deferred);
 }
 
 export function createSender(send: SendMessage, clock: Clock): SendAlerts {

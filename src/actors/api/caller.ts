@@ -1,5 +1,5 @@
 // The caller of a request, and its rights.
-import { VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 
 export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
@@ -90,6 +90,25 @@ export interface Caller {
 
 /** The caller for calls that do not come over the network. */
 export const localCaller: Caller = { role: 'local', name: 'this process', hosts: [], tokenId: null, tokenText: null };
+
+/** Log lines may hold secrets. This is the only place that decides who sees them. */
+export const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'admin');
+
+/**
+ * True if a request for alerts asks for their log lines. Nobody gets them unasked: a dashboard of release 0.2.0 passes on any answer, but
+ * no parameter, and a broker on its host may take it for an admin.
+ * @throws VedetteError PERMISSION_DENIED if the caller may not see them.
+ */
+export function asksForLogs(query: URLSearchParams, caller: Caller = localCaller): boolean {
+  const text = query.get('logLines') ?? 'false';
+  if (text === 'false') return false;
+  if (text !== 'true')
+    throw invalidArgument('logLines', `logLines is ${JSON.stringify(text)}; it must be true or false`);
+  if (maySeeLogs(caller)) return true;
+  throw new VedetteError('PERMISSION_DENIED', 'only admins see log lines, because they may hold secrets', {
+    field: 'logLines',
+  });
+}
 
 /** The role that the error message asks for, for kinds of access that are not named after a role. */
 const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', samples: 'agent', join: 'admin' };

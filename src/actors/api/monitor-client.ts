@@ -35,6 +35,8 @@ export interface MonitorClient {
   readVotes(request: vedette.v1.IVotesRequest, options?: CallOptions): Promise<vedette.v1.VotesResponse>;
   /** See targets.proto. A broker before release 0.3.0 fails with UNIMPLEMENTED. */
   syncTargets(request: vedette.v1.ISyncTargetsRequest, options?: CallOptions): Promise<vedette.v1.SyncTargetsResponse>;
+  /** See log-lines.proto. A broker before release 0.3.0 fails with UNIMPLEMENTED. */
+  sendLogLines(request: vedette.v1.IHostExcerpts, options?: CallOptions): Promise<vedette.v1.SendLogLinesResponse>;
   listHosts(request: vedette.v1.IListHostsRequest, options?: CallOptions): Promise<vedette.v1.ListHostsResponse>;
   listBrokers(options?: CallOptions): Promise<vedette.v1.ListBrokersResponse>;
   /** Starts the call. `close` cancels it. */

@@ -63,6 +63,8 @@ export interface MonitorService {
   readVotes(request: vedette.v1.VotesRequest): Promise<vedette.v1.IVotesResponse>;
   /** See targets.proto. */
   syncTargets(request: vedette.v1.SyncTargetsRequest, context: CallContext): Promise<vedette.v1.ISyncTargetsResponse>;
+  /** See log-lines.proto. */
+  sendLogLines(request: vedette.v1.HostExcerpts, context: CallContext): Promise<vedette.v1.ISendLogLinesResponse>;
   listHosts(request: vedette.v1.ListHostsRequest, context: CallContext): Promise<vedette.v1.IListHostsResponse>;
   listBrokers(context: CallContext): Promise<vedette.v1.IListBrokersResponse>;
   subscribe(

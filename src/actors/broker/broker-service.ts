@@ -52,10 +52,11 @@ export interface BrokerServicePorts {
   readonly budget: WindowBudget;
   readonly guard: MemoryGuard;
   readonly rules: () => RuleSources;
-  /** The parts that hear from agents at the leader of the control group. */
+  /** The parts that hear from agents on behalf of the control group. */
   readonly rosters: () => {
     readonly checks: Pick<MonitorService, 'syncChecks' | 'readVotes'>;
     readonly targets: Targets;
+    readonly sendLogLines: MonitorService['sendLogLines'];
   };
   readonly alerts: PromqlPorts['alerts'];
   /** The leader of the control group, as far as this broker knows. */
@@ -184,6 +185,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     syncChecks: (request, context) => unlessRefused(() => ports.rosters().checks.syncChecks(request, context)),
     readVotes: (request) => unlessRefused(() => ports.rosters().checks.readVotes(request)),
     syncTargets: (request, context) => unlessRefused(() => ports.rosters().targets.syncTargets(request, context)),
+    sendLogLines: (request, context) => unlessRefused(() => ports.rosters().sendLogLines(request, context)),
     listHosts: (request, context) => unlessRefused(() => queries.listHosts(request, context)),
     listBrokers: (context) => unlessRefused(() => queries.listBrokers(context)),
     subscribe(request, sink, context) {

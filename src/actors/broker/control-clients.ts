@@ -7,6 +7,7 @@ import type { BrokerPorts } from './broker.ts';
 import { createClusterAccess } from '../access/cluster-access.ts';
 import { createAlerts } from '../alerts/create-alerts.ts';
 import type { ClusterTrouble } from '../alerts/excuses.ts';
+import { createLogLineIntake } from '../alerts/log-line-intake.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { createChecks } from '../checks/checks.ts';
 import type { ControlGroup } from '../control/control-group.ts';
@@ -120,6 +121,7 @@ export function createControlClients({
     },
     newSecret: broker.newSecret,
   });
+  const sendLogLines = createLogLineIntake({ ...documents, tokenHosts, features: () => control.features });
 
-  return { remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
+  return { sendLogLines, remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };
 }

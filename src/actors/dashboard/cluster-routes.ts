@@ -2,6 +2,7 @@
 import { VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
+import { asksForLogs } from '../api/caller.ts';
 import { type HttpReply, reply, type Route } from '../api/http-route.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
@@ -75,8 +76,10 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
       ask(
         key,
         fillPath(path, params, entryOf(key).query === undefined ? {} : query),
-        // For a change, the brokers check the rights of the user, never those of the dashboard.
-        method === 'GET' ? undefined : { method, body, token: caller?.tokenText ?? null, signal },
+        // For a change and for log lines, the brokers check the rights of the user, never those of the dashboard.
+        method === 'GET' && !asksForLogs(query, caller)
+          ? undefined
+          : { method, body, token: caller?.tokenText ?? null, signal },
       ),
     );
   });

@@ -2,7 +2,7 @@
 import { userInfo } from 'node:os';
 import type { Json } from '../../actors/api/table/json.ts';
 import { JOB_SILENT_METRIC } from '../../core/alerts/built-in.ts';
-import { invalidArgument } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
 import type { Values } from '../common/flags.ts';
 import type { Style } from '../common/paint.ts';
@@ -36,9 +36,19 @@ export async function warnOfFailingRules(ask: AskBrokers): Promise<void> {
   if (unknown !== undefined) hint(`warning: it is not known whether rules fail, because ${unknown}`);
 }
 
+function printLogLines({ text, logLineCount, logLines }: Json<'Alert'>): void {
+  if (logLineCount === undefined) return;
+  const lines = logLines?.map((line) => `${timeText(line.atMs)} ${line.unit}: ${line.text}`);
+  const shown = lines ?? ['Only admins see its log lines.'];
+  print(`\n${printable(text)}\n${shown.map((line) => `  ${printable(line)}\n`).join('')}`);
+}
+
 export async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/alerts');
+  const answer = await ask('GET /api/v1/alerts', { query: { logLines: 'true' } }).catch((error: unknown) => {
+    if (error instanceof VedetteError && error.field === 'logLines') return ask('GET /api/v1/alerts');
+    throw error;
+  });
   const alerts = answer.alerts.map((alert): Json<'Alert'> => ({ ...FORMER, ...alert }));
   if (values.switch('json')) print(jsonLine(answer));
   else if (alerts.length === 0) print('There are no active alerts.\n');
@@ -58,6 +68,7 @@ export async function list(values: Values): Promise<number> {
     );
   for (const { rule, hostId, explanation } of values.switch('json') ? [] : alerts)
     if (explanation !== null) print(`${printable(`${rule}/${hostId}: ${explanation.text}`)}\n`);
+  for (const alert of values.switch('json') ? [] : alerts) printLogLines(alert);
   await warnOfFailingRules(ask);
   if (!answer.complete)
     hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');

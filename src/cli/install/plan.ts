@@ -2,7 +2,7 @@
 import { invalidArgument } from '../../core/errors.ts';
 import { isPlainWord } from '../common/yaml.ts';
 import { type Role, ROLES } from './roles.ts';
-import { dataDirectoryOf, serviceUser, STATE_DIRECTORY, unitText } from './unit.ts';
+import { dataDirectoryOf, JOURNAL_GROUP, serviceUser, STATE_DIRECTORY, unitText } from './unit.ts';
 
 export const CONFIG_DIRECTORY = '/etc/vedette';
 export const CERTIFICATE_DIRECTORY = `${CONFIG_DIRECTORY}/certs`;
@@ -71,15 +71,17 @@ export function planInstall(role: Role, settings: ReadonlyMap<string, string>, p
   if (dataDirectory !== null) checkDataDirectory(role, dataDirectory);
   const user = serviceUser(role);
   const listens = LISTEN_FLAGS.flatMap((flag) => config.get(flag) ?? []);
+  const readsJournal = /^(?:true|1|yes|on)$/i.test(config.get('journal') ?? '');
+  const groups = readsJournal ? `--groups=${JOURNAL_GROUP}` : '--clear-groups';
   return {
     copyFrom: isArchive && program.root !== PROGRAM_DIRECTORY ? program.root : null,
     secrets,
     files: [
       { path: configFile(role), text: yamlOf(config), secret: true },
-      { path: unitFile(role), text: unitText({ role, command, dataDirectory, listens }), secret: false },
+      { path: unitFile(role), text: unitText({ role, command, dataDirectory, listens, readsJournal }), secret: false },
     ],
     dataDirectory,
-    command: ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups', ...command],
+    command: ['setpriv', `--reuid=${user}`, `--regid=${user}`, groups, ...command],
   };
 }
 

@@ -23,7 +23,7 @@ import type { Role } from './roles.ts';
 export const PASSED_ON = {
   broker: ['data', 'memory', 'shards', 'zone', 'retention', 'retention-rollups', 'retention-bytes', 'hold-formats'],
   dashboard: ['quic', 'public-host', 'base-path'],
-  agent: ['host-id', 'label', 'services', 'service'],
+  agent: ['host-id', 'label', 'services', 'service', 'journal'],
 } as const satisfies Record<Role, readonly string[]>;
 
 export const DEFAULT_PORTS = { grpc: 7411, http: 7511, listen: 8080 } as const;

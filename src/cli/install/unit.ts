@@ -5,6 +5,7 @@ import type { Role } from './roles.ts';
 
 /** Each role has its own system user, so that a dashboard or an agent cannot read the key and the data of a broker on the same host. */
 export const serviceUser = (role: Role): string => `vedette-${role}`;
+export const JOURNAL_GROUP = 'systemd-journal';
 export const STATE_DIRECTORY = '/var/lib/vedette';
 
 export const dataDirectoryOf = (role: Role): string => `${STATE_DIRECTORY}/${role}`;
@@ -16,6 +17,7 @@ export interface UnitOptions {
   readonly dataDirectory: string | null;
   /** Addresses that the process listens on. */
   readonly listens: readonly string[];
+  readonly readsJournal: boolean;
 }
 
 /**
@@ -27,7 +29,7 @@ const HIDE_HOST = ['ProtectHome=yes', 'PrivateTmp=yes', 'PrivateDevices=yes', 'P
 const CLOCK_CALLS = ' adjtimex clock_adjtime clock_adjtime64';
 
 /** Code that V8 compiles needs memory that is writable and executable, so MemoryDenyWriteExecute cannot be set. */
-export function unitText({ role, command, dataDirectory, listens }: UnitOptions): string {
+export function unitText({ role, command, dataDirectory, listens, readsJournal }: UnitOptions): string {
   const needsPrivilege = listens.some((address) => splitAddress(address).port < 1024);
   const capability = needsPrivilege ? 'CAP_NET_BIND_SERVICE' : '';
   const isElsewhere = dataDirectory !== null && dataDirectory !== dataDirectoryOf(role);
@@ -40,7 +42,7 @@ StartLimitIntervalSec=0
 [Service]
 ExecStart=${commandLine(command)}
 User=${serviceUser(role)}
-# Retries after every error: at boot, an address or a disk may come late.
+${readsJournal ? `SupplementaryGroups=${JOURNAL_GROUP}\n` : ''}# Retries after every error: at boot, an address or a disk may come late.
 Restart=on-failure
 RestartSec=3
 TimeoutStopSec=15

@@ -33,7 +33,7 @@ import { passHttpFlags, remoteWriteHttpFlags, scrapeHttpFlags } from '../common/
 import { logFormatFlag } from '../common/log.ts';
 import { passScrapeConfig, scrapeConfigFlags } from '../common/scrape-config.ts';
 import { passServices, serviceFlags } from '../common/services.ts';
-import { programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
+import { journalFlag, programsFlag, reportsPrograms, scrapeFlag, scrapeTargets } from '../agent.ts';
 import { announce, fail, hint, randomName, stopSignal } from '../common/process.ts';
 import { ask, watchTrouble } from './up-figures.ts';
 import { departedFounders } from './up-members.ts';
@@ -64,6 +64,7 @@ export const upCommand: Command = {
     ...scrapeHttpFlags,
     ...scrapeConfigFlags,
     programs: programsFlag,
+    journal: journalFlag,
     dashboard: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address of the dashboard' },
     'public-host': publicHostFlag,
     'base-path': basePathFlag,
@@ -184,6 +185,7 @@ function planOf(values: Values, data: string, disk: Disk): Plan {
           '--data',
           join(data, 'agent'),
           '--run-checks',
+          ...(values.switch('journal') ? ['--journal'] : []),
           ...(agentHttp === null ? [] : ['--http', agentHttp]),
         ],
       },

@@ -161,6 +161,15 @@ export const HOST_RULES: Readonly<Record<string, RuleJson>> = {
     message: 'A systemd unit has failed on {host}: {labels.systemd.unit.name}',
     why: 'A service has ended, and is not started again. `systemctl --failed` lists such units.',
   },
+  'oom-kill': {
+    metric: 'system.memory.oom_kills',
+    fn: 'increase',
+    window: '5m',
+    threshold: 0,
+    recover: 0,
+    message: 'The kernel of {host} has killed a process for lack of memory',
+    why: 'The host or a container has run out of memory. `journalctl -k` names the process.',
+  },
   'clock-not-synchronized': {
     metric: 'system.clock.synchronized',
     fn: 'max',

@@ -65,7 +65,8 @@ export const receiverKind = documentKind({
     const field = newFieldOf(receiver);
     const what = field === 'kind' ? `the kind ${receiver.kind}` : field;
     const ofAlerts: Format[] = field === undefined || what === undefined ? [] : [{ feature: 'alerts', field, what }];
-    return [...needsMatchers(matchersFieldOf(receiver)), ...ofAlerts];
+    const ofLines: Format[] = receiver.logLines ? [{ feature: 'log-lines', field: 'logLines' }] : [];
+    return [...needsMatchers(matchersFieldOf(receiver)), ...ofAlerts, ...ofLines];
   },
   shown: shownReceiver,
   secrets: receiverSecrets,

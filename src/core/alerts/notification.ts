@@ -2,6 +2,7 @@
 import { SENDER_LABELS } from '../host-jobs.ts';
 import type { Millis } from '../ids.ts';
 import { splitValues } from '../labels.ts';
+import type { LogLine } from '../log-lines/lines.ts';
 import { shownName } from '../own-hosts.ts';
 import { ageText } from '../units.ts';
 import { type AgreedAlert, alertId } from './alert-log.ts';
@@ -40,6 +41,8 @@ export interface NotifiedAlert extends Pick<AgreedAlert, Recorded> {
   readonly isUnheard?: boolean;
   /** Where the last message about it went, if the receiver has changed since (former-keys.ts). */
   readonly formerTarget?: number;
+  /** Present only if the receiver asks for them. */
+  readonly logLines?: readonly LogLine[];
 }
 
 /** The rule that a test message names. */

@@ -52,6 +52,7 @@ export function unusedFieldsOf(receiver: Receiver): string[] {
       'hello in url is not used: write a host name, such as mon.example.com',
     kind === 'email' && url.username === '' && url.password !== '' && 'the password in url is not used: add a user',
     kind === 'heartbeat' && dashboard !== '' && 'dashboard is not used: a heartbeat has no links',
+    kind === 'heartbeat' && receiver.logLines === true && 'logLines is not used: a heartbeat has no alerts',
     kind === 'alertmanager' && repeat !== undefined && 'repeat is not used: Alertmanager has its own repeat_interval',
     ca !== undefined &&
       url.protocol === 'http:' &&

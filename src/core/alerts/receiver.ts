@@ -45,6 +45,8 @@ export interface Receiver extends Routing {
   readonly proxy?: string;
   /** The certificates to trust instead of the usual ones, as PEM. Release 0.1.0 cannot read this field either. */
   readonly ca?: string;
+  /** Messages have the journal's lines. Needs the format `log-lines`. */
+  readonly logLines?: true;
   /** The receiver as it was with its earlier keys of PagerDuty, oldest first (former-keys.ts). Users neither write nor see it. */
   readonly former?: readonly Receiver[];
 }
@@ -70,7 +72,7 @@ function kindOf({ protocol, hostname, pathname }: URL): ReceiverKind {
 }
 
 const SECRET_FIELDS = ['url', 'secret', 'proxy', 'ca'];
-const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', ...ROUTING_FIELDS];
+const FIELDS = ['name', 'kind', 'url', 'secret', 'dashboard', 'proxy', 'ca', 'logLines', ...ROUTING_FIELDS];
 
 /** The usual errors would quote the value. In YAML's braces, the rest of a password after a comma becomes a field without a value. */
 function checkSecretFields(written: unknown): void {
@@ -147,8 +149,14 @@ export function parseReceiver(written: unknown): Receiver {
     secret,
     dashboard,
     ...routing,
+    ...parseLogLines(json['logLines'] ?? false),
     ...parseConnection(textOf(json, 'proxy').trim(), textOf(json, 'ca').trim()),
   };
+}
+
+function parseLogLines(value: unknown): Pick<Receiver, 'logLines'> {
+  if (typeof value === 'boolean') return value ? { logLines: true } : {};
+  throw invalidArgument('logLines', `logLines is ${JSON.stringify(value)}; it must be true or false, without quotes`);
 }
 
 function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'ca'> {

@@ -30,6 +30,7 @@ import { createDocuments, type Documents } from './documents.ts';
 import { refuseNewerFormat } from '../errors.ts';
 import type { LogIndex, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
+import { createExcerpts, type Excerpts } from '../log-lines/excerpts.ts';
 import { vedette } from '../proto.ts';
 import { nextStamp } from '../trusted-time.ts';
 
@@ -55,6 +56,8 @@ export interface ControlState extends Omit<AgreedMembers, 'change' | 'restore' |
   /** Alert rules, silences, receivers of notifications, tokens and so on (documents.ts). */
   readonly documents: Pick<Documents, 'get' | 'all'>;
   readonly alerts: Pick<AlertLog, 'active' | 'past'>;
+  /** The journal's lines about failures. They may hold secrets (`maySeeLogs`). */
+  readonly excerpts: Pick<Excerpts, 'linesOf' | 'inUse' | 'isNews'>;
   /** The changes that admins made. */
   readonly audit: Pick<AuditLog, 'all'>;
   /** @throws AssertionError if the entry has another format: it is corrupt, or from a newer version. */
@@ -82,6 +85,7 @@ const CHANGES = [
   'audited',
   'alertAcknowledged',
   'alertsExplained',
+  'excerptsSent',
 ] as const satisfies (keyof Entry)[];
 export type ControlChange = Omit<vedette.v1.IControlEntry, 'stampMs' | 'call'>;
 
@@ -116,6 +120,7 @@ export function createControlState(
   let events = createClusterEvents();
   let documents = createDocuments();
   let alerts = createAlertLog();
+  let excerpts = createExcerpts(alerts);
   let audit = createAuditLog();
   let features = new Set<string>();
   if (snapshot !== undefined) restore(snapshot);
@@ -133,6 +138,7 @@ export function createControlState(
     );
     documents = createDocuments(saved.documents);
     alerts = createAlertLog(saved.alerts.map(alertFromProto), saved.pastAlerts.map(alertFromProto));
+    excerpts = createExcerpts(alerts, saved.excerpts);
     audit = createAuditLog(saved.audit);
     features = new Set(saved.features);
   }
@@ -161,7 +167,13 @@ export function createControlState(
     }
     if (entry.documentChanged) return documents.change(index, entry.documentChanged, features);
     if (entry.alertsChanged) {
-      alerts.change(index, (entry.alertsChanged.alerts ?? []).map(alertFromProto), features.has('alerts'));
+      const changedAlerts = (entry.alertsChanged.alerts ?? []).map(alertFromProto);
+      alerts.change(index, changedAlerts, features.has('alerts'));
+      excerpts.follow(changedAlerts, stampMs);
+      return doneResult();
+    }
+    if (entry.excerptsSent) {
+      excerpts.receive(entry.excerptsSent, stampMs);
       return doneResult();
     }
     if (entry.alertsNotified) {
@@ -235,6 +247,9 @@ export function createControlState(
     get alerts() {
       return alerts;
     },
+    get excerpts() {
+      return excerpts;
+    },
     get audit() {
       return audit;
     },
@@ -264,6 +279,7 @@ export function createControlState(
         pastAlerts: alerts.past.map(alertToProto),
         audit: [...audit.all],
         features: [...features],
+        excerpts: excerpts.encode(),
       }).finish();
       return formatted(SNAPSHOT_FORMAT, message);
     },

@@ -13,6 +13,7 @@ import { VedetteError } from '../errors.ts';
  * `imports`: entries with imported samples, which end parts by their own rule; and names of history files with two ranges of time.
  * `grafana-dashboards`: dashboards with more fields, kinds, units or size than release 0.2.0 has. It would ignore them, or refuse their entries.
  * `service-alerts`: the alerts of the built-in rules about PostgreSQL, Redis and nginx. Release 0.2.0 lacks these rules, and would end them.
+ * `log-lines`: the journal's lines about failures, whose entries release 0.2.0 cannot apply; and the field `logLines` of receivers.
  */
 export const FEATURES = [
   'samples',
@@ -26,6 +27,7 @@ export const FEATURES = [
   'imports',
   'grafana-dashboards',
   'service-alerts',
+  'log-lines',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

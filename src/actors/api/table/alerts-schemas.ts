@@ -107,6 +107,11 @@ const Alert = z.object({
     .describe(
       'The sentence about `changes`, and the range that was compared. Null if nothing stood out but the series of the rule.',
     ),
+  logLineCount: count.exactOptional().describe('The number of its `logLines`, if it has some.'),
+  logLines: z
+    .array(z.object({ atMs: time, unit: text.describe('`kernel` for an OOM kill.'), text }))
+    .exactOptional()
+    .describe("The journal's last lines about the failure, oldest first. Present only if an admin asks for them."),
   escalations: z
     .array(z.object({ receiver: text, atMs: time }))
     .describe('The receivers that will get the alert unless somebody acknowledges it.'),
@@ -162,6 +167,11 @@ const routing = {
     .describe('The receiver gets an alert again at this interval, until it is acknowledged.'),
 };
 
+const logLines = z
+  .boolean()
+  .exactOptional()
+  .describe("True if messages have the journal's lines, which may hold secrets.");
+
 const Receiver = z.object({
   name: text,
   version,
@@ -171,6 +181,7 @@ const Receiver = z.object({
   ca: text.exactOptional().describe('`…` if it has certificates of its own to trust.'),
   dashboard: text,
   ...routing,
+  logLines,
   proxy: text.exactOptional().describe('The proxy, without its user and password.'),
   warnings: texts,
   ...mayBeOld,
@@ -180,6 +191,7 @@ const NewReceiver = z.strictObject({
   url: text.exactOptional().describe('Leave it out to keep the URL and the secrets of an existing receiver.'),
   version: replaced,
   ...routing,
+  logLines,
   kind: z.enum(RECEIVER_KINDS).exactOptional().describe('By default, the URL decides.'),
   secret: text
     .exactOptional()

@@ -8,7 +8,15 @@ const save = { ...change, isParsedByHandler: true } as const;
 const ofReceiver = { params: { name: 'The name of the receiver.' } } as const;
 
 export const alerts = {
-  'GET /api/v1/alerts': { summary: 'Lists the active and the latest past alerts.', ...read, answer: 'AlertList' },
+  'GET /api/v1/alerts': {
+    summary: 'Lists the active and the latest past alerts.',
+    ...read,
+    query: {
+      id: { about: 'Lists only the alert with this id.' },
+      logLines: { about: "Adds the journal's lines to the alerts. Only admins may ask for them.", type: 'boolean' },
+    },
+    answer: 'AlertList',
+  },
   'POST /api/v1/alerts/acknowledge': {
     summary: 'Acknowledges an alert, which stops its escalations and reminders until it ends.',
     ...change,

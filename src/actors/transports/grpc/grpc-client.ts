@@ -15,6 +15,7 @@ import {
   checkDefinition,
   computeDefinition,
   historyDefinition,
+  logLineDefinition,
   type Method,
   monitorDefinition,
   targetDefinition,
@@ -146,6 +147,7 @@ function createMonitorClient(address: string, credentials: Credentials, settings
     syncChecks: (request, options) => unary(checkDefinition.SyncChecks, request, options),
     readVotes: (request, options) => unary(checkDefinition.ReadVotes, request, options),
     syncTargets: (request, options) => unary(targetDefinition.SyncTargets, request, options),
+    sendLogLines: (request, options) => unary(logLineDefinition.SendLogLines, request, options),
     listHosts: (request, options) => unary(monitorDefinition.ListHosts, request, options),
     listBrokers: (options) => unary(monitorDefinition.ListBrokers, {}, options),
     subscribe(request, options = {}) {

@@ -70,6 +70,10 @@ export const checkDefinition = {
   ReadVotes: method('/vedette.v1.CheckService/ReadVotes', v1.VotesRequest, v1.VotesResponse),
 };
 
+export const logLineDefinition = {
+  SendLogLines: method('/vedette.v1.LogLineService/SendLogLines', v1.HostExcerpts, v1.SendLogLinesResponse),
+};
+
 export const targetDefinition = {
   SyncTargets: method('/vedette.v1.TargetService/SyncTargets', v1.SyncTargetsRequest, v1.SyncTargetsResponse),
 };

@@ -40,6 +40,7 @@ import {
   computeDefinition,
   historyDefinition,
   healthDefinition,
+  logLineDefinition,
   monitorDefinition,
   otlpDefinition,
   raftDefinition,
@@ -117,6 +118,9 @@ export async function startGrpcServer({
   });
   server.addService(targetDefinition, {
     SyncTargets: unary((request: vedette.v1.SyncTargetsRequest, context) => service.syncTargets(request, context)),
+  });
+  server.addService(logLineDefinition, {
+    SendLogLines: unary((request: vedette.v1.HostExcerpts, context) => service.sendLogLines(request, context)),
   });
   server.addService(otlpDefinition, {
     Export: unary(async (body: Uint8Array, context) =>

@@ -35,6 +35,13 @@ export const changesOf = ({ explanation, endedMs, lastSentMs }: NotifiedAlert): 
 export const explainedText = (alert: NotifiedAlert): string =>
   changesOf(alert) === '' ? alert.text : `${alert.text}${/[.!?]$/.test(alert.text) ? '' : '.'} ${changesOf(alert)}`;
 
+/** `12:00:01 dump failed`, in UTC. The unit is named if there are several. */
+export const logTextsOf = ({ logLines = [] }: NotifiedAlert): string[] =>
+  logLines.map(({ atMs, unit, text }) => {
+    const from = logLines.every((line) => line.unit === unit) ? '' : `${unit}: `;
+    return `${new Date(atMs).toISOString().slice(11, 19)} ${from}${text}`;
+  });
+
 export const runbookOf = ({ annotations }: NotifiedAlert): string =>
   (annotations['runbook_url'] ?? annotations['runbook'] ?? '').trim();
 

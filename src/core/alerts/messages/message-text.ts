@@ -10,7 +10,17 @@ import { shownName } from '../../own-hosts.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
-import { changesOf, descriptionOf, linkOf, occasionOf, runbookOf, safeLink, URGENCIES, urgencyOf } from './facts.ts';
+import {
+  changesOf,
+  descriptionOf,
+  linkOf,
+  logTextsOf,
+  occasionOf,
+  runbookOf,
+  safeLink,
+  URGENCIES,
+  urgencyOf,
+} from './facts.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
 export interface Entry {
@@ -92,6 +102,16 @@ interface Extent {
   readonly named: number;
   readonly hasDetails: boolean;
   readonly length: number;
+  /** The log lines of each entry; by default none. */
+  readonly logLines?: number;
+}
+
+/** The bar keeps a line from passing for another alert, or for the start of a list or a heading. */
+function quotedLines({ escape }: Markup, { alert, count }: Entry, most: number): string[] {
+  const all = count === 1 ? logTextsOf(alert) : [];
+  if (all.length === 0 || most === 0) return [];
+  const title = all.length > most ? `Last ${most} of ${all.length} log lines, in UTC:` : 'Last log lines, in UTC:';
+  return [title, ...all.slice(-most).map((text) => escape(`│ ${clip(text, limits.logLines.shownLengthMax)}`))];
 }
 
 export interface TextFormat {
@@ -129,7 +149,7 @@ export function messageText(
     ];
   }
 
-  function render({ named, hasDetails, length }: Extent): string {
+  function render({ named, hasDetails, length, logLines = 0 }: Extent): string {
     const told = new Set<string>();
     let lacksDetails = false;
     const lines = oldestFirst(entries.slice(0, named)).flatMap((entry) => {
@@ -142,10 +162,16 @@ export function messageText(
         `${alert.endedMs === null ? '🔴' : '🟢'} ${occasionOf(alert, now)}${bold(escape(cut(headline, length)))}${suffix}`,
         ...(hosts.length === 0 ? [] : [escape(hostList(hosts, length))]),
         ...(hasDetails ? more : []),
+        ...quotedLines(markup, entry, logLines),
       ];
     });
     const unnamed = countOf(entries.slice(named));
-    const notes = [lacksDetails ? '(Details and links are left out.)' : '', unnamed > 0 ? `… and ${unnamed} more` : ''];
+    const lacksLines = entries.some(({ alert, count }) => alert.logLines && (count > 1 || logLines === 0));
+    const notes = [
+      lacksDetails ? '(Details and links are left out.)' : '',
+      lacksLines ? '(Log lines are left out.)' : '',
+      unnamed > 0 ? `… and ${unnamed} more` : '',
+    ];
     return [...lines, ...notes.filter((note) => note !== '')].join(newline);
   }
 
@@ -165,6 +191,12 @@ export function messageText(
   }
 
   let named = Math.min(namedMax, entries.length);
+  // Log lines get only the room that is left.
+  const hasLines = entries.some(({ alert }) => alert.logLines);
+  for (let logLines = hasLines ? limits.logLines.linesMax : 0; logLines > 0; logLines--) {
+    const whole = render({ named, hasDetails: true, length: lineMax, logLines });
+    if (fits(whole)) return whole;
+  }
   let text = longest(named, true, READABLE_LENGTH);
   for (; text === null && named > 1; named--) text = longest(named, false, READABLE_LENGTH);
   return text ?? longest(1, false, 0) ?? '';

@@ -13,6 +13,7 @@ import {
   descriptionOf,
   explainedText,
   linkOf,
+  logTextsOf,
   occasionOf,
   runbookOf,
   safeLink,
@@ -85,6 +86,7 @@ function webhookAlert(receiver: Receiver, alert: NotifiedAlert): object {
     ...{ text: explainedText(alert), why, value, labels, annotations, firedMs, endedMs, link: linkOf(receiver, alert) },
     ...{ acknowledged: alert.acknowledged ?? null, occasion: alert.occasion ?? null },
     changes: alert.explanation?.changes ?? [],
+    ...(alert.logLines && { logLines: alert.logLines }),
   };
 }
 
@@ -100,6 +102,7 @@ function alertmanagerAlert(receiver: Receiver, alert: NotifiedAlert, now: Millis
     },
     annotations: {
       ...(changesOf(alert) !== '' && { changes: changesOf(alert) }),
+      ...(alert.logLines && { log_lines: logTextsOf(alert).join('\n') }),
       ...(Object.keys(annotations).length > 0 || isFromPrometheus(alert)
         ? annotations
         : { summary: text, ...(why === '' ? {} : { description: why }) }),
@@ -145,6 +148,7 @@ function pagerDutyEvent(receiver: Receiver, alert: NotifiedAlert): object {
       custom_details: {
         description: cut(descriptionOf(alert) || why, limits.alerts.lineMax),
         ...{ severity, value, labels: shortened(labels), annotations: shortened(annotations) },
+        ...(alert.logLines && { log_lines: cut(logTextsOf(alert).join('\n'), limits.alerts.lineMax) }),
       },
     },
   };

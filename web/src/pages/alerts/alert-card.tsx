@@ -11,6 +11,7 @@ import { onlyAdmin } from '../../store/session.ts';
 import { hostName } from '../../store/host.ts';
 import { seriesOf, specOf } from './alert-series.ts';
 import { forecastOf } from './forecast.ts';
+import { LogLines } from './log-lines.tsx';
 import { Severity } from './severity.tsx';
 import { untilText } from './silence-text.ts';
 
@@ -185,6 +186,7 @@ export function AlertCard(props: {
           </button>
         </Show>
       </div>
+      <LogLines alert={props.alert} />
     </article>
   );
 }

@@ -4,6 +4,7 @@ import { link } from '../../frame/address.ts';
 import { duration, whenText } from '../../parts/format.ts';
 import { pastAlerts } from '../../store/alerts.ts';
 import { linkOf } from './alert-card.tsx';
+import { LogLines } from './log-lines.tsx';
 import { createLongList } from './long-list.tsx';
 
 const SHOWN = 12;
@@ -34,6 +35,7 @@ export function Earlier() {
                       {alert.text}
                     </a>
                     {alert.acknowledged && <p class="muted small">acknowledged by {alert.acknowledged.by}</p>}
+                    <LogLines alert={alert} />
                   </td>
                   <td class="number">{duration(alert.sinceMs - alert.firedMs)}</td>
                 </tr>

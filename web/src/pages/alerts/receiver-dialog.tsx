@@ -57,6 +57,13 @@ function KindField(props: { kind: string; isNew: boolean; onChoose: (kind: strin
   );
 }
 
+const Switch = (props: { label: string; isOn: boolean; onChange: (isOn: boolean) => void }) => (
+  <label>
+    <input type="checkbox" checked={props.isOn} onChange={(event) => props.onChange(event.target.checked)} />{' '}
+    {props.label}
+  </label>
+);
+
 /** @param before missing for a new receiver. */
 export function ReceiverDialog(props: {
   before?: Receiver | undefined;
@@ -68,6 +75,7 @@ export function ReceiverDialog(props: {
   const before = props.before && { ...props.before };
   const { severity = [], hosts = [], labels = {}, matchers = [] } = before?.match ?? {};
   const [isFallback, setFallback] = createSignal(before?.fallback === true);
+  const [hasLogLines, setLogLines] = createSignal(before?.logLines === true);
   const first = {
     ...{ name: before?.name ?? props.name, url: before ? '' : props.url, kind: before?.kind ?? '', secret: '' },
     ...{
@@ -94,6 +102,7 @@ export function ReceiverDialog(props: {
       }),
     },
     ...(isFallback() && { fallback: true }),
+    ...(hasLogLines() && { logLines: true }),
     after: form.after.trim(),
     repeat: form.repeat.trim(),
   });
@@ -142,16 +151,14 @@ export function ReceiverDialog(props: {
         </div>
         <Field label="Labels of the alert or host" hint="any; or team=storage" {...bound('labels')} />
         <Field label="Matchers, as in Alertmanager" hint={MATCHERS_HINT} {...bound('matchers')} />
-        <label>
-          <input type="checkbox" checked={isFallback()} onChange={(event) => setFallback(event.target.checked)} /> Only
-          alerts that go to no other receiver
-        </label>
+        <Switch label="Only alerts that go to no other receiver" isOn={isFallback()} onChange={setFallback} />
         <h3>While nobody acknowledges</h3>
         <div class="pair">
           <Field label="Send only after" hint="at once; or 15m" {...bound('after')} />
           <Field label="Remind every" hint="never; or 4h" {...bound('repeat')} />
         </div>
         <Field label="Address of the dashboard, for links" {...bound('dashboard')} />
+        <Switch label="Add log lines, which may hold secrets" isOn={hasLogLines()} onChange={setLogLines} />
       </Show>
     </FormDialog>
   );

@@ -10,13 +10,15 @@ import type { AlertsData, Receiver } from './alerts-data.ts';
 import { ReceiverDialog } from './receiver-dialog.tsx';
 
 /** `critical alerts of db-*, after 15 min, again every 4 h` */
-function routingText({ kind, match: { severity, hosts, ...others } = {}, fallback, after, repeat }: Receiver): string {
+function routingText({ kind, match = {}, fallback, after, repeat, logLines }: Receiver): string {
+  const { severity, hosts, ...others } = match;
   if (kind === 'heartbeat') return 'called every minute';
   const which = `${severity?.join(' or ') ?? 'all'} alerts${hosts ? ` of ${hosts.join(', ')}` : ''}`;
   return [
     `${which}${selectorText(others) && ` with ${selectorText(others)}`}${fallback ? ' that go to no other receiver' : ''}`,
     ...(after ? [`after ${spanText(after)}`] : []),
     ...(repeat ? [`again every ${spanText(repeat)}`] : []),
+    ...(logLines ? ['with log lines'] : []),
   ].join(', ');
 }
 

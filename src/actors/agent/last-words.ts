@@ -1,0 +1,191 @@
+// With --journal: finds failures in the agent's samples, reads the journal's lines about each, and sends them until a broker has them.
+//
+//   sample ─▶ a unit has failed, or the OOM kills rise ─▶ journalctl ─▶ broker ─▶ control group (core/log-lines/excerpts.ts)
+//
+// Invariants
+//   1. Sampling never waits for this, and sending never waits for `journalctl`.
+//   2. The brokers learn of every new failure and of its end, even without lines. So they drop the lines of the one before.
+import { describeError, unavailable } from '../../core/errors.ts';
+import type { HostId, Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { journalArguments, parseJournal } from '../../core/log-lines/journal.ts';
+import { KERNEL, type Line } from '../../core/log-lines/lines.ts';
+import type { vedette } from '../../core/proto.ts';
+import { backoffDelay } from '../../streams/backoff.ts';
+import type { Clock } from '../../streams/clock.ts';
+import type { Random } from '../../streams/random.ts';
+import { repeat } from '../../streams/repeat.ts';
+import { withDeadline } from '../../streams/run-work.ts';
+import type { MonitorClient } from '../api/monitor-client.ts';
+import type { Sample } from './collector.ts';
+import { createProblemLog, LASTING_MS } from './problem-log.ts';
+
+export interface LastWordsPorts {
+  readonly hostId: HostId;
+  /** Resolves to the output. The message of an error says what to do, and has no lines. */
+  readonly journalctl: (args: readonly string[], signal: AbortSignal) => Promise<string>;
+  /** The broker that has the agent's session, and the seed addresses. */
+  readonly broker: () => string | null;
+  readonly brokers: readonly string[];
+  readonly clients: (address: string) => Pick<MonitorClient, 'sendLogLines'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly warn: (message: string) => void;
+}
+
+export interface LastWords {
+  observe(sample: Sample): void;
+  stop(): void;
+}
+
+/** Only `afterMs` is a time of the wall clock. */
+interface Failure {
+  readonly afterMs: Millis;
+  /** Null until they are read. */
+  lines: Line[] | null;
+  readAt: Millis;
+  repeatAt: Millis;
+}
+
+const { perHostMax, readMs, readRetryMs, repeatMs, retry, callGapMs, kernelEveryMs } = limits.logLines;
+const NEVER = Number.POSITIVE_INFINITY;
+const TICK_MS: Millis = 1_000;
+/** The kernel counts a kill before it logs it, and journald needs a moment, too. */
+const KERNEL_LAG_MS: Millis = 1_000;
+/** The kernel's lines about a kill begin up to this long before it is counted. */
+const KILL_MS: Millis = 30_000;
+/** The window of the rule `oom-kill`. Kills that are further apart have different alerts. */
+const KILLS_APART_MS: Millis = 5 * 60_000;
+const HANGS = `journalctl does not answer within ${readMs / 1000} s. Check the disk of the journal, and "journalctl --verify"`;
+
+function factsOf({ series, values }: Sample) {
+  const valueOf = (name: string) => values[series.findIndex(({ metric }) => metric === name)] ?? Number.NaN;
+  const failed = series.flatMap(({ metric, labels }, at) =>
+    metric === 'systemd.unit.state' && values[at] === 1 ? (labels['systemd.unit.name'] ?? []) : [],
+  );
+  return { failed, knowsUnits: valueOf('systemd.unit.failed') >= 0, kills: valueOf('system.memory.oom_kills') };
+}
+
+/** Keeps the newest excerpt of each unit until a broker has it. */
+function createOutbox(ports: LastWordsPorts, signal: AbortSignal) {
+  const { clock, hostId } = ports;
+  const report = createProblemLog('sending log lines', ports, LASTING_MS);
+  const unsent = new Map<string, vedette.v1.IExcerpt>();
+  let [sendAt, failures] = [0, 0];
+
+  async function send(): Promise<void> {
+    const excerpts = [...unsent.values()].slice(0, perHostMax);
+    const addresses = [...new Set([ports.broker() ?? [], ports.brokers].flat())];
+    try {
+      const client = ports.clients(addresses[failures % addresses.length] ?? '');
+      const { refused } = await client.sendLogLines({ hostId, excerpts }, { signal });
+      for (const [unit, excerpt] of unsent) if (excerpts.includes(excerpt)) unsent.delete(unit);
+      [sendAt, failures] = [clock.monotonic() + callGapMs, 0];
+      report('');
+      if (refused > 0) ports.warn('some alerts have no log lines, because too many units have failed');
+    } catch (error) {
+      sendAt = clock.monotonic() + backoffDelay(++failures, retry, ports.random);
+      if (!signal.aborted) report(describeError(error));
+    }
+  }
+
+  return {
+    add: (unit: string, excerpt: vedette.v1.IExcerpt) => void unsent.set(unit, { unit, ...excerpt }),
+    flush(): void {
+      if (unsent.size === 0 || clock.monotonic() < sendAt) return;
+      sendAt = NEVER;
+      void send();
+    },
+  };
+}
+
+export function startLastWords(ports: LastWordsPorts): LastWords {
+  const { clock } = ports;
+  const stopping = new AbortController();
+  const outbox = createOutbox(ports, stopping.signal);
+  const failures = new Map<string, Failure>();
+  /** The time of the newest line of each unit's last failure. */
+  const lastLineMs = new Map<string, Millis>();
+  let before = { knowsUnits: false, kills: Number.NaN, timestamp: 0 };
+  let [killedAt, readAt, problem] = [0, 0, ''];
+
+  /** Resolves to null if the journal cannot be read. */
+  async function read(unit: string, afterMs: Millis): Promise<Line[] | null> {
+    readAt = NEVER;
+    const deadline = { timeoutMs: readMs, timedOut: () => unavailable(HANGS), signal: stopping.signal };
+    try {
+      const output = await withDeadline(clock, deadline, (signal) => ports.journalctl(journalArguments(unit), signal));
+      [readAt, problem] = [0, ''];
+      return parseJournal(unit, output, afterMs);
+    } catch (error) {
+      if (problem === '' && !stopping.signal.aborted) ports.warn(`alerts get no log lines: ${describeError(error)}`);
+      [readAt, problem] = [clock.monotonic() + readRetryMs, describeError(error)];
+      return null;
+    }
+  }
+
+  async function readAbout(unit: string, failure: Failure): Promise<void> {
+    failure.readAt = NEVER;
+    const lines = await read(unit, failure.afterMs);
+    if (lines === null) failure.readAt = 0;
+    else if (lines.length > 0 && failures.get(unit) === failure) Object.assign(failure, { lines, repeatAt: 0 });
+    tick();
+  }
+
+  function tick(): void {
+    const now = clock.monotonic();
+    for (const [unit, failure] of stopping.signal.aborted ? [] : failures) {
+      if (now >= Math.max(failure.readAt, readAt)) void readAbout(unit, failure);
+      if (now < failure.repeatAt) continue;
+      // The alert may begin much later, or begin again. Brokers store a repeat only then.
+      failure.repeatAt = failure.lines === null || unit === KERNEL ? NEVER : now + repeatMs;
+      outbox.add(unit, { lines: failure.lines ?? [] });
+    }
+    if (!stopping.signal.aborted) outbox.flush();
+  }
+
+  /** @param isNew false if the brokers may have the lines from an earlier run of the agent. */
+  function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean): void {
+    const at = clock.monotonic() + lagMs;
+    failures.set(unit, { afterMs, lines: null, readAt: at, repeatAt: isNew ? at + callGapMs : NEVER });
+  }
+
+  function end(unit: string, { afterMs, lines }: Failure): void {
+    failures.delete(unit);
+    lastLineMs.delete(unit);
+    lastLineMs.set(unit, lines?.at(-1)?.atMs ?? afterMs);
+    if (lastLineMs.size > limits.agent.failedUnitsMax) lastLineMs.delete(lastLineMs.keys().next().value ?? '');
+    outbox.add(unit, { isOver: true });
+  }
+
+  // A journal that cannot be read gets its warning now, and not at the first failure.
+  void read('systemd-journald.service', 0);
+  const timer = repeat(clock, TICK_MS, tick);
+  return {
+    observe(sample) {
+      const [{ failed, knowsUnits, kills }, now] = [factsOf(sample), clock.monotonic()];
+      for (const [unit, failure] of failures)
+        if (unit === KERNEL ? now - killedAt > KILLS_APART_MS : knowsUnits && !failed.includes(unit))
+          end(unit, failure);
+      if (kills > before.kills) {
+        const failure = failures.get(KERNEL);
+        if (failure === undefined) begin(KERNEL, before.timestamp - KILL_MS, KERNEL_LAG_MS, true);
+        else failure.readAt = Math.min(failure.readAt, now + kernelEveryMs);
+        killedAt = now;
+      }
+      for (const unit of failed) {
+        // One place is kept for the kernel.
+        if (failures.has(unit) || failures.size - Number(failures.has(KERNEL)) >= perHostMax - 1) continue;
+        // The clock may have been set back.
+        const afterMs = lastLineMs.get(unit) ?? 0;
+        begin(unit, afterMs < sample.timestamp ? afterMs : 0, 0, before.knowsUnits);
+      }
+      before = { knowsUnits, kills: kills >= 0 ? kills : before.kills, timestamp: sample.timestamp };
+      tick();
+    },
+    stop() {
+      timer.cancel();
+      stopping.abort();
+    },
+  };
+}

@@ -1,0 +1,45 @@
+// Lines of a journal as plain text of a limited size. Agents make them so, and brokers do it again, because they do not trust agents.
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+
+export interface Line {
+  readonly atMs: Millis;
+  readonly text: string;
+}
+
+export interface LogLine extends Line {
+  readonly unit: string;
+}
+
+/** Stands for the unit in lines about OOM kills. The name of a real unit has a dot. */
+export const KERNEL = 'kernel';
+
+const { linesMax, bytesMax, lineLengthMax } = limits.logLines;
+/** The last time that `Date` can show with four digits for the year. */
+const TIME_MAX: Millis = 253_402_300_799_999;
+
+/** The sequences of terminals for colours, movements, titles and links. */
+// oxlint-disable-next-line no-control-regex
+const SEQUENCES = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|\([0-~])/g;
+/** Control characters, halves of characters, and marks that turn the direction of what follows. */
+const UNPRINTABLE = /[\p{Cc}\p{Cs}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
+
+export function plainText(written: string): string {
+  const text = written
+    .slice(0, 10 * lineLengthMax)
+    .replace(SEQUENCES, '')
+    .replace(/[\t\r\n\u2028\u2029]+/g, ' ')
+    .trimEnd();
+  return (text.length > lineLengthMax ? `${text.slice(0, lineLengthMax - 1)}…` : text).replace(UNPRINTABLE, '\ufffd');
+}
+
+/** The newest lines that are within the limits. @param lines oldest first. */
+export function lastLines(lines: readonly { readonly atMs?: Millis | null; readonly text?: string | null }[]): Line[] {
+  let bytes = 0;
+  return lines
+    .slice(-linesMax)
+    .map(({ atMs, text }) => ({ atMs: Math.min(Math.max(atMs || 0, 0), TIME_MAX), text: plainText(text ?? '') }))
+    .reverse()
+    .filter(({ text }) => (bytes += new TextEncoder().encode(text).length) <= bytesMax)
+    .reverse();
+}

@@ -1,0 +1,250 @@
+// level: full
+// The journal's lines in alerts: whole brokers and agents on virtual time, with a journal in memory.
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { StartChange, World, WorldOptions } from '../../scenarios/engine/world/world.ts';
+import { startLastWords } from '../../src/actors/agent/last-words.ts';
+import { NotSent } from '../../src/actors/alerts/send-message.ts';
+import { type Caller, localCaller } from '../../src/actors/api/caller.ts';
+import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
+import { clusterRoutes } from '../../src/actors/dashboard/cluster-routes.ts';
+import { describeError } from '../../src/core/errors.ts';
+import type { BrokerId, HostId } from '../../src/core/ids.ts';
+import { limits } from '../../src/core/limits.ts';
+import { vedette } from '../../src/core/proto.ts';
+import { createRandom } from '../../src/streams/random.ts';
+import { own } from '../support/changing-host.ts';
+import { allReady, answerOf, startAgent } from '../support/scenes.ts';
+
+const test = suite('log lines');
+const FIRST = 'broker-1' as BrokerId;
+const UNIT = 'backup.service';
+const MINUTE = 60_000;
+const SERIES = [
+  own('systemd.unit.failed'),
+  own('systemd.unit.state', { 'systemd.unit.active_state': 'failed', 'systemd.unit.name': UNIT }),
+  own('system.memory.oom_kills'),
+];
+
+async function started(options: Partial<WorldOptions> = {}, change: StartChange = {}): Promise<World> {
+  const cluster = createWorld({ brokers: 1, shards: 1, replicas: 1, seed: 1, startMs: 1_700_000_000_000, ...options });
+  for (const id of cluster.ids) cluster.start(id, change);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  return cluster;
+}
+
+function startHost(cluster: World, { seed = 1, hasJournal = true, isFailed = false } = {}) {
+  const { clock } = cluster;
+  const host = { isFailed, kills: 0, readMs: 0, warnings: [] as string[] };
+  const journal: string[] = [];
+  const { agent } = startAgent(cluster, 'db-1', seed, 1_000, {
+    collector: {
+      collect: (timestamp) => ({
+        timestamp,
+        series: SERIES,
+        values: Float64Array.of(Number(host.isFailed), Number(host.isFailed), host.kills),
+      }),
+    },
+    ...(hasJournal && {
+      startLastWords: (broker) =>
+        startLastWords({
+          ...{ hostId: 'db-1' as HostId, broker, brokers: cluster.addresses, clients: cluster.client, clock },
+          random: createRandom(seed),
+          warn: (message) => host.warnings.push(message),
+          journalctl: () => new Promise((resolve) => clock.after(host.readMs, () => resolve(journal.join('\n')))),
+        }),
+    }),
+  });
+  const log = (MESSAGE: string) =>
+    journal.unshift(JSON.stringify({ MESSAGE, __REALTIME_TIMESTAMP: String(clock.now() * 1000) }));
+  return Object.assign(host, { agent, log });
+}
+
+function linesAt(cluster: World, id: BrokerId = FIRST) {
+  const { alerts, past } = cluster.broker(id).alerts.list({ id: null, withLogLines: true });
+  const shown = (list: typeof past) =>
+    list
+      .filter(({ rule }) => /^(unit-failed|oom-kill)$/.test(rule))
+      .map(({ logLines = [] }) => logLines.map(({ text }) => text));
+  return { active: shown(alerts), past: shown(past) };
+}
+
+const untilFiring = (cluster: World) =>
+  cluster.until(
+    'an alert fires',
+    () =>
+      cluster
+        .broker(FIRST)
+        .alerts.list()
+        .alerts.some(({ rule, state }) => state === 'firing' && /^(unit|oom)/.test(rule)),
+    3 * MINUTE,
+  );
+const untilCalm = (cluster: World) =>
+  cluster.until('the alert ends', () => linesAt(cluster).active.length === 0, 10 * MINUTE);
+const leaderOf = (cluster: World) => cluster.broker(FIRST).view.status().leader as BrokerId;
+
+test('the lines outlive the host, the leader, and a restart of all brokers from their snapshots', async () => {
+  const cluster = await started({ brokers: 3, replicas: 3 });
+  const host = startHost(cluster);
+  await cluster.advance(5_000);
+  const leader = leaderOf(cluster);
+  host.log('dump failed');
+  host.isFailed = true;
+  cluster.crash(leader);
+  await cluster.advance(6_000);
+  host.agent.stop();
+  cluster.start(leader);
+  await cluster.until('all brokers are ready again', allReady(cluster));
+  await cluster.until('the alert begins', () => linesAt(cluster).active.length > 0, MINUTE);
+  assert.equal(linesAt(cluster).active, [['dump failed']]);
+
+  for (const id of cluster.ids) await answerOf(cluster, 'a snapshot', cluster.broker(id).admin.snapshot('control'));
+  for (const id of cluster.ids) cluster.crash(id);
+  for (const id of cluster.ids) cluster.start(id);
+  await cluster.advance(90_000);
+  for (const id of cluster.ids) assert.equal(linesAt(cluster, id).active, [['dump failed']]);
+  assert.equal(host.warnings, []);
+});
+
+test('each failure has its own lines, or none', async () => {
+  const cluster = await started();
+  let host = startHost(cluster);
+  for (const line of ['first', 'second', null]) {
+    if (line === null) {
+      host.agent.stop();
+      host = startHost(cluster, { seed: 2, hasJournal: false });
+    } else host.log(line);
+    host.isFailed = true;
+    await untilFiring(cluster);
+    assert.equal(linesAt(cluster).active, [line === null ? [] : [line]]);
+    host.isFailed = false;
+    await untilCalm(cluster);
+  }
+  assert.equal(linesAt(cluster).past, [[], ['second'], ['first']]);
+});
+
+test('lines whose failure had no alert are not shown for the next, though journalctl then hangs', async () => {
+  const cluster = await started();
+  const { alerts } = cluster.broker(FIRST);
+  await answerOf(cluster, 'off', alerts.putRule('unit-failed', { off: true }, undefined));
+  const host = startHost(cluster, { isFailed: true });
+  host.log('first');
+  await cluster.advance(10_000);
+  Object.assign(host, { isFailed: false, readMs: 60 * MINUTE });
+  await answerOf(cluster, 'on', alerts.deleteRule('unit-failed'));
+  await cluster.advance(30_000);
+  host.log('second');
+  host.isFailed = true;
+  await untilFiring(cluster);
+  await cluster.advance(2 * MINUTE);
+  assert.equal(linesAt(cluster).active, [[]]);
+  assert.equal(
+    host.warnings.map((text) => text.split('.')[0]),
+    ['alerts get no log lines: journalctl does not answer within 10 s'],
+  );
+  host.readMs = 0;
+  await cluster.advance(80_000);
+  assert.equal(linesAt(cluster).active, [['second']]);
+});
+
+test('an agent repeats its lines until the format is on, and a repeat or a restart then changes nothing', async () => {
+  const cluster = await started({}, { readsFormats: ['samples', 'alerts'] });
+  const refused = cluster.broker(FIRST).alerts.putReceiver('a', { url: 'https://hook/a', logLines: true });
+  assert.match(await answerOf(cluster, 'refused', refused.then(String, describeError)), '"log-lines" is off');
+  const host = startHost(cluster, { isFailed: true });
+  host.log('dump failed');
+  await untilFiring(cluster);
+  assert.match(host.warnings.join('\n'), /^sending log lines: --journal needs the new formats[^\n]*$/);
+  cluster.crash(FIRST);
+  cluster.start(FIRST);
+  await cluster.advance(30_000);
+  assert.equal(linesAt(cluster).active, [['dump failed']]);
+  await cluster.advance(limits.logLines.repeatMs);
+  host.agent.stop();
+  // The journal has lost the lines.
+  startHost(cluster, { seed: 2, isFailed: true });
+  await cluster.advance(10_000);
+  assert.equal(linesAt(cluster).active, [['dump failed']]);
+});
+
+test('the first message about an OOM kill has the lines if its receiver asks, and goes without them if it is refused', async () => {
+  const sent: Record<string, string[]> = { asks: [], plain: [], filter: [] };
+  const cluster = await started({
+    async sendMessage({ url }, { body }) {
+      if (url.endsWith('filter') && body.includes('java'))
+        throw new NotSent({ fault: 'message', reason: body, afterMs: null });
+      sent[url.split('/').at(-1) ?? '']?.push(body);
+    },
+  });
+  const { alerts } = cluster.broker(FIRST);
+  for (const name of Object.keys(sent))
+    await answerOf(
+      cluster,
+      name,
+      alerts.putReceiver(name, { url: `https://hook/${name}`, logLines: name !== 'plain' }),
+    );
+  // With this window, the alert fires before the lines arrive.
+  await answerOf(cluster, 'the rule', alerts.putRule('oom-kill', { window: '30s' }, undefined));
+  const host = startHost(cluster);
+  host.log('Out of memory: Killed process 1 (earlier)');
+  await cluster.advance(MINUTE);
+  host.log('Out of memory: Killed process 7 (java)');
+  host.log('eth0: link is up');
+  Object.assign(host, { kills: 1, readMs: 4_500 });
+  await cluster.advance(MINUTE);
+  assert.equal(linesAt(cluster).past, [['Out of memory: Killed process 7 (java)']]);
+  const hasLines = Object.values(sent).map((bodies) => bodies.map((body) => body.includes('java')));
+  assert.equal(hasLines, [
+    [true, false],
+    [false, false],
+    [false, false],
+  ]);
+  assert.not.match(cluster.warnings.join(), 'java');
+});
+
+test('a host that floods is cut and slowed, and costs no other host its lines', async () => {
+  const cluster = await started();
+  const send = (hostId: string, units: readonly string[], hosts = [hostId]) => {
+    const lines = Array.from({ length: 500 }, () => ({ atMs: 2 ** 52, text: `\x1b[31m${'数'.repeat(5_000)}` }));
+    const call = vedette.v1.HostExcerpts.create({ hostId, excerpts: units.map((unit) => ({ unit, lines })) });
+    const answer = cluster.broker(FIRST).service.sendLogLines(call, { forwarded: false, remoteAddress: '', hosts });
+    return answerOf(
+      cluster,
+      'the call',
+      answer.then(({ refused }) => `${refused} refused`, describeError),
+    );
+  };
+  const units = (name: string) => Array.from({ length: limits.logLines.perHostMax }, (_, at) => `${name}${at}.service`);
+  assert.is(await send('loud', units('a')), '0 refused');
+  assert.match(await send('loud', units('b')), 'too many log lines');
+  await cluster.advance(1_000);
+  assert.is(await send('loud', units('b')), '20 refused');
+  assert.match(await send('db-1', [UNIT], ['loud']), 'db-1');
+  assert.match(await send('odd', ['a\n.service']), 'printable characters');
+  assert.is(await send('db-1', [UNIT]), '0 refused');
+  startHost(cluster, { hasJournal: false, isFailed: true });
+  await untilFiring(cluster);
+  assert.equal(linesAt(cluster).active, [[`${'数'.repeat(999)}…`]]);
+});
+
+test('a dashboard that its broker takes for an admin gives a guest no lines', async () => {
+  const cluster = await started();
+  startHost(cluster, { isFailed: true }).log('a secret');
+  await untilFiring(cluster);
+  const pool = { brokers: [{ id: FIRST, httpAddress: 'http-broker-1:1' }] } as unknown as BrokerPool;
+  const route = clusterRoutes(pool, cluster.clock, cluster.fetchJson).find(({ path }) => path === '/api/v1/alerts');
+  const ask = async (caller: Caller, query: string) =>
+    JSON.stringify(
+      await route?.handle({ params: {}, query: new URLSearchParams(query), headers: {}, body: undefined, caller }),
+    );
+  const answer = (caller: Caller, query: string) => answerOf(cluster, query, ask(caller, query).catch(describeError));
+  const guest: Caller = { ...localCaller, role: 'guest' };
+  assert.match(await answer(localCaller, 'logLines=true'), 'a secret');
+  assert.match(await answer(guest, 'logLines=true'), 'only admins');
+  assert.match(await answer(guest, 'logLines=1'), 'must be true or false');
+  // A dashboard of release 0.2.0 always asks without parameters.
+  for (const query of ['', 'logLines=false&logLines=true']) assert.not.match(await answer(guest, query), 'a secret');
+});
+
+test.run();
