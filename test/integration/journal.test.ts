@@ -1,6 +1,6 @@
 // level: slow
-// watchdog: 180s
-// needs: journalctl
+// watchdog: 240s
+// needs: journalctl chromium
 // An agent with --journal beside a real journald, a broker and a dashboard with tokens: who gets the lines, and who does not.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,6 +14,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import WebSocket from 'ws';
 import { freePortBase } from '../../scenarios/engine/live/ports.ts';
+import { SESSION_COOKIE } from '../../src/actors/api/caller.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { routeKeys, splitKey } from '../../src/actors/api/table/routes.ts';
 import { openCertificates } from '../../src/actors/transports/certificates.ts';
@@ -22,6 +23,7 @@ import { createJournalctl } from '../../src/actors/transports/journalctl.ts';
 import { createFetchJson } from '../../src/cli/common/fetch-json.ts';
 import { describeError } from '../../src/core/errors.ts';
 import { journalArguments, parseJournal } from '../../src/core/log-lines/journal.ts';
+import { launchBrowser } from '../support/browser.ts';
 import { startJournald } from '../support/journald.ts';
 import { tempDirectory } from '../support/temp.ts';
 import { until } from '../support/until.ts';
@@ -206,7 +208,7 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
 
   // New lines pass through the brokers while the inspector records, and the streams are open.
   await ask(viewer, broker, '/api/v1/messages');
-  const excerpts = [{ unit: 'backup.service', lines: [{ atMs: 1, text: `again ${SECRET}` }] }];
+  const excerpts = [{ unit: 'backup.service', lines: [{ atMs: 1, text: `<b>again</b> ${SECRET}` }] }];
   const agent = createMonitorClients(credentials(tokens.agent));
   await until('they are stored', () =>
     agent
@@ -245,7 +247,7 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
   assert.match(seen[`${broker}/prometheus/api/v1/alerts`] ?? '', 'oom-kill');
 
   // What only admins may ask for must not have them either, because it is passed on or kept.
-  seen['audit'] = (await ask(tokens.admin, dashboard, '/api/v1/audit')).text;
+  seen['audit'] = (await ask(tokens.admin, broker, '/api/v1/audit')).text;
   assert.match(seen['audit'], 'unit-failed');
   seen['unasked'] = (await ask(tokens.admin, broker, '/api/v1/alerts')).text;
   await ask(tokens.admin, broker, '/api/v1/alerts/receivers/asks/test', 'POST', {});
@@ -271,6 +273,28 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
     Object.keys(seen).filter((where) => seen[where]?.includes(SECRET)),
     [],
   );
+});
+
+test('the page shows the lines as text when an admin unfolds them, and tells a viewer why not', async () => {
+  const browser = await launchBrowser();
+  try {
+    for (const [value, text] of [
+      [tokens.admin, `<b>again</b> ${SECRET}`],
+      [tokens.viewer, 'only admins see log lines'],
+    ] as const) {
+      const page = await browser.newPage({ ignoreHTTPSErrors: true });
+      await page.context().addCookies([{ name: SESSION_COOKIE, value, url: `https://${dashboard}` }]);
+      await page.goto(`https://${dashboard}/alerts`);
+      const card = page.locator('.alert', { hasText: 'backup.service' });
+      await card.getByText('Last log line').waitFor();
+      assert.not.match(await page.content(), SECRET);
+      await card.getByText('Last log line').click();
+      await card.getByText(text).waitFor();
+      await page.close();
+    }
+  } finally {
+    await browser.close();
+  }
 });
 
 test.run();
