@@ -149,7 +149,6 @@ test('admins, and receivers that ask, get the lines about a failed unit and an O
     await change('PUT', `alerts/receivers${path}`, { url, proxy: 'none', logLines: path !== '/plain' });
   }
   await change('PUT', 'alerts/rules/unit-failed', { for: '0s' });
-  await change('PUT', 'alerts/rules/oom-kill', { window: '2m' });
 
   journal.write(about('backup.service', `dump failed: password ${SECRET} is wrong`));
   await journal.has(SECRET);
