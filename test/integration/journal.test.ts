@@ -219,7 +219,7 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
   assert.match(asOther, 'this token reports for db-1, not for db-2');
   agent.close();
 
-  const [{ id = '' } = {}] = await alertsWithLines();
+  const id = (await alertsWithLines())[0]?.id ?? '';
   seen['messages'] = (await ask(viewer, broker, '/api/v1/messages')).text;
   seen['acknowledged'] = (await ask(tokens.admin, dashboard, '/api/v1/alerts/acknowledge', 'POST', { id })).text;
   const { machines } = JSON.parse((await ask(viewer, dashboard, '/api/v1/machines')).text) as {

@@ -122,7 +122,7 @@ async function manageAlerts({ call }: Client): Promise<void> {
   const receiver: Required<Json<'NewReceiver'>> = {
     ...{ url, kind: 'dingtalk', secret: 's', dashboard: url, name: 'own', version: 0, proxy: 'none', ca: '' },
     ...{ match: { severity: ['critical'], hosts: ['db-*'], labels: { a: 'b' }, matchers: ['a!=c'] } },
-    ...{ fallback: true, after: '5m', repeat: '1h' },
+    ...{ fallback: true, after: '5m', repeat: '1h', logLines: true },
   };
   const rule: Required<Omit<Json<'NewRule'>, 'promql' | 'prometheus' | 'version'>> = {
     ...{ name: 'own', metric: METRIC, fn: 'max', window: '1m', hosts: ['web-*'], labels: {}, together: false },
