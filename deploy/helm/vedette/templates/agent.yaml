@@ -90,6 +90,7 @@ spec:
           args:
             - agent
             - --host-id=$(NODE_NAME)
+            - --kubernetes-node=$(NODE_NAME)
             - --host-root=/host
             - --data=/data
             - --token-file=/certs/token
