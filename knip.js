@@ -44,6 +44,7 @@ export default ({ production = false }) => ({
     'ip',
     'taskset',
     'journalctl',
+    'micromamba',
     'mkfifo',
     'prometheus',
     'nsenter',

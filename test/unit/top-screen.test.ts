@@ -26,7 +26,12 @@ test('hosts keep their places until one is clearly ahead of another', () => {
 test('programs are shown with their place and host, and their names cannot control the terminal', () => {
   const dump = { name: 'pg_dump', unit: 'backup.service', container: '', hostId: 'db-3', hosts: 1, value: 6.1 };
   const programs = [dump, { ...dump, name: 'a\u001bb', unit: '', hosts: 12, value: 0.5 }];
-  const lines = programLines('cpu', 'the last 5m', { programs, hostsConsidered: 20, complete: true }, 60, plain);
+  const lines = programLines(
+    { subject: 'programs', by: 'cpu', period: 'the last 5m' },
+    { programs, hostsConsidered: 20, complete: true },
+    60,
+    plain,
+  );
   assert.match(lines[2] ?? '', /^pg_dump +backup\S+ +db-3 +6\.10 cores +█+$/);
   assert.match(lines[3] ?? '', /^a\\u001bb +12 hosts +0\.50 cores/);
   assert.ok(lines.every(({ length }) => length <= 60));

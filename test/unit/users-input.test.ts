@@ -226,7 +226,7 @@ test('bash, zsh and fish complete commands, subcommands, flags and their values'
     'vedette cluster --json config s': 'set',
     'vedette cluster --zone config sna': 'snapshot',
     'vedette cluster config get --jso': '--json',
-    'vedette install agent --host-': '--host-id',
+    'vedette install agent --host-i': '--host-id',
     'vedette scenario run --mode l': 'live',
     'vedette top mem': 'memory',
     'vedette bench fai': 'failover',

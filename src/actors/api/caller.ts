@@ -92,7 +92,7 @@ export interface Caller {
 export const localCaller: Caller = { role: 'local', name: 'this process', hosts: [], tokenId: null, tokenText: null };
 
 /** Log lines may hold secrets. This is the only place that decides who sees them. */
-export const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'admin');
+const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'admin');
 
 /**
  * True if a request for alerts asks for their log lines. Nobody gets them unasked: a dashboard of release 0.2.0 passes on any answer, but
