@@ -272,8 +272,18 @@ test('one broker, with a storage class, tolerations, an image and an Ingress wit
   const notes = await small.deploy({
     image: { repository: 'registry.example:5000/vedette', tag: '1.10' },
     broker: { replicas: 1, storage: { className: 'fast' }, tolerations: [{ key: 'db', operator: 'Exists' }] },
-    agent: { flags: { label: { region: 'eu' }, 'run-checks': true, programs: false } },
+    agent: { flags: { label: { region: 'eu' }, 'run-checks': true, programs: false, services: false } },
     ingress: { enabled: true, host: 'example.com', path: '/vedette/', tlsSecret: 'public' },
+    scrape: {
+      configs: [
+        {
+          job_name: 'a',
+          kubernetes_sd_configs: [
+            { role: 'pod', attach_metadata: { deployment: true, cronjob: true, namespace: false } },
+          ],
+        },
+      ],
+    },
   });
   assert.match(notes, /Open https:\/\/example\.com\/vedette\/\n/);
   const path = '{.spec.replicas} {..storageClassName} {..tolerations[0].key} {..image}';
@@ -286,7 +296,11 @@ test('one broker, with a storage class, tolerations, an image and an Ingress wit
   assert.match(await small.field('deployment/vedette-dashboard', '{..args}'), /"--base-path=\/vedette"/);
   assert.match(
     await small.field('daemonset/vedette-agent', '{..args}'),
-    /"--label=region=eu","--programs=off","--run-checks"/,
+    /"--label=region=eu","--programs=off","--run-checks","--services=off"/,
+  );
+  assert.equal(
+    await small.field('clusterrole/vedette-agent.small', '{.rules[*].resources[*]}'),
+    'nodes pods nodes/metrics replicasets jobs',
   );
 });
 

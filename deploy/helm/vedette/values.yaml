@@ -11,7 +11,7 @@ image:
 broker:
   # 1, or 3 and more. Before you lower it, remove the brokers from the cluster, as the guide shows.
   replicas: 3
-  # Kubernetes allows no later change of these two.
+  # The size and the class cannot be changed later.
   storage:
     size: 10Gi
     # By default the cluster's default class.
@@ -58,7 +58,7 @@ agent:
   affinity: {}
   # Keeps the samples that wait for a broker, in a folder for each release.
   hostDataDirectory: /var/lib/vedette-kubernetes
-  # None, if the node's / is not a shared mount. The agent then misses file systems that are mounted after its start.
+  # Set this to None if the node's / is not a shared mount. The agent then misses file systems that are mounted after its start.
   hostRootPropagation: HostToContainer
   # For files that `scrape.configs` name, such as passwords.
   extraVolumes: []

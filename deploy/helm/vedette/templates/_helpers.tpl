@@ -90,7 +90,7 @@ env:
 {{- else if kindIs "bool" . }}
 {{- if . }}
 - --{{ $name }}
-{{- else if has $name (list "programs" "quic") }}{{/* Helm reads the word off as false. */}}
+{{- else if has $name (list "programs" "quic" "services") }}{{/* Helm reads the word off as false. */}}
 - --{{ $name }}=off
 {{- end }}
 {{- else if not (kindIs "invalid" .) }}

@@ -6,7 +6,7 @@
 {{- $roles := dict }}
 {{- range .Values.scrape.configs }}{{ range .kubernetes_sd_configs }}
 {{- if not (or .api_server .kubeconfig_file) }}{{ $_ := set $roles (toString .role) true }}
-{{- if (.attach_metadata).namespace }}{{ $_ := set $roles "namespace" true }}{{ end }}
+{{- range $kind, $isOn := .attach_metadata }}{{ if $isOn }}{{ $_ := set $roles (printf "attached-%s" $kind) true }}{{ end }}{{ end }}
 {{- end }}{{ end }}{{ end }}
 apiVersion: v1
 kind: ServiceAccount
@@ -16,7 +16,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: {{ $role }}, labels: {{ include "vedette.labels" $agent }} }
 rules:
-  - { apiGroups: [""], resources: [nodes, pods], verbs: [get, list, watch] }
+  - { apiGroups: [""], resources: [nodes, pods], verbs: [list, watch] }
   {{- if or .Values.scrape.kubelet .Values.scrape.cadvisor $roles.node }}
   - { apiGroups: [""], resources: [nodes/metrics], verbs: [get] }
   {{- end }}
@@ -32,7 +32,13 @@ rules:
   {{- if $roles.ingress }}
   - { apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, watch] }
   {{- end }}
-  {{- if $roles.namespace }}
+  {{- if get $roles "attached-deployment" }}
+  - { apiGroups: [apps], resources: [replicasets], verbs: [list, watch] }
+  {{- end }}
+  {{- if get $roles "attached-cronjob" }}
+  - { apiGroups: [batch], resources: [jobs], verbs: [list, watch] }
+  {{- end }}
+  {{- if get $roles "attached-namespace" }}
   - { apiGroups: [""], resources: [namespaces], verbs: [list, watch] }
   {{- end }}
   {{- range .Values.agent.extraRules }}

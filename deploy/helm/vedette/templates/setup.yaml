@@ -10,7 +10,7 @@
 {{- $hosts := list (printf "*.%s" (include "vedette.brokerDomain" .)) (include "vedette.brokerDomain" .) (printf "%s-dashboard" $name) $service (printf "%s.%s" $service .Values.clusterDomain) }}
 {{- $settings := dict "namespace" .Release.Namespace "configMap" (printf "%s-cluster" $name) "secrets" $own "brokerSecret" (include "vedette.secret" (list . "broker")) "hosts" $hosts }}
 {{- range $roles }}
-# The setup job fills it. Helm knows of no content, so an upgrade keeps it, and the job needs no right to create secrets.
+# The setup job fills it. The chart gives it no data, so an upgrade keeps it, and the job needs no right to create secrets.
 apiVersion: v1
 kind: Secret
 metadata: {{- include "vedette.metadata" (list $ .) | nindent 2 }}
@@ -40,7 +40,7 @@ metadata: {{- include "vedette.metadata" $setup | nindent 2 }}
 data:
   setup.mjs: | {{- .Files.Get "files/setup.mjs" | trim | nindent 4 }}
 ---
-# This is no hook: it waits for the brokers, and the agents wait for it, so `--wait` would never get to it. A job cannot be changed, so each
+# This job cannot be a hook: it waits for the brokers, and the agents wait for it, so `--wait` would never get to it. A job cannot be changed, so each
 # revision has a new one.
 apiVersion: batch/v1
 kind: Job

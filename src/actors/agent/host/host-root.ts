@@ -31,8 +31,8 @@ export function checkHostRoot(directory: string): string {
 
 /** Each network namespace has its own files in /proc/net. */
 export function hasOwnNetwork(root: string): boolean {
-  const inodeOf = (process: string) => {
-    const path = `${root}/proc/${process}/net/dev`;
+  const inodeOf = (pid: string) => {
+    const path = `${root}/proc/${pid}/net/dev`;
     return existsSync(path) ? statSync(path).ino : null;
   };
   const ofHost = inodeOf('1');
@@ -45,7 +45,7 @@ export function hasOwnNetwork(root: string): boolean {
  */
 export function cgroupsAsOnHost(root: string): (text: string) => string {
   const mount = `${root}/sys/fs/cgroup`;
-  const pathOf = (process: string) => /^0::(.*)$/m.exec(readText(`${root}/proc/${process}/cgroup`))?.[1] ?? '';
+  const pathOf = (pid: string) => /^0::(.*)$/m.exec(readText(`${root}/proc/${pid}/cgroup`))?.[1] ?? '';
   if (!existsSync(`${mount}/cgroup.controllers`) || !pathOf('1').startsWith('/..')) return (text) => text;
   const paths = [''];
   for (const path of paths) {

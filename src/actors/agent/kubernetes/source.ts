@@ -3,6 +3,7 @@
 //   watches, shared by all jobs ─▶ a second of changes ─▶ join (core/kubernetes/targets.ts) ─▶ `found`
 //
 // Invariant: a source has no targets until it has listed all its kinds. With fewer labels, they would become other series.
+import { describeError } from '../../../core/errors.ts';
 import { cached } from '../../../core/cached.ts';
 import { ACCOUNT_DIRECTORY } from '../../../core/kubernetes/kubeconfig.ts';
 import { type KubeObject, readObject } from '../../../core/kubernetes/objects.ts';
@@ -75,7 +76,10 @@ export async function watchKubernetes(
 
   function changed(): void {
     timer ??= clock.after(limits.kubernetes.gatherMs, () => {
-      telling = telling.then(tell).catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error)));
+      telling = telling.then(tell).catch((error: unknown) => {
+        const problem = `kubernetes_sd: ${describeError(error)}`;
+        if (!signal.aborted) found((last = { targets: last?.targets ?? [], problem }));
+      });
     });
   }
 
