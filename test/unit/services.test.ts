@@ -200,7 +200,7 @@ test('a server that hangs or answers endlessly is down, and the others are read 
   assert.match(await hanging, /redis_up 0\n$/);
   assert.equal(
     host.list().map(({ reason }) => reason),
-    ['It does not answer: no answer in 10 s.', 'It does not answer: its answer is too long.', undefined],
+    ['The agent cannot read it: no answer in 10 s.', 'The agent cannot read it: its answer is too long.', undefined],
   );
 });
 
@@ -217,6 +217,47 @@ test('a program that takes the port of a stopped service is not asked', async ()
   rmSync(`${host.directory}/redis-6379`);
   await host.pass(10);
   assert.equal([host.list(), host.services.targets()], [[], []]);
+});
+
+test("another user's Redis on the same port gets no password, until the admin allows it", async () => {
+  const host = makeHost();
+  host.write('/data/redis-6379.password', 'hush\n');
+  host.redis(6379, (request) => (request.includes('AUTH') ? '+OK\r\n' : INFO));
+  await host.pass(10);
+  host.listen(6379, null);
+  await host.pass(10);
+  host.run(6379, 1000, 'redis-server', 'redis-server *:6379');
+  host.listen(6379, 1000);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 0');
+  assert.equal([host.asked.length, host.list()[0]?.remedy], [1, `sudo rm ${host.directory}/redis-6379`]);
+  rmSync(`${host.directory}/redis-6379`);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 1');
+});
+
+test('a reason does not repeat the password that Redis quotes', async () => {
+  const host = makeHost();
+  host.write('/data/redis-6379.password', 'pässword\n');
+  host.redis(6379, () => "-ERR unknown command 'AUTH', with args beginning with: 'pässwo' \r\n");
+  await host.pass(10);
+  assert.is(host.list()[0]?.reason, 'It answers: ERR unknown command …');
+});
+
+test('an exporter replaces the reader only once it has answered, and only while it runs', async () => {
+  const host = makeHost();
+  host.redis(6379, () => INFO);
+  await host.pass(10);
+  host.run(1, 9, 'redis_exporter', 'redis_exporter');
+  host.listen(9121, 9);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 1');
+  host.servers.set('http://127.0.0.1:9121/metrics', () => 'redis_up 1\n');
+  await host.pass(60);
+  assert.is(await host.scrape(6379), 'redis_up NaN\n');
+  host.listen(9121, null);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 1');
 });
 
 test('settings give an address or a password to one server, and turn others off', async () => {

@@ -127,9 +127,10 @@ const OF_REDIS: Readonly<Record<string, Entry>> = {
     why: 'At maxclients it refuses new clients. CLIENT LIST shows who holds them.',
   },
   'redis-memory-full': {
-    // A cache is full by design.
+    // A cache is full by design. The volatile policies evict only keys that expire.
     promql:
-      'redis_memory_used_bytes / (redis_memory_max_bytes > 0) unless on (instance, job, port) redis_instance_info{maxmemory_policy=~"(allkeys|volatile)-.*"}',
+      'redis_memory_used_bytes / (redis_memory_max_bytes > 0) unless on (instance, job, port) (redis_instance_info{maxmemory_policy=~"allkeys-.*"} or ' +
+      'redis_instance_info{maxmemory_policy=~"volatile-.*"} and on (instance, job, port) redis_db_keys_expiring > 0)',
     unit: 'share',
     threshold: 0.9,
     recover: 0.8,

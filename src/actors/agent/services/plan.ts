@@ -12,6 +12,8 @@ export interface PlannedService {
   readonly found: Found | null;
   readonly settings: Partial<ServiceSettings>;
   readonly wasRead: boolean;
+  /** The user that ran it when it was first read; '' if that is not known. */
+  readonly formerOwner: string;
   /** Set if its metrics come another way: the name of an exporter, or SCRAPED. */
   readonly readBy?: string | undefined;
   /** True if it is remembered, but must be forgotten: it is off, has moved, or is read another way. */
@@ -22,9 +24,11 @@ export interface RememberedService {
   readonly name: string;
   readonly port: number;
   readonly home: string;
+  /** '' if it is not known. */
+  readonly owner: string;
 }
 
-export const idOf = ({ name, port }: Omit<RememberedService, 'home'>): string => `${name}-${port}`;
+export const idOf = ({ name, port }: Pick<RememberedService, 'name' | 'port'>): string => `${name}-${port}`;
 
 export interface Facts {
   readonly services: readonly KnownService[];
@@ -63,7 +67,8 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
     const hasMoved = one.found === null && found.some((other) => other.port === port || other.home === before?.home);
     if (isOff && before === undefined) return [];
-    return [{ known, name, port, ...one, wasRead: before !== undefined, isLeaving: isOff || hasMoved }];
+    const [wasRead, formerOwner] = [before !== undefined, before?.owner ?? ''];
+    return [{ known, name, port, ...one, wasRead, formerOwner, isLeaving: isOff || hasMoved }];
   });
 }
 
@@ -76,7 +81,10 @@ function readBy(service: PlannedService, all: readonly PlannedService[], facts: 
   // One that the agent reads may be alone only because the exporter's server has stopped.
   const isAlone = !service.wasRead && !all.some((other) => other.known === known && other !== service);
   if (exporter === undefined || !(isAlone || known.ports.includes(port))) return undefined;
-  const runs = all.some((other) => other.known === exporter);
+  // The agent stops reading a service only for an exporter that has answered.
+  const runs = all.some(
+    (other) => other.known === exporter && other.found !== null && (other.wasRead || !service.wasRead),
+  );
   // An exporter in a container shows only by its port.
   const isScraped = exporter.ports.some((one) => facts.scrapedPorts.has(one));
   const isOff = facts.settings.some(({ name, isOff: off }) => off && name === exporter.name);

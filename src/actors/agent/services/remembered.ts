@@ -1,13 +1,13 @@
 // Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
-// has its `home` (reader.ts). The user deletes the file of a service that was removed on purpose.
+// has its `home` and its `owner` (reader.ts), a line for each. The user deletes the file of a service that was removed on purpose.
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { namesIn, readWord } from '../host/files.ts';
+import { namesIn, readText } from '../host/files.ts';
 import { idOf, type RememberedService } from './plan.ts';
 
 export interface Remembered {
   list(): RememberedService[];
   add(service: RememberedService): void;
-  remove(service: Omit<RememberedService, 'home'>): void;
+  remove(service: Pick<RememberedService, 'name' | 'port'>): void;
   /** Changes when somebody touches the directory. */
   touchedAt(): number;
 }
@@ -27,15 +27,17 @@ export function rememberedIn(directory: string): Remembered {
   const unsaved = new Map<string, RememberedService>();
   function save(): void {
     succeeds(() => mkdirSync(directory, { recursive: true }));
-    for (const [id, { home }] of unsaved)
-      if (succeeds(() => writeFileSync(`${directory}/${id}`, home))) unsaved.delete(id);
+    for (const [id, { home, owner }] of unsaved)
+      if (succeeds(() => writeFileSync(`${directory}/${id}`, `${home}\n${owner}\n`))) unsaved.delete(id);
   }
   return {
     list() {
       save();
       const saved = namesIn(directory).flatMap((id) => {
         const [, name, port] = /^(.+)-(\d{1,5})$/.exec(id) ?? [];
-        return name === undefined ? [] : [{ name, port: Number(port), home: readWord(`${directory}/${id}`) }];
+        if (name === undefined) return [];
+        const [home = '', owner = ''] = readText(`${directory}/${id}`).split('\n');
+        return [{ name, port: Number(port), home, owner }];
       });
       return [...saved, ...unsaved.values()];
     },

@@ -7,6 +7,7 @@
 // Invariants
 //   1. A service has no series before it was read once. Afterwards, a failure sets its own `up` metric to 0, and not that of the job.
 //   2. The agent connects only while the service listens, because another program may take its port.
+//   3. Once a service has been read, its password goes to no server of another user.
 import { existsSync } from 'node:fs';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
@@ -68,7 +69,7 @@ export class RunningService {
       return { name, port, state: 'read', reason: `It has stopped; if it was removed on purpose, delete ${file}.` };
     if (error instanceof Refusal)
       return { name, port, state: 'refused', reason: error.message, ...(error.remedy && { remedy: error.remedy }) };
-    const reason = error === undefined ? '' : `It does not answer: ${describeError(error)}.`;
+    const reason = error === undefined ? '' : `The agent cannot read it: ${describeError(error)}.`;
     return { name, port, state: wasRead ? 'read' : 'found', ...(reason && { reason }) };
   }
 
@@ -92,7 +93,7 @@ export class RunningService {
     void this.#read(found).then((page) => {
       this.#isTrying = false;
       if (page === null) return;
-      this.#ports.remembered.add({ name, port, home: found.home ?? '' });
+      this.#ports.remembered.add({ name, port, home: found.home ?? '', owner: found.owner ?? '' });
       this.#ports.changed();
     });
   }
@@ -182,7 +183,7 @@ export class RunningService {
 
   #access(found: Found, signal: AbortSignal): Access {
     const { user, directory, connect, fetchPage } = this.#ports;
-    const [{ name, settings }, file] = [this.#plan, this.#passwordFile];
+    const [{ name, settings, formerOwner }, file] = [this.#plan, this.#passwordFile];
     const isGiven = settings['password-file'] !== undefined;
     const ask = `read -rsp "Password of ${name}: " p && echo && printf "%s\\n" "$p" > "$0"`;
     const passwordRemedy = `sudo${isGiven ? '' : ` -u ${shellWord(user)}`} bash -c 'umask 77; ${ask}' ${shellWord(file)}`;
@@ -194,6 +195,11 @@ export class RunningService {
       const remedy = existsSync(file) ? chown : `${passwordRemedy} && ${chown}`;
       throw new Refusal(`The agent cannot read its password: ${describeError(error)}.`, remedy);
     }
+    if (password !== '' && formerOwner !== '' && (found.owner ?? formerOwner) !== formerOwner)
+      throw new Refusal(
+        `The user ${found.owner} runs it now, not ${formerOwner}, so it gets no password. If that is intended, run this.`,
+        `sudo rm ${shellWord(`${directory}/${idOf(this.#plan)}`)}`,
+      );
     return {
       ...{ found, settings, user, password, passwordRemedy, signal },
       retryCommand: `sudo touch -c ${shellWord(directory)}`,

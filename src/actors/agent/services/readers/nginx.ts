@@ -110,7 +110,8 @@ export const nginx: Reader = {
     let text = '';
     for await (const piece of access.fetchPage()) if ((text += piece).length > 1_000) break;
     const [, ...values] = STATUS.exec(text) ?? [];
-    if (values.length === 0) throw new Refusal(`${access.found.address} is no stub_status page.`, access.found.remedy);
+    if (values.length === 0)
+      throw new Refusal(`${access.found.address} is not a stub_status page.`, access.found.remedy);
     const page = new Page();
     for (const [at, name] of NAMES.entries()) {
       const metric = name === 'requests' ? 'nginx_http_requests_total' : `nginx_connections_${name}`;

@@ -25,6 +25,6 @@ export const ownPage: Reader = {
     let text = '';
     for await (const piece of access.fetchPage()) if ((text += piece).length >= FIRST_CHARACTERS) break;
     if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
-    throw new Refusal(`${access.found.address} is no page of metrics.`, access.found.remedy);
+    throw new Refusal(`${access.found.address} is not a page of metrics.`, access.found.remedy);
   },
 };

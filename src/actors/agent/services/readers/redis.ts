@@ -19,8 +19,8 @@ function errorOf(message: string, { passwordRemedy, password, settings }: Access
     );
   if (message.startsWith('DENIED'))
     return new Refusal('Its protected mode allows only loopback; add that to its line "bind".', 'bind 127.0.0.1');
-  // The error for an unknown command quotes its arguments.
-  return new Refusal(`It answers: ${password === '' ? message : message.replaceAll(password, '…')}`);
+  // The error for an unknown command quotes its arguments, and viewers see this text.
+  return new Refusal(`It answers: ${password === '' ? message : message.replace(/[`'"].*/s, '…')}`);
 }
 
 async function connect(access: Access): Promise<Ask> {
