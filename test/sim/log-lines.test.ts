@@ -169,11 +169,13 @@ test('an agent repeats its lines until the format is on, and a repeat or a resta
 });
 
 test('the first message about an OOM kill has the lines if its receiver asks, and goes without them if it is refused', async () => {
-  const sent: Record<string, string[]> = { asks: [], plain: [], filter: [] };
+  const sent: Record<string, string[]> = { asks: [], plain: [], filter: [], crashes: [] };
   const cluster = await started({
     async sendMessage({ url }, { body }) {
       if (url.endsWith('filter') && body.includes('java'))
         throw new NotSent({ fault: 'message', reason: body, afterMs: null });
+      if (url.endsWith('crashes') && body.includes('java'))
+        throw new NotSent({ fault: 'passing', reason: 'HTTP 500', afterMs: null });
       sent[url.split('/').at(-1) ?? '']?.push(body);
     },
   });
@@ -199,8 +201,20 @@ test('the first message about an OOM kill has the lines if its receiver asks, an
     [true, false],
     [false, false],
     [false, false],
+    [false, false],
   ]);
   assert.not.match(cluster.warnings.join(), 'java');
+});
+
+test('an OOM kill gets its lines although the journal has them late', async () => {
+  const cluster = await started();
+  const host = startHost(cluster);
+  await cluster.advance(MINUTE);
+  host.kills = 1;
+  await cluster.advance(8_000);
+  host.log('Out of memory: Killed process 7 (java)');
+  await cluster.advance(MINUTE);
+  assert.equal(linesAt(cluster).active, [['Out of memory: Killed process 7 (java)']]);
 });
 
 test('a host that floods is cut and slowed, and costs no other host its lines', async () => {

@@ -43,11 +43,13 @@ interface Failure {
   readonly afterMs: Millis;
   /** Null until they are read. */
   lines: Line[] | null;
+  readonly beganAt: Millis;
   readAt: Millis;
   repeatAt: Millis;
 }
 
-const { perHostMax, readMs, readRetryMs, repeatMs, retry, callGapMs, kernelEveryMs } = limits.logLines;
+const { perHostMax, readMs, readRetryMs, repeatMs, retry, callGapMs, kernelEveryMs, lateMs, lateEveryMs } =
+  limits.logLines;
 const NEVER = Number.POSITIVE_INFINITY;
 const TICK_MS: Millis = 1_000;
 /** The kernel counts a kill before it logs it, and journald needs a moment, too. */
@@ -128,6 +130,8 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
     failure.readAt = NEVER;
     const lines = await read(unit, failure.afterMs);
     if (lines === null) failure.readAt = 0;
+    else if (lines.length === 0 && clock.monotonic() - failure.beganAt < lateMs)
+      failure.readAt = clock.monotonic() + lateEveryMs;
     else if (lines.length > 0 && failures.get(unit) === failure) Object.assign(failure, { lines, repeatAt: 0 });
     tick();
   }
@@ -147,7 +151,7 @@ export function startLastWords(ports: LastWordsPorts): LastWords {
   /** @param isNew false if the brokers may have the lines from an earlier run of the agent. */
   function begin(unit: string, afterMs: Millis, lagMs: Millis, isNew: boolean): void {
     const at = clock.monotonic() + lagMs;
-    failures.set(unit, { afterMs, lines: null, readAt: at, repeatAt: isNew ? at + callGapMs : NEVER });
+    failures.set(unit, { afterMs, lines: null, beganAt: at, readAt: at, repeatAt: isNew ? at + callGapMs : NEVER });
   }
 
   function end(unit: string, { afterMs, lines }: Failure): void {

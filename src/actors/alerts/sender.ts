@@ -85,12 +85,12 @@ async function attempt(send: SendMessage, clock: Clock, receiver: Receiver, part
   }
 }
 
-/** Like `attempt`. A filter or a firewall may refuse a message for its log lines, so it is then sent without them. */
+/** Like `attempt`. A filter or a firewall may stop a message for its log lines, with any error. So it is then sent without them. */
 async function request(send: SendMessage, clock: Clock, receiver: Receiver, part: Part): Promise<NotSent | null> {
   const error = await attempt(send, clock, receiver, part);
   if (error === null || !part.alerts.some(({ logLines }) => logLines)) return error;
   const { failure, deferred } = error;
-  if (failure.fault !== 'passing' && failure.afterMs === null && deferred === null)
+  if (failure.afterMs === null && deferred === null)
     return attempt(send, clock, receiver, { ...part, alerts: part.alerts.map(({ logLines: _, ...alert }) => alert) });
   // The words of the service follow the colon, and may quote the message.
   return new NotSent({ ...failure, reason: failure.reason.replace(/: .*/s, '') }, deferred);

@@ -45,7 +45,9 @@ function printLogLines({ text, logLineCount, logLines }: Json<'Alert'>): void {
 
 export async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
-  const answer = await ask('GET /api/v1/alerts', { query: { logLines: 'true' } }).catch((error: unknown) => {
+  // Scripts pass JSON on, and the lines may hold secrets.
+  const logLines = values.switch('json') ? 'false' : 'true';
+  const answer = await ask('GET /api/v1/alerts', { query: { logLines } }).catch((error: unknown) => {
     if (error instanceof VedetteError && error.field === 'logLines') return ask('GET /api/v1/alerts');
     throw error;
   });

@@ -44,9 +44,12 @@ export const isAboutFailure = (alert: Alert): boolean =>
   unitOf(alert) !== undefined || alert.rule === 'unit-failed' || alert.rule === 'oom-kill';
 
 /** `unit-failed` names no unit if somebody has given it `each: host`. */
-const isAbout = (alert: Alert, { hostId, unit }: Pick<Excerpt, 'hostId' | 'unit'>): boolean =>
-  alert.host === hostId &&
-  (unit === KERNEL ? alert.rule === 'oom-kill' : unit === (unitOf(alert) ?? (alert.rule === 'unit-failed' && unit)));
+function isAbout(alert: Alert, { hostId, unit }: Pick<Excerpt, 'hostId' | 'unit'>): boolean {
+  if (alert.host !== hostId) return false;
+  if (unit === KERNEL) return alert.rule === 'oom-kill';
+  const named = unitOf(alert);
+  return named === undefined ? alert.rule === 'unit-failed' : named === unit;
+}
 
 const linesIn = ({ lines }: vedette.v1.IExcerpt): Line[] =>
   (lines ?? []).map(({ atMs, text }) => ({ atMs: atMs ?? 0, text: text ?? '' }));
