@@ -182,10 +182,8 @@ test("the series have the names, labels and values of Debian's exporters, which 
     'postgresql 5433',
     'redis 6380',
   ]);
-  assert.equal(
-    (await listed()).services.filter(({ state }) => state !== 'read'),
-    [],
-  );
+  // The list travels with heartbeats, so it may be behind the samples.
+  await becomes('the unread', async () => (await listed()).services.filter(({ state }) => state !== 'read'), []);
   await restartAgent('--services auto --service postgres_exporter=off,redis_exporter=off,nginx_exporter=off');
   await valuesBecome('count({__name__=~"(pg|redis|nginx)_up",job=~"postgresql|redis|nginx"} == 1)', 5);
   for (const name of ['pg', 'redis', 'nginx']) await host.stop(name);
