@@ -213,7 +213,7 @@ test('a server that stops is down, also after a restart of the agent, until it r
   const { reason = '' } = (await listed()).services.find(({ name }) => name === 'nginx') ?? {};
   await host.run(`rm ${/delete (\S+)\.$/.exec(reason)?.[1]}`);
   await valuesBecome('{job="nginx",__name__!="ALERTS"}');
-  assert.not.ok((await listed()).services.some(({ name }) => name === 'nginx'));
+  await becomes('the list', async () => (await listed()).services.filter(({ name }) => name === 'nginx'), []);
 });
 
 if (mayMakeHost) test.run();
