@@ -306,6 +306,7 @@ test('brokers serve gRPC health, gRPC reflection and HTTP', async () => {
     const { list_services_response: list } = await reflect(version, { list_services: '*' });
     assert.equal(list?.service.map(({ name }) => name).sort(), [
       'vedette.v1.AdminService',
+      'vedette.v1.LogLineService',
       'vedette.v1.MonitorService',
       'vedette.v1.RaftService',
     ]);
