@@ -7,7 +7,7 @@
 // Invariants
 //   1. A service has no series before it was read once. Afterwards, a failure sets its own `up` metric to 0, and not that of the job.
 //   2. The agent connects only while the service listens, because another program may take its port.
-//   3. Once a service has been read, its password goes to no server of another user.
+//   3. Once a service with a known `owner` has been read, its password goes to no server of another user.
 import { existsSync } from 'node:fs';
 import { describeError } from '../../../core/errors.ts';
 import type { Millis } from '../../../core/ids.ts';
