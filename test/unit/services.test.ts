@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { KNOWN_SERVICES } from '../../src/actors/agent/services/known-services.ts';
+import type { HttpAccess } from '../../src/actors/agent/services/reader.ts';
 import { rememberedIn } from '../../src/actors/agent/services/remembered.ts';
 import { RunningService } from '../../src/actors/agent/services/running-service.ts';
 import { readerOf } from '../../src/actors/agent/services/scan-host.ts';
@@ -39,7 +40,7 @@ function makeHost({ reads = true, settings = '' } = {}) {
     else ports.set(port, uid);
     const hex = (number: number) => number.toString(16).toUpperCase().padStart(4, '0');
     const lines = [...ports].map(
-      ([at, user]) => `  0: 00000000:${hex(at)} 00000000:0000 0A 0:0 00:0 0 ${user} 0 ${at} 1\n`,
+      ([at, user]) => `  0: 00000000:${hex(at)} 00000000:0000 0A 0:0 00:0 0 ${user} 0 ${user}${at} 1\n`,
     );
     write('/proc/net/tcp', lines.join(''));
   }
@@ -60,8 +61,9 @@ function makeHost({ reads = true, settings = '' } = {}) {
     });
     return Promise.resolve(socket);
   }
-  async function* fetchPage(url: string, _: AbortSignal, { headers }: { headers?: Readonly<Record<string, string>> }) {
+  async function* fetchPage(url: string, _: AbortSignal, { headers, basicAuth }: HttpAccess) {
     asked.push(url);
+    if (basicAuth !== undefined) sent.push(basicAuth.password);
     const server = await Promise.resolve(servers.get(url));
     if (server === undefined) throw new Error('HTTP 404');
     yield String(server(headers?.['host'] ?? '', new Duplex()));
@@ -232,6 +234,61 @@ test("another user's Redis on the same port gets no password, until the admin al
   assert.match(await host.scrape(6379), 'redis_up 0');
   assert.equal([host.asked.length, host.list()[0]?.remedy], [1, `sudo rm ${host.directory}/redis-6379`]);
   rmSync(`${host.directory}/redis-6379`);
+  await host.pass(60);
+  assert.match(await host.scrape(6379), 'redis_up 1');
+});
+
+for (const [name, port, title, page] of [
+  ['nginx', 8080, 'nginx: master process nginx', STATUS],
+  ['mysqld_exporter', 9104, 'mysqld_exporter', 'mysql_up 1\n'],
+] as const)
+  test(`another user's ${name} gets no password, although the agent never saw the port closed`, async () => {
+    const host = makeHost();
+    host.write('/etc/nginx/nginx.conf', 'http { server { listen 8080; location /metrics { stub_status; } } }');
+    host.write(`/data/${name}-${port}.password`, 'hush\n');
+    host.servers.set(`http://127.0.0.1:${port}/metrics`, () => page);
+    for (const uid of [9, 1000]) {
+      host.run(1, uid, name, title);
+      host.listen(port, uid);
+      await host.pass(10);
+    }
+    assert.match(await host.scrape(port).catch(String), /nginx_up 0|gets no password/);
+    assert.equal([host.sent, host.list()[0]?.remedy], [['hush'], `sudo rm ${host.directory}/${name}-${port}`]);
+    rmSync(`${host.directory}/${name}-${port}`);
+    await host.pass(60);
+    assert.match(await host.scrape(port), '_up 1');
+  });
+
+test("another user's server on the second usual port gets no password", async () => {
+  const file = `${tempDirectory('password')}/secret`;
+  writeFileSync(file, 'hush\n');
+  const host = makeHost({ settings: `etcd.password-file=${file}` });
+  for (const port of [2379, 2381]) {
+    host.servers.set(`http://127.0.0.1:${port}/metrics`, () => 'etcd_server_has_leader 1\n');
+    host.run(port, port, 'etcd', 'etcd');
+    host.listen(port, port);
+    await host.pass(10);
+  }
+  assert.equal([host.states(), host.sent], [['etcd 2379 read', 'etcd 2381 refused'], ['hush']]);
+});
+
+test('the agent still knows the owner of a server after an exporter has read it', async () => {
+  const host = makeHost();
+  host.write('/data/redis-6379.password', 'hush\n');
+  // This file is left from a time when the settings had an address, so it has no owner yet.
+  host.write('/data/redis-6379', '\n\n');
+  host.redis(6379, (request) => (request.includes('AUTH') ? '+OK\r\n' : INFO));
+  host.run(1, 1000, 'redis_exporter', 'redis_exporter');
+  host.listen(9121, 1000);
+  host.servers.set('http://127.0.0.1:9121/metrics', () => 'redis_up 1\n');
+  await host.pass(10);
+  assert.is(await host.scrape(6379), 'redis_up NaN\n');
+  host.listen(9121, null);
+  host.run(6379, 1000, 'redis-server', 'redis-server *:6379');
+  host.listen(6379, 1000);
+  await host.pass(60);
+  assert.equal([host.sent, host.list()[0]?.remedy], [[], `sudo rm ${host.directory}/redis-6379.former`]);
+  rmSync(`${host.directory}/redis-6379.former`);
   await host.pass(60);
   assert.match(await host.scrape(6379), 'redis_up 1');
 });

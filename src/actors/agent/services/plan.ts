@@ -12,8 +12,8 @@ export interface PlannedService {
   readonly found: Found | null;
   readonly settings: Partial<ServiceSettings>;
   readonly wasRead: boolean;
-  /** The user that ran it when it was first read; '' if that is not known. */
-  readonly formerOwner: string;
+  /** The server that its password is meant for, as it was first read. */
+  readonly trusted: RememberedService | undefined;
   /** Set if its metrics come another way: the name of an exporter, or SCRAPED. */
   readonly readBy?: string | undefined;
   /** True if it is remembered, but must be forgotten: it is off, has moved, or is read another way. */
@@ -26,6 +26,8 @@ export interface RememberedService {
   readonly home: string;
   /** '' if it is not known. */
   readonly owner: string;
+  /** True if the agent no longer reads it. Then only its owner counts. */
+  readonly isFormer?: boolean;
 }
 
 export const idOf = ({ name, port }: Pick<RememberedService, 'name' | 'port'>): string => `${name}-${port}`;
@@ -44,11 +46,12 @@ export const SCRAPED = '--scrape';
 function ofKind(known: KnownService, facts: Facts): PlannedService[] {
   const { name, ports } = known;
   const given = facts.settings.filter((one) => one.name === name);
-  const remembered = facts.remembered.filter((one) => one.name === name);
+  const remembered = facts.remembered.filter((one) => one.name === name && !one.isFormer);
+  const owned = facts.remembered.filter((one) => one.name === name && one.owner !== '');
   const all = new Map<number, Pick<PlannedService, 'found' | 'settings'>>();
   const general = given.find(({ port }) => port === null);
   // A password is meant for one server, and anybody can start another.
-  const settingsOf = (port: number) =>
+  const settingsOf = (port: number): Partial<ServiceSettings> =>
     given.find((one) => one.port === port) ?? (ports.includes(port) ? general : undefined) ?? {};
   const found = facts.found.filter((one) => one.known === known);
   for (const settings of given) {
@@ -67,8 +70,12 @@ function ofKind(known: KnownService, facts: Facts): PlannedService[] {
     const isOff = given.some((other) => other.isOff && (other.port ?? port) === port);
     const hasMoved = one.found === null && found.some((other) => other.port === port || other.home === before?.home);
     if (isOff && before === undefined) return [];
-    const [wasRead, formerOwner] = [before !== undefined, before?.owner ?? ''];
-    return [{ known, name, port, ...one, wasRead, formerOwner, isLeaving: isOff || hasMoved }];
+    // Settings without a port give one password to all usual ports.
+    const isShared = one.settings['password-file'] !== undefined;
+    const trusted =
+      owned.find((other) => other.port === port) ??
+      owned.find((other) => isShared && settingsOf(other.port) === one.settings);
+    return [{ known, name, port, ...one, wasRead: before !== undefined, trusted, isLeaving: isOff || hasMoved }];
   });
 }
 

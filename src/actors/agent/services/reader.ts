@@ -23,7 +23,7 @@ export interface Found {
   readonly port: number;
   /** A URL, HOST:PORT, or the path of a socket. */
   readonly address: string;
-  /** The name of the user that runs it. */
+  /** The name of the user that runs it. No other user gets its password. It is unknown if the settings give the address. */
   readonly owner?: string;
   /** The name of its virtual host. */
   readonly serverName?: string | undefined;
@@ -34,6 +34,9 @@ export interface Found {
   /** The step that makes it serve its page. */
   readonly remedy?: string | undefined;
 }
+
+/** A reader must name the owner of each server to which the agent may connect. */
+export type Located = Found & ({ readonly owner: string } | { readonly obstacle: string });
 
 export interface HostView {
   /** The directory that stands for `/`; '' except in tests. */
@@ -76,7 +79,7 @@ export interface Access {
 
 export interface Reader {
   /** Returns the servers that these processes run. It connects to nothing. */
-  find(processes: readonly ServiceProcess[], host: HostView, known: KnownService): Found[];
+  find(processes: readonly ServiceProcess[], host: HostView, known: KnownService): Located[];
   /** Returns a function that reads one page, without the metric `up`. It is called again until it fails. */
   open(access: Access): () => Promise<string>;
 }

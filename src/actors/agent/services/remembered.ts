@@ -1,6 +1,7 @@
 // Remembers the services that were read, so that one that stops is reported as down, also after a restart. Each is a file NAME-PORT, which
 // has its `home` and its `owner` (reader.ts), a line for each. The user deletes the file of a service that was removed on purpose.
-import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+// When the agent itself stops reading one, the file becomes NAME-PORT.former. Any user can cause that with an exporter, so the owner must stay known.
+import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { namesIn, readText } from '../host/files.ts';
 import { idOf, type RememberedService } from './plan.ts';
 
@@ -11,6 +12,10 @@ export interface Remembered {
   /** Changes when somebody touches the directory. */
   touchedAt(): number;
 }
+
+const FORMER = '.former';
+
+export const fileOf = (service: RememberedService): string => idOf(service) + (service.isFormer ? FORMER : '');
 
 /** The queue is on the same disk, and reports its problems. */
 function succeeds(change: () => void): boolean {
@@ -34,20 +39,22 @@ export function rememberedIn(directory: string): Remembered {
     list() {
       save();
       const saved = namesIn(directory).flatMap((id) => {
-        const [, name, port] = /^(.+)-(\d{1,5})$/.exec(id) ?? [];
+        const [, name, port, former] = /^(.+)-(\d{1,5})(\.former)?$/.exec(id) ?? [];
         if (name === undefined) return [];
         const [home = '', owner = ''] = readText(`${directory}/${id}`).split('\n');
-        return [{ name, port: Number(port), home, owner }];
+        return [{ name, port: Number(port), home, owner, isFormer: former !== undefined }];
       });
       return [...saved, ...unsaved.values()];
     },
     add(service) {
       unsaved.set(idOf(service), service);
       save();
+      succeeds(() => rmSync(`${directory}/${idOf(service)}${FORMER}`));
     },
     remove(service) {
       unsaved.delete(idOf(service));
-      succeeds(() => rmSync(`${directory}/${idOf(service)}`));
+      const file = `${directory}/${idOf(service)}`;
+      if (!succeeds(() => renameSync(file, file + FORMER))) succeeds(() => rmSync(file));
     },
     touchedAt() {
       let at = 0;

@@ -23,7 +23,7 @@ import { createProblemLog } from '../problem-log.ts';
 import type { ScrapedTarget } from '../scrape/running-target.ts';
 import { idOf, type PlannedService } from './plan.ts';
 import { type Access, Busy, type Found, type Network, Refusal } from './reader.ts';
-import type { Remembered } from './remembered.ts';
+import { fileOf, type Remembered } from './remembered.ts';
 import { readerOf } from './scan-host.ts';
 
 export interface RunningServicePorts extends Network {
@@ -85,15 +85,20 @@ export class RunningService {
 
   /** Takes the plan of each round, and tries a service that has never been read, if that is due. */
   follow(plan: PlannedService): void {
-    if (plan.found?.address !== this.#plan.found?.address) this.stop();
-    this.#plan = plan;
     const { name, port, found, wasRead } = plan;
+    // A session has the password, and HTTP sends it with each request.
+    if (found?.address !== this.#plan.found?.address || found?.owner !== this.#plan.found?.owner) this.stop();
+    this.#plan = plan;
+    const remember = () =>
+      this.#ports.remembered.add({ name, port, home: found?.home ?? '', owner: found?.owner ?? '' });
+    // It may have been read by an `address` that is no longer set.
+    if (wasRead && plan.trusted === undefined && found?.owner !== undefined) remember();
     if (wasRead || found === null || this.#isTrying) return;
     this.#isTrying = true;
     void this.#read(found).then((page) => {
       this.#isTrying = false;
       if (page === null) return;
-      this.#ports.remembered.add({ name, port, home: found.home ?? '', owner: found.owner ?? '' });
+      remember();
       this.#ports.changed();
     });
   }
@@ -183,7 +188,7 @@ export class RunningService {
 
   #access(found: Found, signal: AbortSignal): Access {
     const { user, directory, connect, fetchPage } = this.#ports;
-    const [{ name, settings, formerOwner }, file] = [this.#plan, this.#passwordFile];
+    const [{ name, settings, trusted }, file] = [this.#plan, this.#passwordFile];
     const isGiven = settings['password-file'] !== undefined;
     const ask = `read -rsp "Password of ${name}: " p && echo && printf "%s\\n" "$p" > "$0"`;
     const passwordRemedy = `sudo${isGiven ? '' : ` -u ${shellWord(user)}`} bash -c 'umask 77; ${ask}' ${shellWord(file)}`;
@@ -195,10 +200,10 @@ export class RunningService {
       const remedy = existsSync(file) ? chown : `${passwordRemedy} && ${chown}`;
       throw new Refusal(`The agent cannot read its password: ${describeError(error)}.`, remedy);
     }
-    if (password !== '' && formerOwner !== '' && (found.owner ?? formerOwner) !== formerOwner)
+    if (password !== '' && trusted !== undefined && (found.owner ?? trusted.owner) !== trusted.owner)
       throw new Refusal(
-        `The user ${found.owner} runs it now, not ${formerOwner}, so it gets no password. If that is intended, run this.`,
-        `sudo rm ${shellWord(`${directory}/${idOf(this.#plan)}`)}`,
+        `The user ${found.owner} runs it now, not ${trusted.owner}, so it gets no password. If that is intended, run this.`,
+        `sudo rm ${shellWord(`${directory}/${fileOf(trusted)}`)}`,
       );
     return {
       ...{ found, settings, user, password, passwordRemedy, signal },

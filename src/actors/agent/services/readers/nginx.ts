@@ -8,7 +8,7 @@ import { type NginxConfig, type NginxServer, parseNginxConfig } from '../../../.
 import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { namesIn, readText } from '../../host/files.ts';
-import { type Found, type HostView, type Reader, Refusal } from '../reader.ts';
+import { type HostView, type Located, type Reader, Refusal } from '../reader.ts';
 
 const CONFIG_FILES = ['/etc/nginx', '/usr/local/nginx/conf', '/usr/local/openresty/nginx/conf'];
 const OUR_PATH = '/vedette_status';
@@ -68,7 +68,7 @@ function remedyFor(master: sockets.ServiceProcess, path: string, config: NginxCo
   return `echo '${block}' | sudo tee ${file} && sudo ${program}${flags} -s reload`;
 }
 
-function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonly number[]): Found[] {
+function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonly number[]): Located[] {
   const own = sockets.listenersOf(master, host.listeners);
   const [given, prefix = '/'] = [/ -c (\S+)/, / -p (\S+)/].map((flag) => flag.exec(master.title)?.[1]);
   const directory = CONFIG_FILES.find((place) => existsSync(host.root + place)) ?? CONFIG_FILES[0];
@@ -96,7 +96,10 @@ function serverOf(master: sockets.ServiceProcess, host: HostView, usual: readonl
     .sort((a, b) => rankOf(b) - rankOf(a));
   if (page === undefined) return [{ port, home, address: '', obstacle: 'It has no page with stub_status.', remedy }];
   const address = `${page.options.includes('ssl') ? 'https' : 'http'}://${sockets.addressOf(page.listener)}${page.path}`;
-  return [{ port, home, address, remedy, serverName: page.server.names.find((name) => /^\w[\w.-]*$/.test(name)) }];
+  const owner = host.userName(page.listener.uid);
+  return [
+    { port, home, address, owner, remedy, serverName: page.server.names.find((name) => /^\w[\w.-]*$/.test(name)) },
+  ];
 }
 
 export const nginx: Reader = {

@@ -1,19 +1,21 @@
 // Exporters, and programs that have their own /metrics. The scraper reads their pages; this only checks that there is one.
 import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
-import { type Found, type Reader, Refusal } from '../reader.ts';
+import { type Located, type Reader, Refusal } from '../reader.ts';
 
 const FIRST_CHARACTERS = 200;
 
 export const ownPage: Reader = {
-  find(processes, { listeners }, { ports, setup }) {
-    const found = processes.flatMap((process): Found[] => {
+  find(processes, { listeners, userName }, { ports, setup }) {
+    const found = processes.flatMap((process): Located[] => {
       const told = /-web\.listen-address[= ]\S*:(\d+)/.exec(process.title)?.[1];
       const path = /-web\.telemetry-path[= ](\/[\w./-]*)/.exec(process.title)?.[1] ?? '/metrics';
       const own = listenersOf(process, listeners);
       const [at] = (told === undefined ? ports : [Number(told)]).flatMap((port) =>
         own.filter((one) => one.port === port),
       );
-      return at === undefined ? [] : [{ port: at.port, address: `http://${addressOf(at)}${path}`, remedy: setup }];
+      if (at === undefined) return [];
+      // A master and its workers may have different users, but they share the socket.
+      return [{ port: at.port, address: `http://${addressOf(at)}${path}`, owner: userName(at.uid), remedy: setup }];
     });
     const [port = 0] = ports;
     const isServer = processes.some((process) => listenersOf(process, listeners).length > 0);

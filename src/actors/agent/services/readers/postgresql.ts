@@ -7,7 +7,7 @@ import { addressOf, listenersOf, parseSocketPaths } from '../../../../core/servi
 import { Page } from '../../../../core/services/page.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
 import { readText } from '../../host/files.ts';
-import { type Access, Busy, type Found, type Reader, Refusal } from '../reader.ts';
+import { type Access, Busy, type Located, type Reader, Refusal } from '../reader.ts';
 import { QUERIES, type Query } from './postgresql-queries.ts';
 
 type Sql = Postgres.Sql;
@@ -142,7 +142,7 @@ export const postgresql: Reader = {
     const paths = parseSocketPaths(readText(`${root}/proc/net/unix`)).filter((path) => SOCKET.test(path));
     // Anybody can write to /tmp, so the other places come first. PgBouncer has such a socket, too, but no lock beside it.
     paths.sort((a, b) => Number(a.startsWith('/tmp/')) - Number(b.startsWith('/tmp/')));
-    const bySocket = paths.flatMap((address): Found[] => {
+    const bySocket = paths.flatMap((address): Located[] => {
       const uid = ownerOf(`${root}${address}.lock`) ?? -1;
       return users.has(uid) ? [{ port: Number(SOCKET.exec(address)?.[1]), address, owner: userName(uid) }] : [];
     });

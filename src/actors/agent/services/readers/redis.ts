@@ -3,7 +3,7 @@ import { limits } from '../../../../core/limits.ts';
 import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
 import { redisPage } from '../../../../core/services/redis-info.ts';
 import { shellWord } from '../../../../core/services/shell.ts';
-import { type Access, Busy, type Found, type Reader, Refusal } from '../reader.ts';
+import { type Access, Busy, type Located, type Reader, Refusal } from '../reader.ts';
 
 type Ask = (...words: string[]) => Promise<string>;
 
@@ -57,7 +57,7 @@ async function connect(access: Access): Promise<Ask> {
 
 export const redis: Reader = {
   find: (processes, { listeners, userName }, { ports }) =>
-    processes.flatMap((process): Found[] => {
+    processes.flatMap((process): Located[] => {
       const [title, owner] = [process.title, userName(process.uid)];
       const socket = /^\S+ unixsocket:(\/\S+)/.exec(title)?.[1];
       if (socket !== undefined) return [{ port: 0, address: socket, owner }];
