@@ -192,4 +192,24 @@ test('the rules begin when no broker of release 0.2.0 can lead any more', async 
   assert.equal(await news(MINUTE), ['ops: PostgreSQL on db-1 is down']);
 });
 
+test('no other rule that release 0.2.0 lacks begins while it can lead, because it would end the alerts', async () => {
+  const { cluster, id, alerts, ask } = await watched({}, { readsFormats: ['samples', 'alerts'] });
+  const names = () => Array.from(alerts().rules(), ({ name }) => name);
+  assert.not.ok(names().includes('oom-kill'));
+  // Release 0.2.0 has 44 rules. `target-down` and `job-silent` are listed, too, but have no values without the format `jobs`.
+  assert.is(names().length, 44 + 2, 'a new built-in rule needs a line in FORMAT_OF_RULE');
+  const change = () =>
+    ask(
+      alerts()
+        .putRule('rule-failing', { for: '5m' }, undefined)
+        .then(() => 'stored', String),
+    );
+  assert.match(await change(), '"built-in-alerts" is off');
+  cluster.crash(id);
+  cluster.start(id);
+  await cluster.until('the broker is ready', allReady(cluster));
+  await cluster.until('oom-kill is listed', () => names().includes('oom-kill'));
+  assert.is(await change(), 'stored');
+});
+
 test.run();

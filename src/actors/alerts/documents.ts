@@ -5,7 +5,7 @@ import type { Receiver } from '../../core/alerts/receiver.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
 import { SERVICE_RULES } from '../../core/alerts/service-rules.ts';
 import type { Silence } from '../../core/alerts/silence.ts';
-import type { Feature } from '../../core/control/features.ts';
+import { type Feature, FEATURES } from '../../core/control/features.ts';
 import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 
 export const openAlertStores = (ports: DocumentPorts) => ({
@@ -25,31 +25,38 @@ export interface AlertDocuments {
   allReceivers(): ReadonlyMap<string, Receiver>;
 }
 
-/** A broker of release 0.2.0 that became the leader would end the alerts about services. */
-const builtInWithoutServices: ReadonlyMap<string, Rule> = new Map(
-  [...builtInRules].filter(([name]) => !SERVICE_RULES.has(name)),
-);
+/** An older broker that became the leader would end the alerts of a rule that it lacks. So each new built-in rule waits for a format. */
+const FORMAT_OF_RULE: ReadonlyMap<string, Feature> = new Map<string, Feature>([
+  ...Array.from(SERVICE_RULES.keys(), (name) => [name, 'service-alerts'] as const),
+  ['disk-damaged', 'built-in-alerts'],
+  ['history-fills-disk', 'built-in-alerts'],
+  ['history-missing', 'built-in-alerts'],
+  ['oom-kill', 'built-in-alerts'],
+  ['rule-failing', 'built-in-alerts'],
+  ['scrape-config-failing', 'built-in-alerts'],
+]);
 
-const builtInWithoutJobs: ReadonlyMap<string, Rule> = new Map(
-  [...builtInWithoutServices].map(([name, rule]) => [name, withFormerMetric(rule)]),
-);
-
-/** A broker of release 0.1.0 that became the leader would end the alerts of single series, and begin those of their hosts. */
-const builtInByHost: ReadonlyMap<string, Rule> = new Map(
-  [...builtInWithoutJobs].map(([name, rule]) => [name, { ...rule, each: 'host' }]),
-);
+function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, Rule]> {
+  for (const [name, newest] of builtInRules) {
+    const format = FORMAT_OF_RULE.get(name);
+    if (format !== undefined && !has(format)) continue;
+    const rule = has('jobs') ? newest : withFormerMetric(newest);
+    // A leader of release 0.1.0 would end the alerts of single series, and begin those of their hosts.
+    yield [name, has('alerts') ? rule : { ...rule, each: 'host' }];
+  }
+}
 
 export function createAlertDocuments(stores: AlertStores, has: (feature: Feature) => boolean): AlertDocuments {
   let before: readonly unknown[] = [];
+  let builtIn: readonly [string, Rule][] = [];
   let all = builtInRules;
   const allReceivers = stores.receivers.all;
   return {
     rules() {
-      const withJobs = has('service-alerts') ? builtInRules : builtInWithoutServices;
-      const builtIn = has('jobs') ? withJobs : has('alerts') ? builtInWithoutJobs : builtInByHost;
-      const stored = stores.rules.all();
-      if (builtIn !== before[0] || stored !== before[1])
-        [before, all] = [[builtIn, stored], new Map([...builtIn, ...stored])];
+      const [formats, stored] = [FEATURES.filter(has).length, stores.rules.all()];
+      if (formats !== before[0]) builtIn = [...usableBuiltIn(has)];
+      if (formats !== before[0] || stored !== before[1])
+        [before, all] = [[formats, stored], new Map([...builtIn, ...stored])];
       return all;
     },
     silences: stores.silences.all,

@@ -1,7 +1,13 @@
 // Rules, silences and receivers as kinds of documents.
 import { documentKind, type Format } from '../control/document-kind.ts';
 import { checkLogin } from '../url-login.ts';
-import { JOB_SILENT_METRIC, TARGET_DOWN_METRIC, withBuiltIn, withFormerMetric } from './built-in.ts';
+import {
+  JOB_SILENT_METRIC,
+  RULE_FAILING_METRIC,
+  TARGET_DOWN_METRIC,
+  withBuiltIn,
+  withFormerMetric,
+} from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
@@ -13,6 +19,13 @@ import { storedRule } from './stored-rule.ts';
 const needsMatchers = (field: string | undefined): Format[] =>
   field === undefined ? [] : [{ feature: 'matchers', field }];
 
+/** Release 0.2.0 has no values for these metrics. */
+const FORMAT_OF_METRIC = new Map<string, Format['feature']>([
+  [TARGET_DOWN_METRIC, 'jobs'],
+  [JOB_SILENT_METRIC, 'jobs'],
+  [RULE_FAILING_METRIC, 'built-in-alerts'],
+]);
+
 export const ruleKind = documentKind({
   name: 'rule',
   noun: 'alert rule',
@@ -22,10 +35,10 @@ export const ruleKind = documentKind({
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
   stored: (rule, has) => storedRule(has('jobs') ? rule : withFormerMetric(rule), has('alerts')),
-  formats: ({ metric }): Format[] =>
-    metric === TARGET_DOWN_METRIC || metric === JOB_SILENT_METRIC
-      ? [{ feature: 'jobs', field: 'metric', what: metric }]
-      : [],
+  formats: ({ metric }): Format[] => {
+    const feature = FORMAT_OF_METRIC.get(metric);
+    return feature === undefined ? [] : [{ feature, field: 'metric', what: metric }];
+  },
   shown: ruleJson,
 });
 

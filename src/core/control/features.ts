@@ -14,6 +14,7 @@ import { VedetteError } from '../errors.ts';
  * `grafana-dashboards`: dashboards with more fields, kinds, units or size than release 0.2.0 has. It would ignore them, or refuse their entries.
  * `service-alerts`: the alerts of the built-in rules about PostgreSQL, Redis and nginx. Release 0.2.0 lacks these rules, and would end them.
  * `log-lines`: the journal's lines about failures, whose entries release 0.2.0 cannot apply; and the field `logLines` of receivers.
+ * `built-in-alerts`: the alerts of the other built-in rules that release 0.2.0 lacks, such as `oom-kill`. It would end them.
  */
 export const FEATURES = [
   'samples',
@@ -28,6 +29,7 @@ export const FEATURES = [
   'grafana-dashboards',
   'service-alerts',
   'log-lines',
+  'built-in-alerts',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 
