@@ -122,6 +122,18 @@ test('hints follow the agent without a reload, and a step for several services i
   assert.equal(await hints(), []);
 });
 
+test('a stopped exporter has its hint, although it has no section', async () => {
+  const reason =
+    'It has stopped; if it was removed on purpose, delete /var/lib/vedette/agent/services/mysqld_exporter-9104.';
+  services = [
+    { name: 'nginx', port: 80, state: 'read', reason: 'nginx_exporter reads it.' },
+    { name: 'nginx_exporter', port: 9113, state: 'read' },
+    { name: 'mysqld_exporter', port: 9104, state: 'read', reason },
+  ];
+  await page.getByText(reason).waitFor();
+  assert.equal(await page.locator('.service-note').allTextContents(), [`mysqld_exporter: ${reason}`]);
+});
+
 test('each service has the charts whose series exist, and these are not shown again', async () => {
   await page.goto(`${cluster.url}/hosts/db-1`);
   await hasLegend('postgresql', 'Connections', 'active 7 limit 100');

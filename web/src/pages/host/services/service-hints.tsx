@@ -36,6 +36,11 @@ export function ServiceHints(props: { services: readonly Found[] }) {
   const charted = createMemo(() =>
     SERVICES.filter(({ name }) => props.services.some((one) => one.name === name && one.state === 'read')),
   );
+  // A service with a section has its reason there.
+  const noted = () =>
+    props.services.filter(
+      ({ name, state, reason }) => state === 'read' && reason && !SERVICES.some((known) => known.name === name),
+    );
   return (
     <div class="service-hints">
       <Show when={charted().length > 0}>
@@ -50,6 +55,13 @@ export function ServiceHints(props: { services: readonly Found[] }) {
           </For>
         </nav>
       </Show>
+      <Index each={noted()}>
+        {(one) => (
+          <p class="service-note small">
+            <b>{titleOf(one(), props.services)}:</b> <span class="muted">{one().reason}</span>
+          </p>
+        )}
+      </Index>
       <Index each={hints()}>
         {(hint) => (
           <div class="card service-hint" data-state={hint().state}>
