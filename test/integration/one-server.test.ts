@@ -109,10 +109,14 @@ const rowsOf = (server: typeof one, endMs: number) =>
   );
 const timesIn = (rows: Json<'HostMetrics'> | null) => rows?.timestamps ?? [];
 
-async function untilShards(what: string, isWanted: (shard: Json<'ShardStatus'>) => boolean): Promise<void> {
+async function untilShards(
+  what: string,
+  isWanted: (shard: Json<'ShardStatus'>) => boolean,
+  waitMs = WAIT_MS,
+): Promise<void> {
   const areWanted = async () =>
     (await get<Json<'ClusterStatus'>>(two, '/api/v1/cluster/status'))?.shards.every(isWanted);
-  await until(what, async () => (await areWanted()) === true, WAIT_MS);
+  await until(what, async () => (await areWanted()) === true, waitMs);
 }
 
 test('one command gives a dashboard, a token for it, and a host that reports', async () => {
@@ -143,17 +147,24 @@ test('two more servers join, and every shard gets three replicas', async () => {
   await untilShards('three replicas', ({ replicas, moving }) => replicas.length === 3 && moving === undefined);
 });
 
-test('rebalance gives the new servers their share of the leaders', async () => {
+async function gatherAndRebalance(): Promise<void> {
+  const waitMs = 15_000;
   for (const shard of [0, 1, 2, 3]) await cluster('transfer', `shard-${shard}`, one.hostname);
-  await untilShards('one server leads all shards', ({ leader }) => leader === one.hostname);
+  await untilShards('one server leads all shards', ({ leader }) => leader === one.hostname, waitMs);
   const { moved, leads } = JSON.parse(await cluster('rebalance', '--json')) as {
     moved: { shard: number; to: string }[];
     leads: Record<string, number>;
   };
   assert.equal(Object.values(leads).sort(), [1, 1, 2]);
   const leaderOf = (id: number) => moved.find(({ shard }) => shard === id)?.to ?? one.hostname;
-  await untilShards('the printed leaders lead', ({ id, leader }) => leader === leaderOf(id));
+  await untilShards('the printed leaders lead', ({ id, leader }) => leader === leaderOf(id), waitMs);
   assert.match(await cluster('rebalance'), /^nothing to move/);
+}
+
+test('rebalance gives the new servers their share of the leaders', async () => {
+  // A broker that stalls on a busy machine loses its shards by an election, and rebalance rightly moves them back. So one round without a
+  // stall must pass. cluster-command.test.ts checks the same with leaders that stay.
+  await gatherAndRebalance().catch(gatherAndRebalance).catch(gatherAndRebalance);
 });
 
 test('the first server learns of the others, and no row is lost when it fails', async () => {
