@@ -17,7 +17,7 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     assetsInlineLimit: 0,
-    rollupOptions: { input: ['index', 'inspect', 'login'].map((page) => `${root}${page}.html`) },
+    rollupOptions: { input: ['index', 'inspect', 'login', 'login-link'].map((page) => `${root}${page}.html`) },
   },
   server: { proxy: { '/api': { target: 'http://127.0.0.1:8080', ws: true } } },
 });

@@ -47,7 +47,7 @@ export const programsFlag: Flag = {
 };
 
 export const journalFlag: Flag = {
-  help: "add the journal's last lines to the alerts about failed units and OOM kills; only admins see them",
+  help: "add the journal's last lines to the alerts about failed units and OOM kills; only admins and operators see them",
 };
 
 export const agentCommand: Command = {

@@ -272,7 +272,8 @@ async function runBroker(values: Values): Promise<number> {
   failureListeners.push((error) => broker.fail(error));
   broker.failed.subscribe((error) => fail(error));
 
-  const gate = createGate({ tokens: broker.access.tokens, needsTokens: certificates !== null, warn });
+  const { tokens } = broker.access;
+  const gate = createGate({ tokens, noteUse: tokens.noteUse, clock, needsTokens: certificates !== null, warn });
   const audit: Audit = ({ name }, what) => broker.access.record(name, what);
   const grpc = await startGrpcServer({
     address: grpcAddress,

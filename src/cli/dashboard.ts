@@ -1,6 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { merge, Subject } from 'rxjs';
 import { createDashboard } from '../actors/dashboard/dashboard.ts';
+import { createBrokerLogins } from '../actors/dashboard/broker-logins.ts';
+import { createAskBrokers } from '../actors/dashboard/cluster-routes.ts';
 import { createKnownTokens } from '../actors/dashboard/known-tokens.ts';
 import { loginRoutes } from '../actors/dashboard/login-routes.ts';
 import { createFaults } from '../actors/dashboard/faults.ts';
@@ -89,12 +91,13 @@ const PAGES = [
   /^\/dashboards(?:\/[^/]+)?$/,
   /^\/cluster$/,
   /^\/inspector$/,
+  /^\/settings$/,
 ];
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 
 /** A release accepted these as a base path, before they were pages. The page is then missing only behind a proxy that removes the path. */
-const NEWER_PAGES = new Set(['targets']);
+const NEWER_PAGES = new Set(['targets', 'settings']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||
@@ -155,8 +158,10 @@ async function runDashboard(values: Values): Promise<number> {
   const faults = createFaults(supervisor);
   const isBrokerLocal = seeds.every((seed) => isLocal(splitAddress(seed).host));
   const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, isBrokerLocal, clock, warn });
-  const gate = createGate({ tokens, needsTokens: certificates !== null, warn });
-  const login = loginRoutes({ check: gate.check, isEncrypted: certificates !== null, basePath });
+  const askBrokers = createAskBrokers(dashboard.pool, clock, fetchJson);
+  const logins = createBrokerLogins(askBrokers, tokens, clock);
+  const gate = createGate({ tokens, noteUse: logins.noteUse, clock, needsTokens: certificates !== null, warn });
+  const login = loginRoutes({ check: gate.check, logins, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({
     host: splitAddress(address).host,
     port: quicPort,
@@ -190,11 +195,7 @@ async function runDashboard(values: Values): Promise<number> {
   // Processes that were paused from the Cluster page would not notice that their supervisor is gone.
   for (const pid of faults.frozen()) resume(pid);
   subscription.unsubscribe();
-  tokens.stop();
-  samples.stop();
-  dashboard.stop();
-  sockets.stop();
-  sessions.stop();
+  for (const part of [tokens, logins, samples, dashboard, sockets, sessions]) part.stop();
   await new Promise<void>((done) => http.stop(done));
   clients.close();
   return 0;

@@ -82,6 +82,23 @@ export const limits = {
     catchUpMs: 500,
     /** The interval at which a dashboard asks again after a failure. */
     retryMs: 500,
+    /** The logins of a cluster, and their size together. They take no room from tokens. */
+    logins: { max: 10_000, lengthMax: 8 * MIB },
+    /** The logins of one person. A further one ends the oldest. */
+    loginsPerPerson: 20,
+    /** The usual and the longest life of a login. */
+    loginMs: 7 * 86_400_000,
+    loginMaxMs: 90 * 86_400_000,
+    /** The time in which a link for a login must be used. */
+    linkMs: 3_600_000,
+    /** The longest life of a token that expires. */
+    tokenMaxMs: 36_500 * 86_400_000,
+    /** An expired token stays in the list for this time, so that an admin sees why a program has stopped. */
+    keepExpiredMs: 7 * 86_400_000,
+    /** Each broker and dashboard reports the use of a token once in this time. */
+    lastUseStepMs: 900_000,
+    /** The changes in the audit log, and apart from them its logins and logouts. All replicas must agree, so a change needs a new format. */
+    audit: { changes: 2_000, logins: 1_000 },
   },
   control: {
     /** The number of documents (alert rules, silences, receivers, tokens and so on) in a cluster, and the size of each. */

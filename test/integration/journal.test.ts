@@ -258,7 +258,7 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
     seen[`gRPC ${path}`] = Buffer.from(body).toString();
   }
   seen['command'] = await run('alerts', 'list', '--brokers', grpc, '--certs', certs, '--token', viewer);
-  assert.match(seen['command'], 'Only admins see its log lines.');
+  assert.match(seen['command'], 'Only admins and operators see its log lines.');
   await until('both streams have an event of the alert', () =>
     [pushed, JSON.stringify(streamed)].every((text) => text.includes('acknowledged')),
   );
@@ -279,7 +279,7 @@ test('the page shows the lines as text when an admin unfolds them, and tells a v
   try {
     for (const [value, text] of [
       [tokens.admin, `<b>again</b> ${SECRET}`],
-      [tokens.viewer, 'only admins see log lines'],
+      [tokens.viewer, 'only admins and operators see log lines'],
     ] as const) {
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       await page.context().addCookies([{ name: SESSION_COOKIE, value, url: `https://${dashboard}` }]);

@@ -110,7 +110,11 @@ async function manageCluster({ call }: Client): Promise<void> {
   await call('POST /api/v1/cluster/accept-loss', { body: { broker: 'broker-1' } });
   await call('POST /api/v1/cluster/transfer', { body: { group: 'control', to: 'broker-1' } });
   const { id } = await call('POST /api/v1/tokens', { body: { role: 'agent', name: 'a', hosts: ['web-*'] } });
-  await broker.call('GET /api/v1/tokens');
+  const { path } = await call('POST /api/v1/logins/links', { body: { role: 'operator', name: 'b', expires: '1h' } });
+  await call('GET /api/v1/tokens');
+  await broker.call('POST /api/v1/logins/redeem', { body: { code: path.split('#')[1] ?? '' } });
+  await broker.call('POST /api/v1/logins/end', { body: {} });
+  await broker.call('POST /api/v1/tokens/used', { body: { ids: [id] } });
   await broker.call('GET /api/v1/tokens/known');
   await call('DELETE /api/v1/tokens/{id}', { params: { id } });
 }
@@ -246,6 +250,7 @@ test('the routes for members, faults and logging in answer as the table says', a
   await broker.call('DELETE /api/v1/faults/{name}', { params });
   await dashboard.call('PUT /api/v1/faults/{id}', { params: { id: 'broker-1' }, body: { fault: 'heal' } });
   await dashboard.form('POST /login', { token: '' });
+  await dashboard.form('POST /login-link', { code: '' });
   await dashboard.form('POST /logout', {});
   await dashboard.call('POST /api/v1/pull', { body: { op: 'subscribe', id: 's', backfillMs: 5_000 } });
   for (const { server, call } of [broker, dashboard]) {

@@ -97,7 +97,8 @@ test('a session needs a ticket that was not used, and the Origin of the page tha
 test('a session ends when the token that opened it is revoked', async () => {
   const all: Token[] = [{ id: 'a', role: 'viewer', name: '', hosts: [], hash: '', createdMs: 0 }];
   const changes = new Subject<void>();
-  const server = start(0, undefined, createGate({ tokens: { areLoaded: true, all, changes }, needsTokens: true }));
+  const tokens = { areLoaded: true, all, changes };
+  const server = start(0, undefined, createGate({ tokens, needsTokens: true }));
   const { end } = await open(
     server,
     {},
@@ -105,7 +106,7 @@ test('a session ends when the token that opened it is revoked', async () => {
   );
   changes.next();
   assert.not.ok(end.isClosed, 'the token is still there');
-  all.pop();
+  tokens.all = [];
   changes.next();
   await until('the session is closed', () => end.isClosed);
   server.stop();

@@ -1,19 +1,20 @@
-// Tokens and the audit log over HTTP, on every broker.
+// Tokens, logins and the audit log over HTTP, on every broker.
 import { firstValueFrom, race, Subject } from 'rxjs';
+import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
-import { changed, type Route } from '../api/http-route.ts';
+import { changed, fieldsOf, type Route } from '../api/http-route.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import { completenessOf } from '../control/document-store.ts';
 import type { ClusterAccess } from './cluster-access.ts';
-import { hashOf, tokenKind, type Tokens } from './tokens.ts';
+import { hashOf, peopleFormatOf, tokenKind, type Tokens } from './tokens.ts';
 import { route } from '../api/route.ts';
 
-export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | 'audit'>, clock: Clock): Route[] {
+export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAccess, clock: Clock): Route[] {
   return [
     ...documentRoutes(tokenKind, {
       completeness: () => tokens.completeness(),
-      list: () => tokens.all.map(({ hash: _, ...token }) => token),
+      list: () => tokens.list(),
       remove: (id) => tokens.remove(id),
     }),
     route('POST /api/v1/tokens', async ({ body }) => {
@@ -21,19 +22,46 @@ export function accessRoutes({ tokens, audit }: Pick<ClusterAccess, 'tokens' | '
       return changed(token, `created the token ${token.id}: ${JSON.stringify(body)}`);
     }),
     route('GET /api/v1/tokens/known', async ({ query }) => {
+      // A dashboard of release 0.2.0 does not send `people`.
+      const known = () =>
+        query.get('people') === 'true' ? tokens.all : tokens.all.filter((one) => !peopleFormatOf(one));
+      // The ids are enough for a version, because tokens are only added or removed, never changed.
+      const versionOf = () =>
+        tokens.areLoaded
+          ? hashOf(
+              known()
+                .map(({ id }) => id)
+                .join(),
+            )
+          : '';
       const callerVersion = query.get('version');
       const waitMs = query.get('long') === 'true' ? limits.access.longestPollMs : limits.access.longPollMs;
-      if (callerVersion === versionOf(tokens)) await untilChanged(tokens, clock, waitMs);
+      if (callerVersion === versionOf()) await untilChanged(tokens, clock, waitMs);
       const { complete: isCurrent } = await completenessOf({ caughtUp: tokens.caughtUp, clock });
-      const version = versionOf(tokens);
-      return { version, tokens: version === callerVersion ? [] : tokens.all, isCurrent, index: tokens.index() };
+      const version = versionOf();
+      return { version, tokens: version === callerVersion ? [] : known(), isCurrent, index: tokens.index() };
+    }),
+    route('POST /api/v1/tokens/used', ({ body }) => {
+      // A check by the schema would load zod into every broker whose dashboard somebody opens.
+      const { ids } = fieldsOf(body);
+      if (!Array.isArray(ids)) throw invalidArgument('ids', 'ids must be a list of the ids of tokens');
+      for (const id of ids) if (typeof id === 'string') tokens.noteUse(id);
+      return {};
+    }),
+    route('POST /api/v1/logins/links', async ({ body }) => {
+      const link = await logins.createLink(body);
+      return changed(link, `created the link ${link.id}: ${JSON.stringify(body)}`);
+    }),
+    route('POST /api/v1/logins/redeem', ({ body: { code } }) => logins.redeem(code)),
+    route('POST /api/v1/logins/end', async ({ caller }) => {
+      if (caller?.person === undefined || caller.tokenId === null) return {};
+      await tokens.remove(caller.tokenId);
+      recordLogin(caller.name, 'logged out');
+      return {};
     }),
     route('GET /api/v1/audit', () => ({ changes: audit() })),
   ];
 }
-
-/** The ids are enough for a version, because tokens are only added or revoked, never changed. */
-const versionOf = ({ areLoaded, all }: Tokens): string => (areLoaded ? hashOf(all.map(({ id }) => id).join()) : '');
 
 /** Resolves when the tokens change, or after `waitMs`. */
 async function untilChanged(tokens: Tokens, clock: Clock, waitMs: number): Promise<void> {

@@ -1,4 +1,4 @@
-// Describes the changes that admins make, for the audit log.
+// Describes the changes that people make, for the audit log.
 import { jsonWithoutSecrets } from '../../core/secrets.ts';
 
 const THINGS: Readonly<Record<string, string>> = { hosts: 'host', faults: 'fault' };

@@ -1,12 +1,27 @@
-// Tokens and the audit log on a broker. Both are part of the control group's state, so every broker knows them.
+// Tokens, logins and the audit log on a broker. They are part of the control group's state, so every broker knows them.
 import { distinctUntilChanged, map, type Observable, share, skip, startWith } from 'rxjs';
 import type { AuditRecord } from '../../core/control/audit-log.ts';
 import type { ControlState } from '../../core/control/control-state.ts';
 import { describeError, invalidArgument } from '../../core/errors.ts';
 import { checkHostLabels } from '../../core/frame-check.ts';
 import type { LogIndex } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { MINUTE_MS } from '../../core/units.ts';
+import { timeRange } from '../../streams/clock.ts';
+import { repeat } from '../../streams/repeat.ts';
 import { type DocumentPorts, type DocumentStore, openStore } from '../control/document-store.ts';
-import { hashOf, type Token, tokenKind, type Tokens } from './tokens.ts';
+import { createUseReporter, openLastUse } from './last-use.ts';
+import { createLogins, loginKind, type Logins, type StoredLogin } from './logins.ts';
+import {
+  hasExpired,
+  hashOf,
+  lifetimeOf,
+  mintToken,
+  type Token,
+  tokenKind,
+  type Tokens,
+  tokenWithId,
+} from './tokens.ts';
 import type { Json } from '../api/table/json.ts';
 
 export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'completeness' | 'remove'> {
@@ -16,13 +31,20 @@ export interface ClusterTokens extends Tokens, Pick<DocumentStore<Token>, 'compl
   index(): LogIndex;
   /** @returns the new token. Only its hash is stored, so it cannot be shown again. */
   create(request: Json<'NewToken'>): Promise<Json<'CreatedToken'>>;
+  /** The tokens, logins and links, as an admin sees them. */
+  list(): Json<'Token'>[];
+  noteUse(id: string): void;
 }
 
 export interface ClusterAccess {
   readonly tokens: ClusterTokens;
-  /** The changes that admins made, newest first. */
+  readonly logins: Logins;
+  /** Newest first. */
   audit(): readonly AuditRecord[];
   record(who: string, what: string): void;
+  /** Like `record`, for a login or a logout. */
+  recordLogin(who: string, what: string): void;
+  stop(): void;
 }
 
 export interface ClusterAccessPorts extends DocumentPorts {
@@ -32,11 +54,13 @@ export interface ClusterAccessPorts extends DocumentPorts {
   readonly index: () => LogIndex;
   /** True if the control group may have entries that this broker has not applied. */
   readonly isBehind: () => boolean;
+  readonly isLeading: () => boolean;
   /** Creates random text that nobody can guess. */
   readonly newSecret: () => string;
 }
 
 const ID_LENGTH = 8;
+const SWEPT_AT_ONCE = 100;
 
 function checkBoundLabels(labels: Readonly<Record<string, string>>): void {
   checkHostLabels(labels, 'labels');
@@ -45,11 +69,42 @@ function checkBoundLabels(labels: Readonly<Record<string, string>>): void {
     throw invalidArgument('labels', `the label ${empty} is empty; give it a value or a glob, such as eu or eu-*`);
 }
 
+/** The leader deletes expired documents. Gates do not wait for that. */
+function sweep(
+  kind: string,
+  store: Pick<DocumentStore<Token>, 'all' | 'versionOf'>,
+  keptMs: number,
+  ports: ClusterAccessPorts,
+): void {
+  if (!ports.isLeading()) return;
+  const expired = [...store.all()].filter(([, token]) => hasExpired(token, timeRange(ports.clock).earliestMs - keptMs));
+  // After a failure, the next round tries again.
+  for (const [name] of expired.slice(0, SWEPT_AT_ONCE))
+    ports.change({ documentChanged: { kind, name, version: store.versionOf(name), body: '' } }).catch(() => {});
+}
+
 export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
   const { state, change, changes, newSecret, clock, warn } = ports;
-  const documents = openStore(tokenKind, ports);
-  const byId = documents.all;
-  let [before, all]: [unknown, readonly Token[]] = [null, []];
+  const [documents, logins] = [openStore(tokenKind, ports), openStore(loginKind, ports)];
+  const stored = (): StoredLogin[] => [...documents.all().values(), ...logins.all().values()];
+  let [tokensSeen, loginsSeen, all]: [unknown, unknown, readonly Token[]] = [null, null, []];
+  function current(): readonly Token[] {
+    if (documents.all() !== tokensSeen || logins.all() !== loginsSeen)
+      [tokensSeen, loginsSeen, all] = [documents.all(), logins.all(), stored().filter(({ givesMs }) => !givesMs)];
+    return all;
+  }
+  const exists = (id: string): boolean => tokenWithId({ all: current() }, id) !== undefined;
+  const lastUse = openLastUse(ports, exists);
+  const uses = createUseReporter(clock, lastUse.record);
+  const sweeping = repeat(clock, MINUTE_MS, () => {
+    sweep(tokenKind.name, documents, limits.access.keepExpiredMs, ports);
+    sweep(loginKind.name, logins, 0, ports);
+  });
+  const recorder = (isLogin: boolean) => (who: string, what: string) => {
+    change({ audited: { who, what, ...(isLogin && { isLogin }) } }).catch((error: unknown) =>
+      warn(`not in the audit log (${describeError(error)}): ${who}: ${what}`),
+    );
+  };
 
   return {
     tokens: {
@@ -62,36 +117,53 @@ export function createClusterAccess(ports: ClusterAccessPorts): ClusterAccess {
         return ports.isBehind();
       },
       get all() {
-        const current = byId();
-        if (current !== before) [before, all] = [current, [...current.values()]];
-        return all;
+        return current();
       },
       changes: changes.pipe(
         startWith(undefined),
-        map(byId),
+        map(current),
         distinctUntilChanged(),
         skip(1),
         map(() => undefined),
         // Shared, because every open stream subscribes to this.
         share(),
       ),
-      async create({ role, name = '', hosts = [], labels = {} }) {
+      async create({ role, name = '', hosts = [], labels = {}, expires }) {
         const isBound = Object.keys(labels).length > 0;
         checkBoundLabels(labels);
         const id = hashOf(newSecret()).slice(0, ID_LENGTH);
-        const token = `vedette_${id}_${newSecret()}`;
+        const { token, hash } = mintToken(id, newSecret);
+        const createdMs = clock.now();
+        const end = expires !== undefined && { expiresMs: createdMs + lifetimeOf(expires, limits.access.tokenMaxMs) };
         const rights = { role, hosts, ...(isBound && { labels }) };
-        await documents.write(id, { id, ...rights, name, hash: hashOf(token), createdMs: clock.now() }, 0);
-        return { id, token };
+        await documents.write(id, { id, ...rights, name, hash, createdMs, ...end }, 0);
+        return { id, token, ...end };
       },
-      remove: documents.remove,
+      list: () =>
+        stored().map(({ hash: _, givesMs, ...token }) => {
+          const lastUsedMs = lastUse.of(token.id);
+          return { ...token, ...(lastUsedMs !== undefined && { lastUsedMs }), ...(givesMs && { isLink: true }) };
+        }),
+      async remove(id) {
+        if (!documents.all().has(id)) await ports.caughtUp();
+        const [name, login] = [...logins.all()].find(([, other]) => other.id === id) ?? [];
+        if (name === undefined) return documents.remove(id);
+        // The version protects a newer login in the same slot.
+        await change({ documentChanged: { kind: loginKind.name, name, version: logins.versionOf(name), body: '' } });
+        return login;
+      },
+      noteUse(id) {
+        if (exists(id)) uses.note(id);
+      },
       completeness: documents.completeness,
     },
+    logins: createLogins({ ...ports, store: logins, recordLogin: recorder(true) }),
     audit: () => state.audit.all.toReversed(),
-    record(who, what) {
-      change({ audited: { who, what } }).catch((error: unknown) =>
-        warn(`not in the audit log (${describeError(error)}): ${who}: ${what}`),
-      );
+    record: recorder(false),
+    recordLogin: recorder(true),
+    stop() {
+      sweeping.cancel();
+      uses.stop();
     },
   };
 }

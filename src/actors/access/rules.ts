@@ -1,6 +1,6 @@
 // The access rules. HTTP routes have their rule in api/table; the tables below have those of all gRPC methods and WebSocket
 // operations. transports/access.ts enforces them.
-import type { Access } from '../api/caller.ts';
+import { type Access, isPrivileged } from '../api/caller.ts';
 import type { Route } from '../api/http-route.ts';
 
 export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
@@ -50,9 +50,9 @@ export const GRPC_ACCESS: Readonly<Record<string, Access>> = {
   '/vedette.v1.AdminService/TakeSnapshot': 'admin',
 };
 
-/** GET routes must need a token, and other routes must be for admins, unless they say why not. Servers do not start with an unsafe route. */
+/** GET routes must need a token, and other routes must be for operators or admins, unless they say why not. Servers do not start with an unsafe route. */
 export function hasSafeAccess({ method, access, whyOpen }: Omit<Route, 'handle'>): boolean {
-  return whyOpen !== undefined || (method === 'GET' ? access !== 'anyone' : access === 'admin');
+  return whyOpen !== undefined || (method === 'GET' ? access !== 'anyone' : isPrivileged(access));
 }
 
 type BrowserOperation = 'subscribe' | 'update' | 'unsubscribe' | 'ack' | 'ping';

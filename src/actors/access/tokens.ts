@@ -2,11 +2,14 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Observable } from 'rxjs';
 import { labelsOf } from '../../core/alerts/fields.ts';
-import type { ServedKind } from '../../core/control/document-kind.ts';
+import { cached } from '../../core/cached.ts';
+import type { Format, ServedKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
 import { formerHostId, instanceName } from '../../core/instances.ts';
 import { labelOf, matchStatedLabels } from '../../core/names.ts';
 import { matchHosts, NO_HOST } from '../../core/own-hosts.ts';
+import { durationOf, durationText } from '../../core/units.ts';
 import { type Role, TOKEN_HOST_LENGTH_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../api/caller.ts';
 import { fieldsOf } from '../api/http-route.ts';
 import type { Json } from '../api/table/json.ts';
@@ -21,6 +24,7 @@ export interface Tokens {
   readonly mayBeOld?: boolean;
   /** True if the brokers have refused to give this dashboard the tokens. */
   readonly areRefused?: boolean;
+  /** With the logins, and perhaps with some that have expired. A change replaces the array. */
   readonly all: readonly Token[];
   /** Emits when a token was added or revoked. */
   readonly changes: Observable<void>;
@@ -43,12 +47,45 @@ export const idIn = (text: string): string | undefined => FORMAT.exec(text)?.[1]
 
 export const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-/** Null if there is no such token, or it was revoked. */
-export function findToken({ all }: Pick<Tokens, 'all'>, text: string): Token | null {
-  const id = idIn(text);
-  const token = all.find((candidate) => candidate.id === id);
+/** @param newSecret creates random text that nobody can guess. */
+export function mintToken(id: string, newSecret: () => string): { readonly token: string; readonly hash: string } {
+  const token = `vedette_${id}_${newSecret()}`;
+  return { token, hash: hashOf(token) };
+}
+
+const indexes = new WeakMap<readonly Token[], ReadonlyMap<string, Token>>();
+
+/** Every open stream looks up its token after each login, so this must not search. */
+export const tokenWithId = ({ all }: Pick<Tokens, 'all'>, id: string): Token | undefined =>
+  cached(indexes, all, () => new Map(all.map((token) => [token.id, token]))).get(id);
+
+/** Null if there is no such token, or it was revoked. It may have expired. */
+export function findToken(tokens: Pick<Tokens, 'all'>, text: string): Token | null {
+  const token = tokenWithId(tokens, idIn(text) ?? '');
   if (token === undefined) return null;
   return timingSafeEqual(Buffer.from(token.hash, 'hex'), Buffer.from(hashOf(text), 'hex')) ? token : null;
+}
+
+export const hasExpired = ({ expiresMs }: Pick<Token, 'expiresMs'>, now: Millis): boolean =>
+  expiresMs !== undefined && expiresMs <= now;
+
+/** Reads the field `expires`. @throws VedetteError INVALID_ARGUMENT */
+export function lifetimeOf(expires: string, maxMs: Millis): Millis {
+  const lifetimeMs = Math.round(durationOf(expires) ?? 0);
+  if (lifetimeMs > 0 && lifetimeMs <= maxMs) return lifetimeMs;
+  throw invalidArgument(
+    'expires',
+    `expires is ${JSON.stringify(expires)}; it must be a duration such as 12h or 30d, above 0 and at most ${durationText(maxMs)}`,
+  );
+}
+
+/** Names the owner of a token in the audit log. */
+export const ownerOf = ({ role, id, name }: Token): string => `${role} ${id}${name === '' ? '' : ` (${name})`}`;
+
+/** Returns the reason why release 0.2.0 must not get this token: it would never end it, or fail on its role. */
+export function peopleFormatOf({ role, expiresMs }: Token): Format | undefined {
+  if (expiresMs !== undefined) return { feature: 'people', field: 'expires', what: 'a token that expires' };
+  return role === 'operator' ? { feature: 'people', field: 'role', what: 'the role operator' } : undefined;
 }
 
 const HASH = /^[0-9a-f]{64}$/;
@@ -60,10 +97,20 @@ const areHosts = (value: unknown): value is readonly string[] =>
 
 /** Parses a token as the control group stores it. @throws VedetteError INVALID_ARGUMENT */
 export function parseToken(id: string, document: unknown): Token {
-  const { role, name = '', hosts, labels, hash, createdMs } = fieldsOf(document);
+  const { role, name = '', hosts, labels, hash, createdMs, expiresMs } = fieldsOf(document);
   const isHash = typeof hash === 'string' && HASH.test(hash);
-  if (isRole(role) && isName(name) && areHosts(hosts) && isHash && typeof createdMs === 'number')
-    return { id, role, name, hosts, ...(labels !== undefined && { labels: labelsOf(labels) }), hash, createdMs };
+  const isEnd = expiresMs === undefined || typeof expiresMs === 'number';
+  if (isRole(role) && isEnd && isName(name) && areHosts(hosts) && isHash && typeof createdMs === 'number')
+    return {
+      id,
+      role,
+      name,
+      hosts,
+      ...(labels !== undefined && { labels: labelsOf(labels) }),
+      hash,
+      createdMs,
+      ...(expiresMs !== undefined && { expiresMs }),
+    };
   throw invalidArgument('token', `${id} is not a token`);
 }
 
@@ -74,9 +121,13 @@ export const tokenKind: ServedKind<Token, '/api/v1/tokens'> = {
   key: 'id',
   read: parseToken,
   stored: ({ id: _, ...token }) => token,
-  formats: ({ labels }) =>
-    labels === undefined ? [] : [{ feature: 'token-labels', field: 'labels', what: 'a token with labels' }],
-  audit: { deleted: (id) => `revoked the token ${id}` },
+  formats(token) {
+    const ofLabels: Format = { feature: 'token-labels', field: 'labels', what: 'a token with labels' };
+    return [token.labels && ofLabels, peopleFormatOf(token)].filter((format) => format !== undefined);
+  },
+  audit: {
+    deleted: (id, token) => (token?.person ? `ended the login ${id} of ${token.name}` : `revoked the token ${id}`),
+  },
 };
 
 /** An agent's token that names no hosts is valid for all hosts but the brokers' own (core/own-hosts.ts). */

@@ -28,7 +28,7 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
     ...documentRoutes(silenceKind, {
       completeness,
       list: alerts.silences,
-      put: alerts.putSilence,
+      put: (id, silence, version, _, caller) => alerts.putSilence(id, signed(silence, caller), version),
       remove: alerts.deleteSilence,
     }),
     route('GET /api/v1/alerts', ({ query, caller }) =>
@@ -53,8 +53,10 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       await alerts.testReceiver(name);
       return changed({ name, sent: true }, `sent a test message to the receiver ${name}`);
     }),
-    route('POST /api/v1/silences', ({ body }) =>
-      saveDocument(silenceKind, '', body, (silence, version) => alerts.putSilence(idIn(body), silence, version)),
+    route('POST /api/v1/silences', ({ body, caller }) =>
+      saveDocument(silenceKind, '', body, (silence, version) =>
+        alerts.putSilence(idIn(body), signed(silence, caller), version),
+      ),
     ),
   ];
 }
@@ -62,6 +64,9 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
 /** A token says who the caller is. Only callers without one may say it themselves. */
 const nameOf = ({ tokenId, tokenName, name, role }: Caller, claimed = ''): string =>
   tokenName ?? ((tokenId === null && claimed.trim()) || (role === 'local' ? 'a local user' : name));
+
+const signed = (silence: object, caller: Caller = localCaller): object =>
+  caller.tokenId === null ? silence : { ...silence, by: nameOf(caller) };
 
 function nameIn(body: unknown): string {
   const { name } = fieldsOf(body);

@@ -81,7 +81,7 @@ export function annotationRoutes(ports: DocumentPorts, pool: QueryPool): Route[]
           { field: 'hosts' },
         );
       const { id, warnings } =
-        caller.tokenId === null || mayCall(caller.role, 'admin')
+        caller.tokenId === null || mayCall(caller.role, 'operator')
           ? await add(idOf(annotation), annotation).then(() => ({ id: idOf(annotation), warnings: [] }))
           : await addForToken(caller.tokenId, annotation, signal);
       return { id, ...annotation, warnings: [...warnings, ...(await warningsAbout(annotation))] };

@@ -1,8 +1,18 @@
 // The caller of a request, and its rights.
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 
-export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard'] as const;
+export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard', 'operator'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
+
+/** Each may do all that the one before it may do. */
+export const PERSON_ROLES = ['viewer', 'operator', 'admin'] as const;
+export type PersonRole = (typeof PERSON_ROLES)[number];
+
+/** Identifies a person. A name does not, because people can change theirs. */
+export interface Person {
+  readonly issuer: string;
+  readonly subject: string;
+}
 
 export const TOKEN_NAME_LENGTH_MAX = 100;
 export const TOKEN_HOSTS_MAX = 200;
@@ -13,10 +23,12 @@ export const SESSION_COOKIE = 'vedette-session';
 
 /**
  * - `anyone`: no token is needed. Only for health checks and logging in.
- * - `any-token`: viewers, agents and admins.
- * - `viewer`: reads. Admins may do it, too.
+ * - `any-token`: every role.
+ * - `viewer`: reads. Operators and admins may do it, too.
+ * - `operator`: acknowledges, silences, edits dashboards, and reads log lines and the audit log. Admins may do it, too.
+ * - `annotate`: adds annotations. Agents, operators and admins may do it.
  * - `samples`: reports metrics. Agents and admins may do it, and dashboards for their callers.
- * - `agent`: runs checks, reports jobs, and annotates. Admins may do it, too.
+ * - `agent`: runs checks, and reports jobs. Admins may do it, too.
  * - `dashboard`: requests of dashboards to brokers.
  * - `broker`: requests between the brokers of a cluster.
  * - `join`: adds a broker. Admins may do it, and the new broker itself.
@@ -26,6 +38,8 @@ export type Access =
   | 'anyone'
   | 'any-token'
   | 'viewer'
+  | 'operator'
+  | 'annotate'
   | 'samples'
   | 'agent'
   | 'dashboard'
@@ -41,7 +55,7 @@ export type CertificateRole = 'broker' | 'dashboard';
 
 /**
  * The role of a caller. If no tokens are needed, a caller on the same host is `local`, and may do everything. Others, and all that come
- * through a proxy, are guests: they may do everything that is not for admins.
+ * through a proxy, are guests: they may do everything that is not for operators or admins.
  */
 export type CallerRole = Role | CertificateRole | 'local' | 'guest';
 
@@ -49,6 +63,8 @@ const EVERYTHING: readonly Access[] = [
   'anyone',
   'any-token',
   'viewer',
+  'operator',
+  'annotate',
   'samples',
   'agent',
   'dashboard',
@@ -59,16 +75,20 @@ const EVERYTHING: readonly Access[] = [
 
 const ALLOWED: Readonly<Record<CallerRole, readonly Access[]>> = {
   viewer: ['anyone', 'any-token', 'viewer'],
-  agent: ['anyone', 'any-token', 'samples', 'agent'],
-  admin: ['anyone', 'any-token', 'viewer', 'samples', 'agent', 'join', 'admin'],
+  operator: ['anyone', 'any-token', 'viewer', 'operator', 'annotate'],
+  agent: ['anyone', 'any-token', 'annotate', 'samples', 'agent'],
+  admin: ['anyone', 'any-token', 'viewer', 'operator', 'annotate', 'samples', 'agent', 'join', 'admin'],
   broker: EVERYTHING,
   local: EVERYTHING,
   // A dashboard reads for viewers, and passes on the samples of agents. It passes on everything else with its caller's token.
   dashboard: ['anyone', 'any-token', 'viewer', 'samples', 'dashboard'],
-  guest: ['anyone', 'any-token', 'viewer', 'samples', 'agent', 'dashboard', 'broker', 'join'],
+  guest: ['anyone', 'any-token', 'viewer', 'annotate', 'samples', 'agent', 'dashboard', 'broker', 'join'],
 };
 
 export const mayCall = (role: CallerRole, access: Access): boolean => ALLOWED[role].includes(access);
+
+/** Changes with such an access are written to the audit log. */
+export const isPrivileged = (access: Access): boolean => access === 'admin' || access === 'operator';
 
 export interface Caller {
   readonly role: CallerRole;
@@ -82,6 +102,8 @@ export interface Caller {
   readonly tokenId: string | null;
   /** The name of the token; missing if it has none. */
   readonly tokenName?: string;
+  /** Set if the token is a login. */
+  readonly person?: Person;
   /** The token itself, to pass it on. */
   readonly tokenText: string | null;
   /** Set for a guest that came through a proxy. */
@@ -92,7 +114,7 @@ export interface Caller {
 export const localCaller: Caller = { role: 'local', name: 'this process', hosts: [], tokenId: null, tokenText: null };
 
 /** Log lines may hold secrets. This is the only place that decides who sees them. */
-const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'admin');
+const maySeeLogs = ({ role }: Caller): boolean => mayCall(role, 'operator');
 
 /**
  * True if a request for alerts asks for their log lines. Nobody gets them unasked: a dashboard of release 0.2.0 passes on any answer, but
@@ -105,13 +127,23 @@ export function asksForLogs(query: URLSearchParams, caller: Caller = localCaller
   if (text !== 'true')
     throw invalidArgument('logLines', `logLines is ${JSON.stringify(text)}; it must be true or false`);
   if (maySeeLogs(caller)) return true;
-  throw new VedetteError('PERMISSION_DENIED', 'only admins see log lines, because they may hold secrets', {
-    field: 'logLines',
-  });
+  throw new VedetteError(
+    'PERMISSION_DENIED',
+    'only admins and operators see log lines, because they may hold secrets',
+    {
+      field: 'logLines',
+    },
+  );
 }
 
 /** The role that the error message asks for, for kinds of access that are not named after a role. */
-const ROLE_FOR: Partial<Record<Access, Role>> = { 'any-token': 'viewer', samples: 'agent', join: 'admin' };
+const ROLE_FOR: Partial<Record<Access, string>> = {
+  operator: 'operator or admin',
+  annotate: 'agent, operator or admin',
+  'any-token': 'viewer',
+  samples: 'agent',
+  join: 'admin',
+};
 
 /** @throws VedetteError PERMISSION_DENIED if the caller may not do this. */
 export function checkRole({ role, name, tokenId, isProxied }: Caller, access: Access): void {

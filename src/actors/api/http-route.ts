@@ -45,7 +45,7 @@ export interface Route {
   readonly path: string;
   /** The access rule (access/rules.ts). */
   readonly access: Access;
-  /** The reason why the route needs no token, or is not a GET and not only for admins. */
+  /** The reason why the route needs no token, or is not a GET and not only for operators and admins. */
   readonly whyOpen?: string;
   /** The body of POST and PUT; by default `json`. */
   readonly body?: BodyKind;

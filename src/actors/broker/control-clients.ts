@@ -119,8 +119,10 @@ export function createControlClients({
       const { leader, applied, commit } = control.raft.status;
       return leader === null || applied < commit;
     },
+    isLeading,
     newSecret: broker.newSecret,
   });
+  stops.add(access);
   const sendLogLines = createLogLineIntake({ ...documents, tokenHosts, features: () => control.features });
 
   return { sendLogLines, remoteWrite, recordingRules, checks, targets, alerts, access, documents, tokenHosts };

@@ -3,6 +3,7 @@ import { contentOf, type Fields, type ServedKind } from '../../core/control/docu
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { unavailable } from '../../core/errors.ts';
 import { jsonWithoutSecrets } from '../../core/secrets.ts';
+import type { Caller } from '../api/caller.ts';
 import { changed, fieldsOf, type HttpRequest, optionalVersion, type Route } from '../api/http-route.ts';
 import { relayRoute } from '../api/route.ts';
 import type { Answer } from '../api/table/json.ts';
@@ -24,7 +25,13 @@ export interface DocumentHandlers<Value, Path extends string> {
   list(request: HttpRequest): ItemsIn<AnswerOf<`GET ${Path}`>> | Promise<Listed<ItemsIn<AnswerOf<`GET ${Path}`>>>>;
   /** By default, the item of the list. */
   get?(name: string): One<'GET', Path> | undefined | Promise<One<'GET', Path> | undefined>;
-  put?(name: string, written: Fields, version?: number, signal?: AbortSignal): Promise<One<'PUT', Path>>;
+  put?(
+    name: string,
+    written: Fields,
+    version?: number,
+    signal?: AbortSignal,
+    caller?: Caller,
+  ): Promise<One<'PUT', Path>>;
   remove(name: string): Promise<Value | undefined>;
 }
 
@@ -66,7 +73,7 @@ export function documentRoutes<Value, Path extends string>(
 
   const put = (request: HttpRequest) =>
     saveDocument(kind, nameIn(request), request.body, (written, version) =>
-      Promise.resolve(handlers.put?.(nameIn(request), written, version, request.signal)),
+      Promise.resolve(handlers.put?.(nameIn(request), written, version, request.signal, request.caller)),
     );
 
   const one = `${path}/{${key}}`;

@@ -36,12 +36,14 @@ export type FetchJson = (
 
 const FORBIDDEN = 403;
 
-export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJson): Route[] {
-  /**
-   * Returns the first response that is not a refusal (403), or else a refusal: a remote broker may refuse a change that one on this host
-   * accepts. Only requests that read are sent to a second broker while the first one is slow.
-   */
-  async function ask(key: RouteKey, path: string, change?: ChangeRequest): Promise<unknown> {
+/**
+ * Returns the first response that is not a refusal (403), or else a refusal: a remote broker may refuse a change that one on this host
+ * accepts. Only requests that read are sent to a second broker while the first one is slow.
+ */
+export type AskBrokers = (key: RouteKey, path: string, change?: ChangeRequest) => Promise<HttpReply>;
+
+export function createAskBrokers(pool: BrokerPool, clock: Clock, fetchJson: FetchJson): AskBrokers {
+  return (key, path, change) => {
     const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
     let refusal: HttpReply | null = null;
     let unknown: VedetteError | null = null;
@@ -54,9 +56,9 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
       refusal = answer;
       throw new VedetteError('PERMISSION_DENIED', 'refused');
     }
-    const answer = await firstAnswer(brokers, askOne, {
+    return firstAnswer(brokers, askOne, {
       clock,
-      timeoutMs: change === undefined ? limits.dashboard.callTimeoutMs : null,
+      timeoutMs: (change?.method ?? 'GET') === 'GET' ? limits.dashboard.callTimeoutMs : null,
       signal: change?.signal,
       // A test of a rule that has used up its time at one broker would do so at the next.
       isRetryable: (error) => unknown === null && !(key === 'POST /api/v1/alerts/test' && isTimeout(error)),
@@ -66,9 +68,11 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
       if (refusal === null || unknown !== null) throw error;
       return refusal;
     });
-    return reply(answer);
-  }
+  };
+}
 
+export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJson): Route[] {
+  const ask = createAskBrokers(pool, clock, fetchJson);
   const forwarded = routeKeys.filter((key) => entryOf(key).at === 'forwarded');
   return forwarded.map((key) => {
     const [method, path] = splitKey(key);
@@ -76,11 +80,11 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
       ask(
         key,
         fillPath(path, params, entryOf(key).query === undefined ? {} : query),
-        // For a change and for log lines, the brokers check the rights of the user, never those of the dashboard.
-        method === 'GET' && !asksForLogs(query, caller)
+        // For all that a viewer may not do, the brokers check the rights of the user, never those of the dashboard.
+        method === 'GET' && entryOf(key).access === 'viewer' && !asksForLogs(query, caller)
           ? undefined
           : { method, body, token: caller?.tokenText ?? null, signal },
-      ),
+      ).then(reply),
     );
   });
 }

@@ -1,25 +1,28 @@
-// Logging in to the dashboard with a token. The browser keeps it in a cookie that scripts cannot read. The dashboard stores nothing, so a login
+// Logging in to the dashboard with a token or a link. The browser keeps the token in a cookie that scripts cannot read. The dashboard stores nothing, so a login
 // survives its restart, and is valid on every dashboard that is reached under the same host name.
 import { VedetteError } from '../../core/errors.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
-import { sessionCookie } from '../access/token-header.ts';
+import { sessionCookie, tokenIn } from '../access/token-header.ts';
 import { loginProblemOf, type Token } from '../access/tokens.ts';
 import { type Reply, reply, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
+import type { BrokerLogins } from './broker-logins.ts';
 
 export interface LoginPorts {
   /** Finds the token. A wrong token is rejected only after a delay. Rejects with UNAUTHENTICATED. */
   readonly check: (written: string, from: string) => Promise<Pick<Token, 'role'>>;
+  readonly logins?: Pick<BrokerLogins, 'redeem' | 'end'>;
   /** True if the dashboard uses HTTPS. */
   readonly isEncrypted: boolean;
   readonly basePath?: string;
 }
 
 const SEE_OTHER = 303;
+const CODE_LENGTH_MAX = 200;
 /** Browsers treat the loopback as if it were encrypted. */
 const PLAIN_ORIGIN = /^http:\/\/(?!(?:(?:.+\.)?localhost|127\.[\d.]+|\[::1\])(?::\d+)?$)/;
 
-export function loginRoutes({ check, isEncrypted, basePath = '' }: LoginPorts): Route[] {
+export function loginRoutes({ check, logins, isEncrypted, basePath = '' }: LoginPorts): Route[] {
   const goTo = (place: string, cookie?: string): Reply =>
     reply({
       status: SEE_OTHER,
@@ -44,9 +47,26 @@ export function loginRoutes({ check, isEncrypted, basePath = '' }: LoginPorts): 
       // Without a fragment here, browsers keep that of the login page, which names the problem of an earlier attempt.
       return goTo(`${ownPath(query.get('next'), basePath)}#`, sessionCookie(written, isEncrypted, basePath));
     }),
-    route('POST /logout', () => goTo(`${basePath}/login`, sessionCookie(null, isEncrypted, basePath))),
+    route('POST /login-link', async ({ body, headers }) => {
+      const code = body instanceof URLSearchParams ? (body.get('code') ?? '').slice(0, CODE_LENGTH_MAX) : '';
+      const back = (problem: string) => goTo(`${basePath}/login-link?${problem}#${code.replace(/[^\w-]/g, '')}`);
+      if (isEncrypted && PLAIN_ORIGIN.test(String(headers['origin']))) return back('plain');
+      try {
+        const token = await logins?.redeem(code);
+        return token ? goTo(`${basePath}/#`, sessionCookie(token, isEncrypted, basePath)) : back('used');
+      } catch {
+        return back('later');
+      }
+    }),
+    route('POST /logout', async ({ headers }) => {
+      const problem = await logins?.end(tokenIn(headers) ?? '').catch(() => '#not-ended');
+      return goTo(`${basePath}/login${problem ?? ''}`, sessionCookie(null, isEncrypted, basePath));
+    }),
     route('GET /api/v1/session', ({ caller = localCaller }) => ({
-      token: caller.tokenId === null ? null : { id: caller.tokenId, role: caller.role },
+      token:
+        caller.tokenId === null
+          ? null
+          : { id: caller.tokenId, role: caller.role, ...(caller.tokenName && { name: caller.tokenName }) },
     })),
   ];
 }

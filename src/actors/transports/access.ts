@@ -7,19 +7,32 @@
 // 2. Pages of other sites cannot change anything, or open a WebSocket.
 // 3. Every route and method has a rule (access/rules.ts). A gRPC method without one is only for admins.
 // 4. A caller is known by its token or its certificate. If the server has no certificates, it serves callers without a token, too: those on
-//    its own host may do everything; those from other hosts or through a proxy are guests, who may do all that is not for admins.
-// 5. When a token is revoked, its open streams end.
+//    its own host may do everything; those from other hosts or through a proxy are guests, who may do all that is not for operators or admins.
+// 5. When a token is revoked or expires, its open streams end.
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
-import { first, NEVER, startWith } from 'rxjs';
+import { NEVER } from 'rxjs';
 import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
+import { MINUTE_MS } from '../../core/units.ts';
+import type { Clock, Timer } from '../../streams/clock.ts';
+import { createRealClock } from '../../streams/real-clock.ts';
+import { alignedDelay } from '../../streams/repeat.ts';
 import { type Access, type Caller, type CertificateRole, checkRole } from '../api/caller.ts';
 import { GRPC_ACCESS } from '../access/rules.ts';
 import { bearerIn, type Headers, tokenIn } from '../access/token-header.ts';
-import { findToken, hostsOf, REFUSED_DASHBOARD, type Token, type Tokens } from '../access/tokens.ts';
+import {
+  findToken,
+  hasExpired,
+  hostsOf,
+  ownerOf,
+  REFUSED_DASHBOARD,
+  type Token,
+  type Tokens,
+  tokenWithId,
+} from '../access/tokens.ts';
 import type { BodyKind } from '../api/http-route.ts';
 import { roleIn } from './certificates.ts';
 import { isLoopback } from './loopback.ts';
@@ -43,13 +56,13 @@ export interface Gate {
   /**
    * Finds a token. A wrong one is refused only after a delay.
    * @param from the text `from ADDRESS`, for log messages.
-   * @throws VedetteError UNAUTHENTICATED if it is wrong, UNAVAILABLE if the tokens are not loaded yet, or RESOURCE_EXHAUSTED if too many
+   * @throws VedetteError UNAUTHENTICATED if it is wrong or has expired, UNAVAILABLE if the tokens are not loaded yet, or RESOURCE_EXHAUSTED if too many
    * wrong ones are waiting.
    */
   check(tokenText: string, from: string): Promise<Token>;
   /** @throws VedetteError like `check`; UNAUTHENTICATED if a needed token is missing, or PERMISSION_DENIED if the role is not enough. */
   admit(access: Access, call: Call): Promise<Caller>;
-  /** Calls `end` once, when the caller's token was revoked. @returns a function that stops waiting for it. */
+  /** Calls `end` once, when the caller's token was revoked or has expired. @returns a function that stops waiting for it. */
   whenRevoked(caller: Caller, end: (error: VedetteError) => void): () => void;
 }
 
@@ -65,6 +78,9 @@ export interface GateOptions {
   readonly tokens: Tokens;
   /** False if callers with neither a token nor a certificate are served, too. */
   readonly needsTokens: boolean;
+  /** Called for each call with a token, and each minute for an open stream. */
+  readonly noteUse?: (id: string) => void;
+  readonly clock?: Clock;
   /** Reports wrong tokens. */
   readonly warn?: (message: string) => void;
 }
@@ -72,7 +88,37 @@ export interface GateOptions {
 const NO_TOKEN = { hosts: [], tokenId: null, tokenText: null };
 const { wrongTokenDelayMs, wrongTokensMax } = limits.access;
 
-export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
+const expired = ({ id, person, expiresMs = 0 }: Token): VedetteError =>
+  unauthenticated(`the ${person ? 'login' : 'token'} ${id} expired at ${new Date(expiresMs).toISOString()}`);
+
+function watchToken(
+  id: string,
+  end: (error: VedetteError) => void,
+  { tokens, noteUse }: GateOptions,
+  clock: Clock,
+): () => void {
+  let timer: Timer | undefined;
+  const subscription = tokens.changes.subscribe(() => tokenWithId(tokens, id) ?? look());
+  function stop(): void {
+    timer?.cancel();
+    subscription.unsubscribe();
+  }
+  function look(): void {
+    const token = tokenWithId(tokens, id);
+    if (token === undefined || hasExpired(token, clock.now())) {
+      stop();
+      return end(token === undefined ? unauthenticated('the token was revoked') : expired(token));
+    }
+    noteUse?.(id);
+    const leftMs = (token.expiresMs ?? Number.POSITIVE_INFINITY) - clock.now();
+    timer = clock.after(Math.min(leftMs, alignedDelay(clock, MINUTE_MS)), look);
+  }
+  look();
+  return stop;
+}
+
+export function createGate(options: GateOptions): Gate {
+  const { tokens, needsTokens, warn, noteUse, clock = createRealClock() } = options;
   let waiting = 0;
 
   /** Refuses an unknown token only after a delay. A token that was just created may reach this process in that time, and is accepted. */
@@ -111,16 +157,23 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
     throw unauthenticated('the token is wrong, or was revoked');
   }
 
+  async function check(tokenText: string, from: string): Promise<Token> {
+    const token = await findOrDelay(tokenText, from);
+    if (hasExpired(token, clock.now())) throw expired(token);
+    noteUse?.(token.id);
+    return token;
+  }
+
   async function identify(call: Call): Promise<Caller> {
     // If no tokens are needed, cookies are ignored: one may be left from another dashboard with the same host name.
     const tokenText = needsTokens ? tokenIn(call.headers) : bearerIn(call.headers);
     if (tokenText !== undefined) {
-      const token = await findOrDelay(tokenText, `from ${call.remoteAddress}`);
+      const token = await check(tokenText, `from ${call.remoteAddress}`);
       const { id, role } = token;
-      const name = `${role} ${id}${token.name === '' ? '' : ` (${token.name})`}`;
       return {
         role,
-        name,
+        name: ownerOf(token),
+        ...(token.person && { person: token.person }),
         hosts: hostsOf(token),
         ...(token.labels && { labels: token.labels }),
         tokenId: id,
@@ -142,25 +195,14 @@ export function createGate({ tokens, needsTokens, warn }: GateOptions): Gate {
   }
 
   return {
-    check: findOrDelay,
+    check,
     async admit(access, call) {
       if (access === 'anyone') return { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` };
       const caller = await identify(call);
       checkRole(caller, access);
       return caller;
     },
-    whenRevoked({ tokenId }, end) {
-      if (tokenId === null) return () => {};
-      const subscription = tokens.changes
-        .pipe(
-          startWith(undefined),
-          first(() => tokens.all.every(({ id }) => id !== tokenId), null),
-        )
-        .subscribe((revoked) => {
-          if (revoked !== null) end(unauthenticated('the token was revoked'));
-        });
-      return () => subscription.unsubscribe();
-    },
+    whenRevoked: ({ tokenId }, end) => (tokenId === null ? () => {} : watchToken(tokenId, end, options, clock)),
   };
 }
 

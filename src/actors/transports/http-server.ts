@@ -7,7 +7,7 @@ import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { jsonBytes } from '../../core/text-output.ts';
 import { splitAddress } from '../../core/units.ts';
 import { callerLeft } from '../../streams/run-work.ts';
-import type { Caller } from '../api/caller.ts';
+import { type Caller, isPrivileged } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
 import { hasSafeAccess } from '../access/rules.ts';
 import { tokenIn } from '../access/token-header.ts';
@@ -46,7 +46,7 @@ export interface HttpServerOptions {
   readonly certificates?: Certificates | null;
   /** Checks who may call what (access.ts). By default, callers need no tokens. */
   readonly gate?: Gate;
-  /** Called after an admin changed something. */
+  /** Called after an operator or an admin changed something. */
   readonly audit?: Audit;
 }
 
@@ -132,8 +132,9 @@ export async function startHttpServer({
     if (method !== 'GET') await gate.admit(access, callOf(request));
     const { headers, socket } = request;
     const connection = `${socket.remoteAddress}:${socket.remotePort}`;
-    const answer = await answerTo({ params, query: url.searchParams, headers, caller, body, signal, connection });
-    if (access === 'admin' && method !== 'GET') {
+    const answered = answerTo({ params, query: url.searchParams, headers, caller, body, signal, connection });
+    const answer = await (access === 'viewer' ? unlessRevoked(answered, gate, caller, left) : answered);
+    if (isPrivileged(access) && method !== 'GET') {
       const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};
       if (change !== null) audit?.(caller, change);
     }
@@ -192,6 +193,17 @@ export async function startHttpServer({
       server.closeAllConnections();
     },
   };
+}
+
+/** A read may take long, as a pull does. It ends with its token. */
+function unlessRevoked(answer: unknown, gate: Gate, caller: Caller, work: AbortController): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const stop = gate.whenRevoked(caller, (error) => {
+      reject(error);
+      work.abort(callerLeft());
+    });
+    Promise.resolve(answer).finally(stop).then(resolve, reject);
+  });
 }
 
 const wantsPage = ({ headers }: IncomingMessage): boolean => /\btext\/html\b/.test(headers.accept ?? '');

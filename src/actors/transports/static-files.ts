@@ -6,7 +6,7 @@ import { extname, join, relative, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 export interface StaticFiles {
-  /** True for the login page and the files that it needs. They are served without a token. */
+  /** True for the login pages and the files that they need. They are served without a token. */
   isOpen(path: string): boolean;
   /**
    * Returns false if there is no such file or page, and the client is not a browser. A browser then gets index.html with status 404,
@@ -47,8 +47,13 @@ export function openStaticFiles(directory: string, pages: readonly RegExp[], bas
     }
   };
   if (existsSync(directory)) walk(directory);
-  const login = files.get('/login.html')?.bytes.toString('utf8').replaceAll(`"${basePath}/`, '"/') ?? '';
-  const openPaths = new Set(['/login', ...(login.match(/\/assets\/[^"]+/g) ?? [])]);
+  const assetsOf = (page: string): string[] =>
+    files
+      .get(`${page}.html`)
+      ?.bytes.toString('utf8')
+      .replaceAll(`"${basePath}/`, '"/')
+      .match(/\/assets\/[^"]+/g) ?? [];
+  const openPaths = new Set(['/login', '/login-link'].flatMap((page) => [page, ...assetsOf(page)]));
   return {
     isOpen: (path) => openPaths.has(path),
     serve(path, request, response) {

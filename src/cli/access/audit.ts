@@ -1,4 +1,4 @@
-// `vedette audit`: lists the changes that admins made.
+// `vedette audit`: lists the changes and logins.
 import { findBrokers } from '../common/ask-brokers.ts';
 import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';

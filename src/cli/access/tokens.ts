@@ -1,5 +1,5 @@
 // `vedette tokens`: creates, lists and revokes the tokens that identify people, agents and programs.
-import { idIn } from '../../actors/access/tokens.ts';
+import { hasExpired, idIn } from '../../actors/access/tokens.ts';
 import { didYouMean } from '../../core/did-you-mean.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
@@ -26,10 +26,14 @@ export const tokensCommand: Command = {
     ...credentialFlags,
     role: {
       value: 'ROLE',
-      choices: ['viewer', 'agent', 'admin', 'dashboard'],
-      help: 'create: viewer reads, agent reports metrics, admin does everything; dashboard is for one with a public certificate',
+      choices: ['viewer', 'operator', 'agent', 'admin', 'dashboard'],
+      help: 'create: viewer reads, operator also handles alerts and dashboards, agent reports metrics, admin does everything; dashboard is for one with a public certificate',
     },
     name: { value: 'TEXT', help: 'create: who gets the token; shown in the list and in the audit log' },
+    expires: {
+      value: 'DURATION',
+      help: 'create: the token stops working after this time, such as 30d; default: never',
+    },
     hosts: {
       value: 'ID,…',
       repeats: true,
@@ -62,13 +66,15 @@ type Listed = Json<'TokenList'>;
 
 async function create(ask: AskBrokers, values: Values): Promise<Created> {
   const role = values.optional('role');
-  if (role === undefined) throw invalidArgument('role', 'which role? --role viewer, --role agent or --role admin');
+  if (role === undefined)
+    throw invalidArgument('role', 'which role? --role viewer, --role operator, --role agent or --role admin');
   const hosts = (values.optional('hosts') ?? '').split(',').filter((host) => host !== '');
   const label = values.optional('label');
   // The brokers check the role. Older ones refuse the field `labels`, even if it is empty.
   const body = {
     role,
     name: values.optional('name'),
+    expires: values.optional('expires'),
     hosts,
     ...(label !== undefined && { labels: boundLabels(label) }),
   } as Json<'NewToken'>;
@@ -96,6 +102,8 @@ async function revoke(ask: AskBrokers, _: Values, given = ''): Promise<{ readonl
   return ask('DELETE /api/v1/tokens/{id}', { params: { id } });
 }
 
+const timeText = (ms: number | undefined): string => (ms === undefined ? '–' : new Date(ms).toLocaleString('sv'));
+
 function textOf(answer: object): string {
   // Prints nothing else, so that scripts can store the token.
   if ('token' in answer) return `${String(answer.token)}\n`;
@@ -103,8 +111,8 @@ function textOf(answer: object): string {
   const { tokens } = answer as Listed;
   if (tokens.length === 0) return 'There are no tokens.\n';
   return table(
-    ['id', 'role', 'name', 'hosts', 'labels', 'created'],
-    tokens.map(({ id, role, name, hosts, labels = {}, createdMs }) => [
+    ['id', 'role', 'name', 'hosts', 'labels', 'created', 'last used', 'expires', 'login by'],
+    tokens.map(({ id, role, name, hosts, labels = {}, createdMs, ...token }) => [
       cell(id),
       cell(role),
       cell(name || '–'),
@@ -114,7 +122,10 @@ function textOf(answer: object): string {
           .map((label) => label.join('='))
           .join(', ') || '–',
       ),
-      cell(new Date(createdMs).toLocaleString('sv')),
+      cell(timeText(createdMs)),
+      cell(timeText(token.lastUsedMs)),
+      cell(hasExpired(token, Date.now()) ? 'expired' : timeText(token.expiresMs)),
+      cell(token.isLink ? 'unused link' : (token.person?.issuer ?? '–')),
     ]),
   );
 }

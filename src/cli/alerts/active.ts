@@ -39,7 +39,7 @@ export async function warnOfFailingRules(ask: AskBrokers): Promise<void> {
 function printLogLines({ text, logLineCount, logLines }: Json<'Alert'>): void {
   if (logLineCount === undefined) return;
   const lines = logLines?.map((line) => `${timeText(line.atMs)} ${line.unit}: ${line.text}`);
-  const shown = lines ?? ['Only admins see its log lines.'];
+  const shown = lines ?? ['Only admins and operators see its log lines.'];
   print(`\n${printable(text)}\n${shown.map((line) => `  ${printable(line)}\n`).join('')}`);
 }
 

@@ -53,7 +53,7 @@ export async function setUpServer(plan: ServerPlan, facts: ServerFacts, ports: S
   await ports.install('agent', { ...flags.agent, ...token });
 
   // This comes last, because the token is shown only once.
-  const login = tokens.some(({ role }) => role === 'admin')
+  const login = tokens.some(({ role, expiresMs }) => role === 'admin' && expiresMs === undefined)
     ? 'Log in with your token. For a new one, run: sudo vedette tokens create --role admin'
     : `Log in with this token. It is shown only once:\n\n  ${await createToken(ask, 'admin', 'first login')}`;
   return `

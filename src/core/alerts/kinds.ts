@@ -13,7 +13,7 @@ import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
 import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
 import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
-import { NEW_SILENCE_FIELDS, parseSilence } from './silence.ts';
+import { NEW_SILENCE_FIELDS, parseSilence, type Silence } from './silence.ts';
 import { storedRule } from './stored-rule.ts';
 
 const needsMatchers = (field: string | undefined): Format[] =>
@@ -47,12 +47,13 @@ export const silenceKind = documentKind({
   plural: 'silences',
   path: '/api/v1/silences',
   key: 'id',
-  onlyAnswered: ['active', 'window', 'matching'],
+  onlyAnswered: ['active', 'window', 'matching', 'by'],
   read: (_, stored) => parseSilence(stored, null),
   parse(id, written, { now }) {
     checkName(id, 'id');
     return parseSilence(written, now);
   },
+  stored: ({ by, ...silence }: Silence, has) => ({ ...silence, ...(has('people') && { by }) }),
   formats: (silence) => [
     ...NEW_SILENCE_FIELDS.filter((field) => field in silence).map((field): Format => ({ feature: 'alerts', field })),
     ...needsMatchers(silence.matchers && 'matchers'),

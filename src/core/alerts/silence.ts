@@ -25,6 +25,8 @@ export interface Silence {
   /** The silence is in effect only at these times between `from` and `until`. */
   readonly weekly?: Weekly;
   readonly why: string;
+  /** The owner of the token that saved it last. The route sets it, never the user. */
+  readonly by?: string;
 }
 
 /** The fields that need the feature `alerts` (core/control/features.ts). */
@@ -45,6 +47,7 @@ const FIELDS = [
   'until',
   'weekly',
   'why',
+  'by',
   'active',
   'window',
 ];
@@ -76,6 +79,7 @@ export function parseSilence(written: unknown, now: Millis | null): Silence {
     until,
     ...(weekly !== null && { weekly }),
     why: textOf(json, 'why'),
+    ...(typeof json['by'] === 'string' && { by: json['by'] }),
   };
   if (now !== null) checkNew(silence, now, durationMs === null ? 'until' : 'for');
   return silence;

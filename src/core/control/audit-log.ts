@@ -1,5 +1,6 @@
-// The newest changes that admins made, as the cluster agreed on them.
+// The newest changes and logins, as the cluster agreed on them. They are counted apart, so logins never push out a change.
 import type { LogIndex, Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
 
 export interface AuditRecord {
@@ -8,28 +9,34 @@ export interface AuditRecord {
   /** The caller, as actors/transports/access.ts names it: for example, `admin` and the id of a token, or `this host`. */
   readonly who: string;
   readonly what: string;
+  /** Set for a login or a logout. */
+  readonly isLogin?: true;
 }
 
 export interface AuditLog {
   /** Oldest first. */
   readonly all: readonly AuditRecord[];
-  add(index: LogIndex, atMs: Millis, audited: vedette.v1.IAudited): void;
+  add(index: LogIndex, atMs: Millis, audited: vedette.v1.IAudited, features: ReadonlySet<string>): void;
 }
 
-const KEPT = 500;
+/** The number of records without the format `people`. */
+const FORMER_KEPT = 500;
 const TEXT_MAX = 500;
 
 export function createAuditLog(saved: readonly vedette.v1.IAuditRecord[] = []): AuditLog {
-  let all = saved.map(({ index, atMs, who, what }): AuditRecord => {
-    return { index: index ?? 0, atMs: atMs ?? 0, who: who ?? '', what: what ?? '' };
+  let all = saved.map(({ index, atMs, who, what, isLogin }): AuditRecord => {
+    return { index: index ?? 0, atMs: atMs ?? 0, who: who ?? '', what: what ?? '', ...(isLogin && { isLogin }) };
   });
   return {
     get all() {
       return all;
     },
-    add(index, atMs, { who, what }) {
+    add(index, atMs, { who, what, isLogin }, features) {
       const record = { index, atMs, who: (who ?? '').slice(0, TEXT_MAX), what: (what ?? '').slice(0, TEXT_MAX) };
-      all = [...all, record].slice(-KEPT);
+      const kept = features.has('people') ? limits.access.audit[isLogin ? 'logins' : 'changes'] : FORMER_KEPT;
+      const alike = all.filter((other) => !other.isLogin === !isLogin);
+      const dropped = alike.length >= kept ? alike[0] : null;
+      all = [...all.filter((other) => other !== dropped), { ...record, ...(isLogin && { isLogin }) }];
     },
   };
 }

@@ -192,7 +192,7 @@ export function createControlState(
       return doneResult();
     }
     if (entry.audited) {
-      audit.add(index, stampMs, entry.audited);
+      audit.add(index, stampMs, entry.audited, features);
       return doneResult();
     }
     if (entry.sessionOpened) {

@@ -28,8 +28,11 @@ export interface Documents {
   encode(): readonly Document[];
 }
 
+/** The rest of this kind is in actors/access/logins.ts. */
+export const loginRoom = { name: 'login', quota: { size: limits.access.logins, evicts: false } };
+
 /** Every replica applies these quotas. A broker does not start if a kind declares a room, and is missing here. */
-const WITH_OWN_ROOM = [dashboardKind, annotationKind];
+const WITH_OWN_ROOM = [dashboardKind, annotationKind, loginRoom];
 
 export function roomOf(kind: string): Room | null {
   const quota = WITH_OWN_ROOM.find(({ name }) => name === kind)?.quota;

@@ -15,6 +15,7 @@ import { VedetteError } from '../errors.ts';
  * `service-alerts`: the alerts of the built-in rules about PostgreSQL, Redis and nginx. Release 0.2.0 lacks these rules, and would end them.
  * `log-lines`: the journal's lines about failures, whose entries release 0.2.0 cannot apply; and the field `logLines` of receivers.
  * `built-in-alerts`: the alerts of the other built-in rules that release 0.2.0 lacks, such as `oom-kill`. It would end them.
+ * `people`: the role `operator`, tokens that expire, logins, the authors of silences, and a longer audit log. Release 0.2.0 would never end a token.
  */
 export const FEATURES = [
   'samples',
@@ -30,6 +31,7 @@ export const FEATURES = [
   'service-alerts',
   'log-lines',
   'built-in-alerts',
+  'people',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -111,6 +111,7 @@ function Mark(props: {
                   </p>
                 </div>
                 <DeleteButton
+                  needs="operator"
                   label="Delete the annotation"
                   question={`Delete the annotation “${annotation.text}”?`}
                   onDelete={() => remove(annotation)}

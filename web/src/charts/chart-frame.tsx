@@ -7,6 +7,7 @@ import type { PanelSpec } from '../panels/panel-spec.ts';
 import { dayAndTime, timeOfDay } from '../parts/format.ts';
 import './charts.css';
 import type { TimeView } from './time-view.ts';
+import { may } from '../store/session.ts';
 
 /** The width of the value axis, in CSS pixels. */
 export const AXIS_WIDTH = 60;
@@ -103,7 +104,9 @@ export function ChartFrame(props: {
       <figcaption classList={{ unseen: props.hasHead === false }}>
         <h2 title={props.title}>{props.title}</h2>
         {props.about}
-        <Show when={props.onAlert}>{(open) => <AlertButton title={props.title} onClick={open()} />}</Show>
+        <Show when={may('admin') && props.onAlert}>
+          {(open) => <AlertButton title={props.title} onClick={open()} />}
+        </Show>
         <Show when={props.explore}>
           {(spec) => <ExploreLink spec={spec()} when={whenOf(view)} about={props.title} />}
         </Show>

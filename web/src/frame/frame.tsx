@@ -13,6 +13,9 @@ import { type Section, sections } from './sections.ts';
 import { SessionInfo } from './session.tsx';
 import { isAsleep, StatusCorner } from './status-corner.tsx';
 import { ThemeButton } from './theme-button.tsx';
+import { may } from '../store/session.ts';
+
+const shownSections = () => sections.filter(({ label }) => label !== 'Settings' || may('operator'));
 
 export function Frame(props: {
   section: Section | null;
@@ -25,7 +28,7 @@ export function Frame(props: {
       <header class="bar">
         <Brand asleep={isAsleep()} />
         <nav aria-label="Pages">
-          <For each={sections}>
+          <For each={shownSections()}>
             {({ label, href }) => (
               <a href={link(href)} aria-current={props.section === label ? 'page' : undefined}>
                 {label}
@@ -54,7 +57,7 @@ export function Frame(props: {
         </For>
         <span>
           <kbd>g</kbd> then{' '}
-          <For each={sections}>
+          <For each={shownSections()}>
             {({ label, key }, at) => (
               <>
                 <Show when={at() > 0}>, </Show>

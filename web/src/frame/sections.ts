@@ -9,6 +9,7 @@ export const sections = [
   { label: 'Alerts', href: '/alerts', key: 'a' },
   { label: 'Cluster', href: '/cluster', key: 'c' },
   { label: 'Inspector', href: '/inspector', key: 'i' },
+  { label: 'Settings', href: '/settings', key: ',' },
 ] as const;
 
 export type Section = (typeof sections)[number]['label'];

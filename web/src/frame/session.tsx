@@ -1,4 +1,4 @@
-// Shows the role of the logged-in user, and a button to log out. Without a login it shows nothing.
+// Shows the name and role of the logged-in user, and a button to log out. Without a login it shows nothing.
 import { Show } from 'solid-js';
 import { link } from './address.ts';
 import { ownToken } from '../store/session.ts';
@@ -8,6 +8,7 @@ export function SessionInfo() {
     <Show when={ownToken()}>
       {(token) => (
         <form class="session" method="post" action={link('/logout')}>
+          <span class="own-name">{token().name}</span>
           <span title={`Token ${token().id}`}>{token().role}</span>
           <button type="submit" class="plain">
             Log out

@@ -8,6 +8,7 @@ import { hostPage } from './host/host-page.tsx';
 import { hostsPage } from './hosts/hosts-page.tsx';
 import { inspectorPage } from './inspector/inspector-page.ts';
 import type { Page } from './page.ts';
+import { settingsPage } from './settings/settings-page.ts';
 import { targetsPage } from './targets/targets-page.tsx';
 import { topPage } from './top/top-page.tsx';
 
@@ -24,4 +25,5 @@ export const pages: readonly Page[] = [
   dashboardPage,
   clusterPage,
   inspectorPage,
+  settingsPage,
 ];

@@ -2,7 +2,7 @@
 import { createSignal, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
 import { messageOf, request } from './api.ts';
-import { onlyAdmin } from '../store/session.ts';
+import { may } from '../store/session.ts';
 import { hostName } from '../store/host.ts';
 
 interface DeleteHostProps {
@@ -13,7 +13,7 @@ interface DeleteHostProps {
 export function DeleteHost(props: DeleteHostProps & { class?: string; children: JSX.Element }) {
   const [isConfirming, setConfirming] = createSignal(false);
   return (
-    <>
+    <Show when={may('admin')}>
       <button
         type="button"
         class={props.class}
@@ -29,7 +29,7 @@ export function DeleteHost(props: DeleteHostProps & { class?: string; children: 
           <ConfirmDialog hostId={props.hostId} onDeleted={props.onDeleted} onClose={() => setConfirming(false)} />
         </Portal>
       </Show>
-    </>
+    </Show>
   );
 }
 
@@ -63,7 +63,7 @@ function ConfirmDialog(props: DeleteHostProps & { onClose: () => void }) {
         <button type="button" onClick={() => dialog.close()}>
           Cancel
         </button>
-        <button type="submit" class="primary" {...onlyAdmin()}>
+        <button type="submit" class="primary">
           Delete
         </button>
       </form>

@@ -1,7 +1,6 @@
 // A dialog with labelled fields, for silences and receivers. It stays open and shows the reason if saving fails.
 import { createSignal, For, type JSX, onMount, Show } from 'solid-js';
 import { Portal } from 'solid-js/web';
-import { onlyAdmin } from '../store/session.ts';
 import { type Json, messageOf } from './api.ts';
 import { count } from './format.ts';
 import './form-dialog.css';
@@ -85,7 +84,7 @@ export function FormDialog(props: {
               {saved() === null ? 'Cancel' : 'Close'}
             </button>
             <Show when={saved() === null}>
-              <button type="submit" class="primary" {...onlyAdmin()}>
+              <button type="submit" class="primary">
                 {props.action}
               </button>
             </Show>

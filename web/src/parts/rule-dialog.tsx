@@ -11,7 +11,6 @@ import { type Delivery, DeliveryFields } from './rule-dialog-delivery.tsx';
 import { fixMacros } from './rule-macros.ts';
 import { ruleName } from './rule-name.ts';
 import './rule-dialog.css';
-import { onlyAdmin } from '../store/session.ts';
 
 export interface RuleDraft {
   /** An id of `mainMetrics` (store/metrics.ts), or a selector. */
@@ -311,7 +310,7 @@ export function RuleDialog(props: { start: RuleDraft; onClose: () => void }) {
             <button type="button" onClick={() => dialog.close()}>
               Cancel
             </button>
-            <button type="submit" class="primary" {...onlyAdmin()}>
+            <button type="submit" class="primary">
               Save rule
             </button>
           </div>

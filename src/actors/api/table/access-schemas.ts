@@ -1,6 +1,6 @@
 // The bodies and answers of access.ts.
 import { z } from 'zod';
-import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../caller.ts';
+import { PERSON_ROLES, TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../caller.ts';
 import { completeness, count, text, texts, time } from './common-schemas.ts';
 
 const role = z.enum(TOKEN_ROLES);
@@ -13,13 +13,20 @@ const labels = z
   .record(text, text)
   .describe('The only labels of an agent that count for the `from` of checks. Values are names or globs.');
 
-const Token = z.object({
+const StoredToken = z.object({
   id: text,
   role,
   name: text.describe('Says who has the token; may be empty.'),
   hosts: texts.describe("The hosts that an agent may report for: names and globs. Empty: all but the brokers' own."),
   labels: labels.exactOptional(),
   createdMs: time,
+  expiresMs: time.exactOptional(),
+  person: z.object({ issuer: text, subject: text }).describe('Set for a login.').exactOptional(),
+});
+
+const Token = StoredToken.extend({
+  lastUsedMs: time.describe('It may be a quarter of an hour behind. Missing if no use is recorded.').exactOptional(),
+  isLink: z.boolean().describe('Set for a link that nobody has used yet.').exactOptional(),
 });
 
 const NewToken = z
@@ -28,6 +35,7 @@ const NewToken = z
     name: shortText(TOKEN_NAME_LENGTH_MAX).exactOptional(),
     hosts: z.array(shortText(TOKEN_HOST_LENGTH_MAX).min(1)).max(TOKEN_HOSTS_MAX).exactOptional(),
     labels: labels.exactOptional(),
+    expires: text.describe('A duration such as `30d`. By default, the token does not expire.').exactOptional(),
   })
   .refine(({ role, hosts = [] }) => role === 'agent' || hosts.length === 0, {
     path: ['hosts'],
@@ -41,7 +49,7 @@ const NewToken = z
 const KnownTokens = z.object({
   version: text.describe('A new value whenever the tokens change. Empty if the broker does not know them yet.'),
   tokens: z
-    .array(Token.extend({ hash: text.describe('SHA-256 of the whole token, in hex.') }))
+    .array(StoredToken.extend({ hash: text.describe('SHA-256 of the whole token, in hex.') }))
     .describe('Empty if the dashboard already has this version.'),
   isCurrent: z
     .boolean()
@@ -55,10 +63,36 @@ export const accessSchemas = {
   Token,
   TokenList: z.object({ tokens: z.array(Token), ...completeness }),
   NewToken,
-  CreatedToken: z.object({ id: text, token: text }),
+  CreatedToken: z.object({ id: text, token: text, expiresMs: time.exactOptional() }),
+  UsedTokens: z.strictObject({ ids: texts }),
+  NewLoginLink: z.strictObject({
+    role: z.enum(PERSON_ROLES),
+    name: shortText(TOKEN_NAME_LENGTH_MAX),
+    expires: text.describe('The life of the login, such as `30d`; by default `7d`.').exactOptional(),
+  }),
+  LoginLink: z.object({
+    id: text,
+    path: text.describe("The link is a dashboard's address, followed by this."),
+    expiresMs: time.describe('The link must be used before this time.'),
+  }),
+  LinkCode: z.strictObject({ code: text }),
+  Login: z.object({ id: text, token: text, expiresMs: time }),
   KnownTokens,
-  AuditLog: z.object({ changes: z.array(z.object({ index: count, atMs: time, who: text, what: text })) }),
+  AuditLog: z.object({
+    changes: z.array(
+      z.object({
+        index: count,
+        atMs: time,
+        who: text,
+        what: text,
+        isLogin: z.boolean().describe('Set for a login or a logout.').exactOptional(),
+      }),
+    ),
+  }),
   Session: z.object({
-    token: z.object({ id: text, role: text }).nullable().describe('Null if the caller needs no token.'),
+    token: z
+      .object({ id: text, role: text, name: text.exactOptional() })
+      .nullable()
+      .describe('Null if the caller needs no token.'),
   }),
 };

@@ -224,6 +224,7 @@ const Silence = z.object({
   until: time.describe('In the year 9999 for a weekly silence without an end.'),
   weekly: weekly.exactOptional(),
   why: text,
+  by: text.describe('The owner of the token that saved it last.').exactOptional(),
   active: z.boolean().describe('True if the silence is in effect now.'),
   window: z
     .object({ from: time, until: time })

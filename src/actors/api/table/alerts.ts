@@ -13,13 +13,17 @@ export const alerts = {
     ...read,
     query: {
       id: { about: 'Lists only the alert with this id.' },
-      logLines: { about: "Adds the journal's lines to the alerts. Only admins may ask for them.", type: 'boolean' },
+      logLines: {
+        about: "Adds the journal's lines to the alerts. Only admins and operators may ask for them.",
+        type: 'boolean',
+      },
     },
     answer: 'AlertList',
   },
   'POST /api/v1/alerts/acknowledge': {
     summary: 'Acknowledges an alert, which stops its escalations and reminders until it ends.',
     ...change,
+    access: 'operator',
     body: 'AlertToAcknowledge',
     answer: 'Alert',
   },
@@ -67,11 +71,12 @@ export const alerts = {
     '/api/v1/silences/{id}',
     'a silence',
     { list: 'SilenceList', one: 'Silence', body: 'NewSilence', saved: 'SavedSilence' },
-    { list: ' that are not over' },
+    { list: ' that are not over', access: 'operator' },
   ),
   'POST /api/v1/silences': {
     summary: 'Creates a silence.',
     ...save,
+    access: 'operator',
     body: 'NewSilence',
     answer: 'SavedSilence',
     ifOutcomeUnknown: '"vedette alerts silences" shows whether the silence was created',

@@ -3,16 +3,21 @@ import { documentEntries } from './document-entries.ts';
 import type { Entries } from './entry.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
-const change = { at: 'forwarded', access: 'admin' } as const;
+const change = { at: 'forwarded', access: 'operator' } as const;
 const TIME = 'milliseconds since 1970, an RFC 3339 time, or a duration before now such as `-1h`';
 
 export const dashboards = {
-  ...documentEntries('/api/v1/dashboards/{name}', 'a dashboard', {
-    list: 'DashboardList',
-    one: 'Dashboard',
-    body: 'NewDashboard',
-    saved: 'Dashboard',
-  }),
+  ...documentEntries(
+    '/api/v1/dashboards/{name}',
+    'a dashboard',
+    {
+      list: 'DashboardList',
+      one: 'Dashboard',
+      body: 'NewDashboard',
+      saved: 'Dashboard',
+    },
+    { access: 'operator' },
+  ),
   'POST /api/v1/dashboards/translate': {
     summary: 'Translates a dashboard of Grafana. It stores nothing.',
     ...change,
@@ -34,7 +39,7 @@ export const dashboards = {
   'POST /api/v1/annotations': {
     summary: 'Adds a line of text to the charts of some hosts.',
     at: 'forwarded',
-    access: 'agent',
+    access: 'annotate',
     whyOpen: "A deploy script should not need an admin's token. Whoever may report for a host may annotate it.",
     isParsedByHandler: true,
     body: 'NewAnnotation',

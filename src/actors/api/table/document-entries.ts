@@ -2,7 +2,7 @@
 import type { SchemaName } from './json.ts';
 
 const read = { at: 'forwarded', access: 'viewer' } as const;
-const change = { at: 'forwarded', access: 'admin' } as const;
+type Change = { readonly at: 'forwarded'; readonly access: 'operator' | 'admin' };
 
 interface Schemas {
   readonly list: SchemaName;
@@ -20,19 +20,19 @@ type DocumentEntries<Path extends string, Key extends 'name' | 'id', Of extends 
   Record<`GET ${Path}/{${Key}}`, typeof read & Named<Key> & { readonly answer: Of['one'] }> &
   Record<
     `PUT ${Path}/{${Key}}`,
-    typeof change &
-      Named<Key> & { readonly isParsedByHandler: true; readonly body: Of['body']; readonly answer: Of['saved'] }
+    Change & Named<Key> & { readonly isParsedByHandler: true; readonly body: Of['body']; readonly answer: Of['saved'] }
   > &
-  Record<`DELETE ${Path}/{${Key}}`, typeof change & Named<Key> & { readonly answer: `Deleted${Capitalize<Key>}` }>;
+  Record<`DELETE ${Path}/{${Key}}`, Change & Named<Key> & { readonly answer: `Deleted${Capitalize<Key>}` }>;
 
-/** @param path that of one document. @param noun the singular with its article, such as `a check`. @param more adds to the summaries. */
+/** @param path that of one document. @param noun the singular with its article, such as `a check`. @param more adds to the summaries, or lets operators make changes. */
 export function documentEntries<Path extends string, Key extends 'name' | 'id', const Of extends Schemas>(
   path: `${Path}/{${Key}}`,
   noun: string,
   { list, one, body, saved }: Of,
-  more: { readonly list?: string; readonly delete?: string } = {},
+  more: { readonly list?: string; readonly delete?: string; readonly access?: 'operator' } = {},
 ): DocumentEntries<Path, Key, Of> {
   const [bare, key] = [noun.replace(/^an? /, ''), path.endsWith('{id}') ? 'id' : 'name'];
+  const change: Change = { at: 'forwarded', access: more.access ?? 'admin' };
   const params = { [key]: `The ${key} of the ${bare}.` };
   return {
     [`GET ${path.replace(/\/[^/]+$/, '')}`]: {

@@ -25,7 +25,7 @@ export interface Entry {
    */
   readonly at: Server | 'both' | 'forwarded' | 'inspect';
   readonly access: Access;
-  /** Needed if the route takes no token, or is not a GET and not only for admins (access/rules.ts). */
+  /** Needed if the route takes no token, or is not a GET and not only for operators and admins (access/rules.ts). */
   readonly whyOpen?: string;
   /** Describes each name in braces in the path. */
   readonly params?: Readonly<Record<string, string>>;

@@ -4,7 +4,7 @@ import { dashboardUrl, hostPath, link } from '../../frame/address.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { duration, spanText } from '../../parts/format.ts';
-import { onlyAdmin, ownToken } from '../../store/session.ts';
+import { may, ownToken } from '../../store/session.ts';
 import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
 import type { Check } from './checks-data.ts';
 
@@ -104,12 +104,14 @@ export function CheckDetails(props: { check: Check; onEdit: () => void; onDelete
         <p class="muted">
           {isJob() ? 'Let the job run this command each time that it has succeeded.' : settingsText(props.check)}
         </p>
-        <button type="button" {...onlyAdmin()} onClick={() => props.onEdit()}>
-          Edit
-        </button>
-        <button type="button" {...onlyAdmin()} onClick={() => props.onDelete()}>
-          Delete
-        </button>
+        <Show when={may('admin')}>
+          <button type="button" onClick={() => props.onEdit()}>
+            Edit
+          </button>
+          <button type="button" onClick={() => props.onDelete()}>
+            Delete
+          </button>
+        </Show>
       </div>
       <Show when={!isJob()} fallback={<JobCommand name={props.check.name} />}>
         <Show when={props.check.agents.length > 0}>

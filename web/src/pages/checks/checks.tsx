@@ -3,7 +3,7 @@ import { createMemo, createSignal, For, Show } from 'solid-js';
 import { query, setQuery } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { CheckDetails } from './check-details.tsx';
 import { CheckDialog, type Draft } from './check-dialog.tsx';
@@ -63,12 +63,11 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
           setProblem('');
         }}
       />
-      <button type="submit" class="primary" {...onlyAdmin()}>
+      <button type="submit" class="primary">
         Add check
       </button>
       <button
         type="button"
-        {...onlyAdmin()}
         onClick={() => {
           props.onMore({ url: url(), name: name() });
           setTyped('');
@@ -133,12 +132,16 @@ export function Checks() {
           <Show when={checks().length > FEW || list.search() !== ''}>
             <list.Search label="Find a check" />
           </Show>
-          <button type="button" {...onlyAdmin()} onClick={() => setDraft({ name: '', heartbeat: '25h' })}>
-            Watch a job
-          </button>
+          <Show when={may('admin')}>
+            <button type="button" onClick={() => setDraft({ name: '', heartbeat: '25h' })}>
+              Watch a job
+            </button>
+          </Show>
         </div>
       </div>
-      <AddForm data={data} onMore={setDraft} />
+      <Show when={may('admin')}>
+        <AddForm data={data} onMore={setDraft} />
+      </Show>
       <Show when={problem() || data.problem()}>
         {(text) => (
           <p class="notice" role="alert">
@@ -152,12 +155,15 @@ export function Checks() {
           <div class="card empty">
             <Show when={data.isLoaded()} fallback={<p class="muted">Asking the brokers …</p>}>
               <h2>Nothing is checked yet</h2>
-              <p class="muted">
-                Enter the address of a web site above. An alert fires when it is down, or its certificate expires soon.
-              </p>
-              <p class="muted">
-                With “Watch a job”, an alert fires when a backup or a cron job does not finish in time.
-              </p>
+              <Show when={may('admin')} fallback={<p class="muted">An admin can add checks of web sites and jobs.</p>}>
+                <p class="muted">
+                  Enter the address of a web site above. An alert fires when it is down, or its certificate expires
+                  soon.
+                </p>
+                <p class="muted">
+                  With “Watch a job”, an alert fires when a backup or a cron job does not finish in time.
+                </p>
+              </Show>
             </Show>
           </div>
         }

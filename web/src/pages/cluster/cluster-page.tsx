@@ -11,6 +11,7 @@ import { pollControlMembers } from './control-group.ts';
 import { Events } from './events.tsx';
 import { MissingHistory } from './missing-history.tsx';
 import { Shards } from './shards.tsx';
+import { may } from '../../store/session.ts';
 
 const POLL_MS = 1_000;
 /** The polling interval if users can crash or freeze brokers. */
@@ -19,7 +20,7 @@ const FAST_POLL_MS = 250;
 function Cluster() {
   const { data, problem } = createClusterData();
   const faults = createFaults();
-  const mayBreak = () => faults.conditions().size > 0;
+  const mayBreak = () => faults.conditions().size > 0 && may('admin');
   /** Brokers that cannot respond are skipped, because the request would take seconds to fail. */
   const isDown = (id: string) => !['well', undefined].includes(faults.conditions().get(id));
   const ids = () => data.brokers.map(({ id }) => id).filter((id) => !isDown(id));

@@ -8,6 +8,7 @@ import { count } from '../../parts/format.ts';
 import { createLongList } from '../alerts/long-list.tsx';
 import { ImportButton } from './import-button.tsx';
 import { createStored, dashboardPath, deleteDashboard } from './stored.ts';
+import { may } from '../../store/session.ts';
 
 const SHOWN = 50;
 const inOrder = new Intl.Collator(undefined, { numeric: true }).compare;
@@ -24,10 +25,14 @@ export function DashboardList() {
     <>
       <div class="head">
         <h1>Dashboards</h1>
-        <ImportButton listed={all()} onDone={() => void stored.load()} />
+        <Show when={may('operator')}>
+          <ImportButton listed={all()} onDone={() => void stored.load()} />
+        </Show>
         <Show when={all().length > 0}>
           <div class="controls">
-            <a href={link('/explore')}>Save a new one from Explore</a>
+            <Show when={may('operator')}>
+              <a href={link('/explore')}>Save a new one from Explore</a>
+            </Show>
             <list.Search label="Find a dashboard" />
           </div>
         </Show>
@@ -42,11 +47,13 @@ export function DashboardList() {
       <Show when={stored.answer()?.dashboards.length === 0}>
         <section class="card empty">
           <h2>No dashboard is saved yet</h2>
-          <p class="muted">
-            Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or drop a file of vedette or
-            Grafana here, or apply it:
-          </p>
-          <code>vedette dashboards apply FILE</code>
+          <Show when={may('operator')} fallback={<p class="muted">An operator or an admin can add one.</p>}>
+            <p class="muted">
+              Draw a query in <a href={link('/explore')}>Explore</a>, and choose Save. Or drop a file of vedette or
+              Grafana here, or apply it:
+            </p>
+            <code>vedette dashboards apply FILE</code>
+          </Show>
         </section>
       </Show>
       <Show when={all().length > 0}>
@@ -59,6 +66,7 @@ export function DashboardList() {
                   {[count(panelCount, 'panel'), hosts.join(', '), description].filter(Boolean).join(' · ')}
                 </span>
                 <DeleteButton
+                  needs="operator"
                   label={`Delete ${name}`}
                   question={`Delete the dashboard ${name}?`}
                   onDelete={() => stored.change(() => deleteDashboard(name))}

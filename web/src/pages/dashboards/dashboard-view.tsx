@@ -9,7 +9,7 @@ import { link, query, setQuery } from '../../frame/address.ts';
 import { usesHosts } from '../../panels/hosts-variable.ts';
 import { Markdown } from '../../panels/panel-text.tsx';
 import { secondsOf } from '../../parts/format.ts';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from './chosen-hosts.tsx';
 import { createChosenVariables } from './chosen-variables.ts';
 import { createEditor } from './editor.tsx';
@@ -73,9 +73,11 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
         </a>
         <span class="muted">/</span>
         <h1>{props.dashboard.title ?? props.dashboard.name}</h1>
-        <button type="button" aria-pressed={editor.isOn()} {...onlyAdmin()} onClick={editor.toggle}>
-          {editor.isOn() ? 'Done' : 'Edit'}
-        </button>
+        <Show when={may('operator')}>
+          <button type="button" aria-pressed={editor.isOn()} onClick={editor.toggle}>
+            {editor.isOn() ? 'Done' : 'Edit'}
+          </button>
+        </Show>
         <Show when={hasHosts()}>
           <HostsField label="Hosts" hosts={hosts} />
         </Show>

@@ -6,7 +6,7 @@ import { go, link, path, query, setQuery } from '../../frame/address.ts';
 import { whenOf } from '../../panels/explore-link.tsx';
 import { explorePath } from '../../panels/panel-spec.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import type { ChosenHosts } from './chosen-hosts.tsx';
 import type { ChosenVariables } from './chosen-variables.ts';
 import { changed } from './fill-panel.ts';
@@ -34,7 +34,7 @@ interface Editing {
 
 export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { view, hosts, variables }: Shown) {
   const [{ name }, ownPath] = [dashboard(), path()];
-  const isOn = createMemo(() => query('edit') !== null);
+  const isOn = createMemo(() => query('edit') !== null && may('operator'));
   const [opened, setOpened] = createSignal<{ Dialog: Dialog; before: Dashboard } | null>(null);
   const editing: Editing = {
     dashboard,
@@ -70,16 +70,17 @@ export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { v
       <Show when={isOn()}>
         <div class="card dashboard-tools">
           <a href={link(editing.inExplore())}>Add a panel</a>
-          <button type="button" {...onlyAdmin()} onClick={() => editVariable()}>
+          <button type="button" onClick={() => editVariable()}>
             Add a variable
           </button>
           <For each={dashboard().variables}>
             {(variable) => (
               <span>
-                <button type="button" class="plain" {...onlyAdmin()} onClick={() => editVariable(variable)}>
+                <button type="button" class="plain" onClick={() => editVariable(variable)}>
                   <span class="unseen">Edit </span>${variable.name}
                 </button>
                 <DeleteButton
+                  needs="operator"
                   label={`Remove $${variable.name}`}
                   question={`Remove the variable $${variable.name}?`}
                   onDelete={() => removeVariable(variable)}
@@ -87,10 +88,10 @@ export function createEditor(dashboard: Accessor<Dashboard>, stored: Stored, { v
               </span>
             )}
           </For>
-          <button type="button" {...onlyAdmin()} onClick={() => editing.open(SettingsDialog)}>
+          <button type="button" onClick={() => editing.open(SettingsDialog)}>
             Settings
           </button>
-          <button type="button" {...onlyAdmin()} onClick={remove}>
+          <button type="button" onClick={remove}>
             Delete the dashboard
           </button>
           <span class="muted small">Each change is saved at once.</span>
@@ -124,7 +125,6 @@ function Tools(props: { panel: Panel; editing: Editing }) {
       aria-label={`${tool.label}: ${about()}`}
       title={tool.label}
       disabled={tool.isOff}
-      {...onlyAdmin()}
       onClick={() => tool.onClick()}
     >
       {tool.children}
@@ -156,6 +156,7 @@ function Tools(props: { panel: Panel; editing: Editing }) {
         </a>
       </Show>
       <DeleteButton
+        needs="operator"
         label={`Remove ${about()}`}
         question={`Remove ${about()} from the dashboard?${props.panel.kind === 'row' ? ' Its panels stay.' : ''}`}
         onDelete={() => save({ panels: replaced(dashboard().panels, props.panel) })}

@@ -1,7 +1,6 @@
 // The button that imports files. While it is on the page, files can also be dropped anywhere.
 import { createSignal, onCleanup, Show } from 'solid-js';
 import type { Json } from '../../parts/api.ts';
-import { onlyAdmin } from '../../store/session.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
 export function ImportButton(props: { listed: Json<'DashboardList'>['dashboards']; onDone: () => void }) {
@@ -32,7 +31,6 @@ export function ImportButton(props: { listed: Json<'DashboardList'>['dashboards'
       <button
         type="button"
         title="Files of vedette or Grafana. You can also drop them on this page."
-        {...onlyAdmin()}
         onClick={() => input.click()}
       >
         Import files

@@ -24,7 +24,7 @@ import { withoutSteps } from '../../panels/write-query.ts';
 import { duration } from '../../parts/format.ts';
 import { RuleDialog, type RuleDraft } from '../../parts/rule-dialog.tsx';
 import { Segmented } from '../../parts/segmented.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { createChosenHosts, HostsField } from '../dashboards/chosen-hosts.tsx';
 import { createExploreVariables } from '../dashboards/explore-variables.ts';
 import { SavePanel } from '../dashboards/save-panel.tsx';
@@ -148,13 +148,15 @@ export function Explore() {
                   value={row().name ?? ''}
                   onChange={(event) => change(at, { name: event.currentTarget.value })}
                 />
-                <button
-                  type="button"
-                  disabled={row().promql.trim() === ''}
-                  onClick={() => setRule(draftOf(variables.fillQuery(row().promql), view.range()))}
-                >
-                  Alert me about this
-                </button>
+                <Show when={may('admin')}>
+                  <button
+                    type="button"
+                    disabled={row().promql.trim() === ''}
+                    onClick={() => setRule(draftOf(variables.fillQuery(row().promql), view.range()))}
+                  >
+                    Alert me about this
+                  </button>
+                </Show>
                 <Show when={rows().length > 1}>
                   <button
                     type="button"
@@ -221,16 +223,17 @@ export function Explore() {
             </For>
           </select>
           <Download answer={data.isOutdated() ? null : data.answer()} onNotes={setNotes} />
-          <button
-            type="button"
-            classList={{ primary: query('dashboard') !== null }}
-            title="Save in a dashboard"
-            disabled={asked().length === 0}
-            {...onlyAdmin()}
-            onClick={() => setSaving(true)}
-          >
-            Save
-          </button>
+          <Show when={may('operator')}>
+            <button
+              type="button"
+              classList={{ primary: query('dashboard') !== null }}
+              title="Save in a dashboard"
+              disabled={asked().length === 0}
+              onClick={() => setSaving(true)}
+            >
+              Save
+            </button>
+          </Show>
         </div>
       </div>
       <For each={notes()}>

@@ -4,7 +4,7 @@ import { Portal } from 'solid-js/web';
 import { dashboardUrl } from '../../frame/address.ts';
 import { request } from '../../parts/api.ts';
 import { CopyCommand } from '../../parts/copy-command.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { installScript } from './install-script.ts';
 import './add-host.css';
 
@@ -40,9 +40,11 @@ export function AddHostSteps() {
                     Agents need a token; one is enough for all of them. Create it to see the commands that install an
                     agent.
                   </p>
-                  <button type="button" class="primary" {...onlyAdmin()} onClick={() => void createToken()}>
-                    Create a token
-                  </button>
+                  <Show when={may('admin')} fallback={<p class="muted">Only an admin can do that.</p>}>
+                    <button type="button" class="primary" onClick={() => void createToken()}>
+                      Create a token
+                    </button>
+                  </Show>
                 </>
               }
             >

@@ -21,6 +21,7 @@ import { COLUMNS, HostTable } from './host-table.tsx';
 import { createPastFleet, LOOKBACK } from './past-fleet.tsx';
 import { CompareBar } from './selection.tsx';
 import { TargetTable } from './target-table.tsx';
+import { may } from '../../store/session.ts';
 
 const VIEWS = [
   ['cards', 'Cards'],
@@ -127,7 +128,9 @@ export function Hosts() {
               <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
             </Show>
             <MomentChooser step={view() === 'heat' ? heatWindow().seconds / 2 : LOOKBACK} />
-            <AddHostButton />
+            <Show when={may('admin')}>
+              <AddHostButton />
+            </Show>
           </div>
         </Show>
       </div>

@@ -1,0 +1,68 @@
+// The time at which each token was last used. It is coarse, so that requests cause almost no writes.
+import type { StoredKind } from '../../core/control/document-kind.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import type { Clock, Timer } from '../../streams/clock.ts';
+import { fieldsOf } from '../api/http-route.ts';
+import { type DocumentPorts, openStore } from '../control/document-store.ts';
+
+const GATHER_MS: Millis = 3_000;
+
+/** Reports each token once in each step of time. The steps are the same for all tokens, so those in steady use share a report. */
+export function createUseReporter(clock: Clock, report: (ids: readonly string[]) => Promise<unknown>) {
+  const noted = new Set<string>();
+  const waiting: string[] = [];
+  let step = 0;
+  let timer: Timer | null = null;
+
+  function send(): void {
+    timer = null;
+    const ids = waiting.splice(0);
+    // After a failure, the next use is reported.
+    report(ids).catch(() => {
+      for (const id of ids) noted.delete(id);
+    });
+  }
+
+  return {
+    note(id: string): void {
+      const current = Math.floor(clock.now() / limits.access.lastUseStepMs);
+      if (current !== step) noted.clear();
+      step = current;
+      if (noted.has(id)) return;
+      noted.add(id);
+      waiting.push(id);
+      timer ??= clock.after(GATHER_MS, send);
+    },
+    stop: () => timer?.cancel(),
+  };
+}
+
+/** Times by id. A document has the tokens whose ids begin with its name. In a token's own document, a write could make its revocation fail. */
+const useKind: StoredKind<ReadonlyMap<string, Millis>> = {
+  name: 'token-use',
+  read: (_, stored) => new Map(Object.entries(fieldsOf(stored)).map(([id, atMs]) => [id, Number(atMs)])),
+  stored: (times) => Object.fromEntries(times),
+};
+
+export function openLastUse(ports: DocumentPorts, exists: (id: string) => boolean) {
+  const store = openStore(useKind, ports);
+  const nameOf = (id: string): string => id.slice(0, 1);
+
+  async function write(name: string, ids: readonly string[]): Promise<void> {
+    await ports.caughtUp();
+    const times = new Map([...(store.all().get(name) ?? [])].filter(([id]) => exists(id)));
+    for (const id of ids) if (nameOf(id) === name) times.set(id, ports.clock.now());
+    await store.write(name, times, store.versionOf(name));
+  }
+
+  return {
+    of: (id: string): Millis | undefined => store.all().get(nameOf(id))?.get(id),
+    async record(used: readonly string[]): Promise<void> {
+      if (!ports.state.features.has('people')) return;
+      const ids = used.filter(exists);
+      // Another broker may have written the document meanwhile.
+      for (const name of new Set(ids.map(nameOf))) await write(name, ids).catch(() => write(name, ids));
+    },
+  };
+}

@@ -1,0 +1,128 @@
+// Logins are tokens that belong to a person, and expire. A link is a login that nobody has picked up yet.
+//
+// Invariants
+//   1. A person has a fixed number of slots, which are the names of their documents. So the bound holds although any broker issues logins.
+//   2. A link becomes its login in one change, which names the link's version. So only one caller gets it.
+//   3. The code of a link is no token: no gate knows its hash.
+import type { StoredKind } from '../../core/control/document-kind.ts';
+import { loginRoom } from '../../core/control/documents.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { type Person, type PersonRole, TOKEN_NAME_LENGTH_MAX } from '../api/caller.ts';
+import { fieldsOf } from '../api/http-route.ts';
+import type { Json } from '../api/table/json.ts';
+import type { DocumentPorts, DocumentStore } from '../control/document-store.ts';
+import { findToken, hasExpired, hashOf, lifetimeOf, mintToken, ownerOf, parseToken, type Token } from './tokens.ts';
+
+export interface NewLogin {
+  readonly person: Person;
+  /** The name to show. */
+  readonly name: string;
+  readonly role: PersonRole;
+  readonly lifetimeMs?: Millis;
+}
+
+/** Promises reject only with a VedetteError. */
+export interface Logins {
+  /** The caller must have made sure who the person is. */
+  issue(login: NewLogin): Promise<Json<'Login'>>;
+  createLink(link: Json<'NewLoginLink'>): Promise<Json<'LoginLink'>>;
+  /** Rejects with NOT_FOUND if the link is wrong, used, revoked or expired. */
+  redeem(code: string): Promise<Json<'Login'>>;
+}
+
+export interface StoredLogin extends Token {
+  /** Set for a link: the life of the login that it gives. */
+  readonly givesMs?: Millis;
+}
+
+export const loginKind: StoredKind<StoredLogin> = {
+  ...loginRoom,
+  read(slot, stored) {
+    const { id, person, givesMs } = fieldsOf(stored);
+    const { issuer, subject } = fieldsOf(person);
+    if (typeof id !== 'string' || typeof issuer !== 'string' || typeof subject !== 'string')
+      throw invalidArgument('login', `${slot} is not a login`);
+    return { ...parseToken(id, stored), person: { issuer, subject }, ...(typeof givesMs === 'number' && { givesMs }) };
+  },
+  formats: () => [{ feature: 'people', field: 'login', what: 'a login' }],
+};
+
+export interface LoginPorts extends Pick<DocumentPorts, 'caughtUp' | 'clock'> {
+  readonly store: DocumentStore<StoredLogin>;
+  readonly newSecret: () => string;
+  readonly recordLogin: (who: string, what: string) => void;
+}
+
+/** Longer than the id of any other token, so the two never collide. */
+const ID_LENGTH = 12;
+const IDENTITY_LENGTH_MAX = 500;
+const { loginsPerPerson, loginMs, loginMaxMs, linkMs } = limits.access;
+
+const isConflict = (error: unknown): boolean => error instanceof VedetteError && error.code === 'ABORTED';
+
+function slotsOf({ issuer, subject }: Person): string[] {
+  for (const [field, { length }] of Object.entries({ issuer, subject }))
+    if (length === 0 || length > IDENTITY_LENGTH_MAX)
+      throw invalidArgument(field, `${field} has ${length} characters; it must have 1 to ${IDENTITY_LENGTH_MAX}`);
+  const key = hashOf(JSON.stringify([issuer, subject])).slice(0, 32);
+  return Array.from({ length: loginsPerPerson }, (_, slot) => `${key}-${slot}`);
+}
+
+export function createLogins({ store, caughtUp, clock, newSecret, recordLogin }: LoginPorts): Logins {
+  const lasting = (lifetimeMs: Millis) => ({ createdMs: clock.now(), expiresMs: clock.now() + lifetimeMs });
+
+  async function add({ person, role, name, lifetimeMs = loginMs }: NewLogin, link?: { readonly givesMs: Millis }) {
+    const slots = slotsOf(person);
+    const id = hashOf(newSecret()).slice(0, ID_LENGTH);
+    const { token, hash } = mintToken(id, newSecret);
+    const shown = (name.trim() || person.subject).slice(0, TOKEN_NAME_LENGTH_MAX);
+    const login = { id, role, name: shown, hosts: [], person, hash, ...lasting(lifetimeMs), ...link };
+    for (let attempt = 1; ; attempt++) {
+      await caughtUp();
+      // A free slot has the lowest version, and then comes that of the oldest login.
+      const slot = slots.reduce((best, other) => (store.versionOf(other) < store.versionOf(best) ? other : best));
+      try {
+        await store.write(slot, login, store.versionOf(slot));
+        return { login, token };
+      } catch (error) {
+        if (!isConflict(error) || attempt === loginsPerPerson) throw error;
+      }
+    }
+  }
+
+  return {
+    async issue(request) {
+      const { login, token } = await add(request);
+      recordLogin(ownerOf(login), `logged in as ${login.person.subject} of ${login.person.issuer}`);
+      return { id: login.id, token, expiresMs: login.expiresMs };
+    },
+    async createLink({ role, name, expires }) {
+      if (name.trim() === '') throw invalidArgument('name', 'name is empty; say who gets the link, such as Anna');
+      const givesMs = expires === undefined ? loginMs : lifetimeOf(expires, loginMaxMs);
+      const person = { issuer: 'link', subject: name.trim() };
+      const { login, token } = await add({ person, role, name, lifetimeMs: linkMs }, { givesMs });
+      return { id: login.id, path: `/login-link#${token}`, expiresMs: login.expiresMs };
+    },
+    async redeem(code) {
+      await caughtUp();
+      const gone = new VedetteError('NOT_FOUND', 'this link is wrong, used or expired; ask an admin for a new one', {
+        field: 'code',
+      });
+      for (const [slot, stored] of store.all()) {
+        if (stored.givesMs === undefined || findToken({ all: [stored] }, code) === null) continue;
+        if (hasExpired(stored, clock.now())) break;
+        const { givesMs, ...link } = stored;
+        const { token, hash } = mintToken(link.id, newSecret);
+        const login = { ...link, hash, ...lasting(givesMs) };
+        await store.write(slot, login, store.versionOf(slot)).catch((error: unknown) => {
+          throw isConflict(error) ? gone : error;
+        });
+        recordLogin(ownerOf(login), 'logged in with a link');
+        return { id: login.id, token, expiresMs: login.expiresMs };
+      }
+      throw gone;
+    },
+  };
+}
