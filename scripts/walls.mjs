@@ -25,7 +25,7 @@ const ACTORS = [
   ...['raft', 'peers', 'shard', 'control', 'access'],
   ...['agent', 'fleet', 'ingest'],
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
-  ...['protocols', 'promql', 'targets', 'checks', 'alerts'],
+  ...['protocols', 'promql', 'targets', 'checks', 'alerts', 'mcp'],
   ...['dashboards', 'annotations'],
   ...['broker', 'dashboard', 'transports'],
 ];

@@ -9,6 +9,7 @@ import { createFaults } from '../actors/dashboard/faults.ts';
 import { installRoutes } from '../actors/dashboard/install-routes.ts';
 import { drawInThread } from '../actors/inspector/draw-in-thread.ts';
 import { askOverChannel } from '../actors/inspector/machine-channel.ts';
+import { mcpRoute } from '../actors/mcp/mcp-route.ts';
 import { protocolRoutes } from '../actors/protocols/protocol-routes.ts';
 import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
 import { openProgramArchives } from '../actors/stores/program-archive.ts';
@@ -96,13 +97,14 @@ const PAGES = [
 /** Connections for live data, over WebSocket and WebTransport. */
 const STREAM_PATH = '/api/v1/stream';
 
-/** A release accepted these as a base path, before they were pages. The page is then missing only behind a proxy that removes the path. */
-const NEWER_PAGES = new Set(['targets', 'settings']);
+/** A release accepted these as a base path, before the dashboard had them. They are then missing only behind a proxy that removes the path. */
+const NEWER_PATHS = new Set(['targets', 'settings', 'mcp']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||
-  (!NEWER_PAGES.has(segment) && PAGES.some((page) => page.test(`/${segment}`))) ||
-  routeKeys.some((key) => splitKey(key)[1].split('/')[1] === segment);
+  (!NEWER_PATHS.has(segment) &&
+    (PAGES.some((page) => page.test(`/${segment}`)) ||
+      routeKeys.some((key) => splitKey(key)[1].split('/')[1] === segment)));
 
 async function runDashboard(values: Values): Promise<number> {
   const seeds = parseAddresses(values.text('brokers'), 'brokers');
@@ -175,6 +177,7 @@ async function runDashboard(values: Values): Promise<number> {
     ...faults.routes,
     ...protocolRoutes(samples),
     ...installRoutes({ pool: dashboard.pool, archives: openProgramArchives(), certificates }),
+    mcpRoute({ routes: dashboard.routes, version: programVersion(), clock }),
     webTransportRoute(sessions),
     ...login,
   ];

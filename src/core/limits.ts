@@ -5,7 +5,7 @@ import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
-import { http } from './limits/http.ts';
+import { http, mcp } from './limits/http.ts';
 import { kubernetes } from './limits/kubernetes.ts';
 import { logLines } from './limits/log-lines.ts';
 import { imports, protocols, remoteWrite } from './limits/protocols.ts';
@@ -50,6 +50,7 @@ export const limits = {
   peers,
   transport,
   http,
+  mcp,
   tick,
   rowQueue,
   pacing,

@@ -6,6 +6,7 @@ import { compilePath } from '../../src/actors/api/http-path.ts';
 import type { Route } from '../../src/actors/api/http-route.ts';
 import { createDashboard } from '../../src/actors/dashboard/dashboard.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
+import { mcpRoute } from '../../src/actors/mcp/mcp-route.ts';
 import { createSampleIntake } from '../../src/actors/protocols/sample-intake.ts';
 import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { ReportingHosts } from '../../src/core/protocols/reporting-hosts.ts';
@@ -106,8 +107,14 @@ export const httpParser: Parser = ofText(
     'POST /prometheus/api/v1/write \x05\x10hello',
     'POST /otlp/v1/metrics \x0a\x00',
     'POST /api/v1/query/batch {"requests":[{"hostId":"web-1","metrics":["a"],"start":"-1h"}]}',
+    'POST /mcp {"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"top_hosts","arguments":{"metric":"a","k":3,"start":"-1h","search":"a=b*"}}}',
     'DELETE /api/v1/hosts/web-1',
     'POST /login?next=/hosts/web-1%3Fsince=1h token=vedette_1_a',
   ],
-  handlerOf([...dashboard.routes, ...protocolRoutes(samples), ...login]),
+  handlerOf([
+    ...dashboard.routes,
+    ...protocolRoutes(samples),
+    ...login,
+    mcpRoute({ routes: dashboard.routes, version: '1', clock }),
+  ]),
 );

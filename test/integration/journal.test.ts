@@ -274,6 +274,13 @@ test('a viewer gets the secret by no route and no stream, and no log has it', as
   );
 });
 
+test("MCP gives no lines, even for an admin's token", async () => {
+  const call = { jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'alerts' } };
+  const { text } = await ask(tokens.admin, dashboard, '/mcp', 'POST', call);
+  assert.match(text, 'backup.service');
+  assert.not.match(text, SECRET);
+});
+
 test('the page shows the lines as text when an admin unfolds them, and tells a viewer why not', async () => {
   const browser = await launchBrowser();
   try {

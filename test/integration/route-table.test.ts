@@ -252,6 +252,7 @@ test('the routes for members, faults and logging in answer as the table says', a
   await dashboard.form('POST /login', { token: '' });
   await dashboard.form('POST /login-link', { code: '' });
   await dashboard.form('POST /logout', {});
+  await dashboard.post('POST /mcp', 'application/json', '{"jsonrpc":"2.0","id":1,"method":"ping"}');
   await dashboard.call('POST /api/v1/pull', { body: { op: 'subscribe', id: 's', backfillMs: 5_000 } });
   for (const { server, call } of [broker, dashboard]) {
     const grpc = cluster.brokers[server === 'broker' ? 1 : 2] ?? '';

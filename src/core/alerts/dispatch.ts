@@ -17,7 +17,7 @@ import { limits } from '../limits.ts';
 import { type AgreedAlert, alertKey, type AlertLog, awaitingEnd, type Delivery } from './alert-log.ts';
 import { formerTargetOf } from './former-keys.ts';
 import { createHolding, type Holding } from './holding.ts';
-import { URGENCIES, urgencyOf } from './messages/facts.ts';
+import { URGENCIES, urgencyOf } from './severity.ts';
 import type { Receiver } from './receiver.ts';
 import { isRoutedTo, routeOf } from './routing.ts';
 import type { Rule } from './rule.ts';

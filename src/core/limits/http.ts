@@ -18,3 +18,18 @@ export const http = {
   /** Connections to vedette's own HTTP ports and to Redis try one address after another, each but the last for this time. */
   addressMs: 1_000,
 } as const;
+
+/** The tools of MCP. An answer says where it is cut. */
+export const mcp = {
+  /** The text of an answer. Further results are left out. */
+  answerBytesMax: 12 * KIB,
+  /** The characters of one text in an answer, and the items of one list or set of labels in a result. */
+  textLengthMax: 500,
+  fieldsMax: 40,
+  /** The points of one series. A longer one is thinned out. */
+  pointsMax: 31,
+  /** The result of PromQL, or the list of targets, from which an answer is made. With a larger one, the call fails. */
+  resultBytesMax: 16 * MIB,
+  /** A longer search is refused. */
+  searchLengthMax: 200,
+} as const;

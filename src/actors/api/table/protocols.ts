@@ -1,4 +1,4 @@
-// The routes of other projects' protocols: Prometheus's HTTP API and remote write, and OTLP.
+// The routes of other projects' protocols: Prometheus's HTTP API and remote write, OTLP, and MCP.
 import type { Entries, Entry, Parameters } from './entry.ts';
 import type { SchemaName } from './json.ts';
 
@@ -139,5 +139,14 @@ export const protocols = {
     bodyTypes: [PROTOBUF, 'application/json'],
     answer: 'OtlpAnswer',
     answerType: PROTOBUF,
+  },
+  'POST /mcp': {
+    summary: 'Answers a JSON-RPC message of the Model Context Protocol.',
+    at: 'dashboard',
+    access: 'viewer',
+    whyOpen: 'It only reads.',
+    bodyTypes: ['application/json'],
+    answerType: 'application/json',
+    statuses: [200, 202],
   },
 } as const satisfies Entries;

@@ -45,20 +45,6 @@ export const logTextsOf = ({ logLines = [] }: NotifiedAlert): string[] =>
 export const runbookOf = ({ annotations }: NotifiedAlert): string =>
   (annotations['runbook_url'] ?? annotations['runbook'] ?? '').trim();
 
-/** Least urgent first. These are the severities of PagerDuty. */
-export const URGENCIES = ['info', 'warning', 'error', 'critical'] as const;
-export type Urgency = (typeof URGENCIES)[number];
-
-const WORDS: readonly (readonly [severity: RegExp, urgency: Urgency])[] = [
-  [/^(?:crit(?:ical)?|page|fatal|emerg(?:ency)?|disaster|urgent|(?:p|sev)[01])$/i, 'critical'],
-  [/^(?:err(?:or)?|high|major|(?:p|sev)2)$/i, 'error'],
-  [/^(?:info(?:rmational)?|notice|low|none|debug|(?:p|sev)[45])$/i, 'info'],
-];
-
-/** A severity is any word. Unknown ones count as `warning`. */
-export const urgencyOf = ({ severity }: Pick<NotifiedAlert, 'severity'>): Urgency =>
-  WORDS.find(([words]) => words.test(severity))?.[1] ?? 'warning';
-
 /** The words before the text of an alert that has not just fired, such as `Resolved: `. */
 export function occasionOf({ endedMs, occasion, firedMs }: NotifiedAlert, now: Millis): string {
   if (endedMs !== null) return 'Resolved: ';

@@ -10,17 +10,8 @@ import { shownName } from '../../own-hosts.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
-import {
-  changesOf,
-  descriptionOf,
-  linkOf,
-  logTextsOf,
-  occasionOf,
-  runbookOf,
-  safeLink,
-  URGENCIES,
-  urgencyOf,
-} from './facts.ts';
+import { changesOf, descriptionOf, linkOf, logTextsOf, occasionOf, runbookOf, safeLink } from './facts.ts';
+import { URGENCIES, urgencyOf } from '../severity.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
 export interface Entry {

@@ -17,9 +17,8 @@ import {
   occasionOf,
   runbookOf,
   safeLink,
-  type Urgency,
-  urgencyOf,
 } from './facts.ts';
+import { type Urgency, urgencyOf } from '../severity.ts';
 import { card, clip, cut, dingtalk, html, markdown, oneLine, plain, slack, tagged } from './markup.ts';
 import { type Entry, entriesOf, messageText, type TextFormat, titleOf } from './message-text.ts';
 

@@ -13,7 +13,7 @@ import { createLongList } from './long-list.tsx';
 import { FailingRules } from './failing-rules.tsx';
 import { Receivers } from './receivers.tsx';
 import { Rules } from './rules.tsx';
-import { rankOf } from './severity.tsx';
+import { rankOf } from '../../../../src/core/alerts/severity.ts';
 import { untilText } from './silence-text.ts';
 import { Silences } from './silences.tsx';
 import { onlyAdmin } from '../../store/session.ts';
