@@ -87,10 +87,13 @@ function textOf({ hosts, complete, reason }: HostsAnswer, now: number): string {
   return `${table(['host', 'state', 'seen', 'shard', 'owner', ...more], rows)}${[...rejections, ...clones].join('')}${note}`;
 }
 
-/** `postgresql, nginx (refused)`. */
-const servicesText = (services: readonly HostService[]): string =>
-  printable(
-    [...new Set(services.map(({ name, state }) => (state === 'read' ? name : `${name} (${state})`)))].join(', '),
-  );
+/** `postgresql (down), redis, redis:6380 (refused)`. */
+function servicesText(services: readonly HostService[]): string {
+  const texts = services.map(({ name, port, state, down }) => {
+    const hasSibling = services.some((other) => other.name === name && other.port !== port);
+    return state === 'read' && !down ? name : `${name}${hasSibling ? `:${port}` : ''} (${down ? 'down' : state})`;
+  });
+  return printable([...new Set(texts)].join(', '));
+}
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -301,6 +301,29 @@ test('a reason does not repeat the password that Redis quotes', async () => {
   assert.is(host.list()[0]?.reason, 'It answers: ERR unknown command …');
 });
 
+for (const first of ['exporter', 'agent'])
+  test(`the agent reads a server that its exporter cannot read, if the ${first} was there first`, async () => {
+    const host = makeHost();
+    host.redis(6379, () => INFO);
+    if (first === 'agent') await host.pass(10);
+    host.run(1, 9, 'redis_exporter', 'redis_exporter');
+    host.listen(9121, 9);
+    host.servers.set('http://127.0.0.1:9121/metrics', () => `${'go_threads 5\n'.repeat(50)}redis_up 0\n`);
+    await host.pass(60);
+    assert.equal(host.states(), ['redis 6379 read', 'redis_exporter 9121 refused']);
+    assert.match(await host.scrape(6379), 'redis_up 1');
+  });
+
+test('the list says when a service is down', async () => {
+  const host = makeHost();
+  host.redis(6379, () => INFO);
+  await host.pass(10);
+  assert.is(host.list()[0]?.down, undefined);
+  host.listen(6379, null);
+  await host.pass(20);
+  assert.is(host.list()[0]?.down, true);
+});
+
 test('an exporter replaces the reader only once it has answered, and only while it runs', async () => {
   const host = makeHost();
   host.redis(6379, () => INFO);

@@ -295,7 +295,8 @@ function textOf(value: unknown, where: string): string {
   const empty = isObject(value) ? Object.keys(value).find((key) => value[key] === null) : undefined;
   if (empty !== undefined && /^[\w.-]+$/.test(empty))
     throw invalidArgument('config', `${where}: ${empty} has no value; write an empty text as "", and null as "null"`);
-  throw invalidArgument('config', `${where} must be a value, a list or a map`);
+  const hint = isObject(value) ? ' of plain values; write a key within a key as OUTER.INNER' : '';
+  throw invalidArgument('config', `${where} must be a value, a list or a map${hint}`);
 }
 
 export const usageOf = ({ name, words = '' }: Command): string =>

@@ -18,8 +18,8 @@ export interface ServiceRule {
 /** These tell the servers of one host apart. */
 export const SERVER_LABELS = ['job', 'server', 'port'];
 
-/** The agent gives each server its port. Messages leave out these. */
-const USUAL_PORTS = ['5432', '6379', '80', '443'];
+/** The agent gives each server its port, or that of its exporter. Messages leave out these. */
+const USUAL_PORTS = ['5432', '6379', '80', '443', '9187', '9121', '9113'];
 
 const POSTGRESQL = 'PostgreSQL {labels.port} on {host}';
 const REDIS = 'Redis {labels.port} on {host}';
@@ -39,7 +39,7 @@ const OF_POSTGRESQL: Readonly<Record<string, Entry>> = {
     metric: 'pg_up',
     topic: 'pg_up',
     message: `${POSTGRESQL} is down`,
-    why: 'It has stopped, hangs, or refuses connections. Its log has the reason.',
+    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'postgresql-connections-full': {
     ...NEARLY_FULL,
@@ -116,7 +116,7 @@ const OF_REDIS: Readonly<Record<string, Entry>> = {
     metric: 'redis_up',
     topic: 'redis_up',
     message: `${REDIS} is down`,
-    why: 'It has stopped, hangs, or refuses connections. Its log has the reason.',
+    why: 'It has stopped, hangs, or no longer lets the agent in. Look at the page of its host, and at its log.',
   },
   'redis-connections-full': {
     ...NEARLY_FULL,

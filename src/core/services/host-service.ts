@@ -7,8 +7,10 @@ export interface HostService {
   readonly name: string;
   /** 0 if it listens only on a Unix socket. */
   readonly port: number;
-  /** A service that has stopped stays `read`; its series say that it is down. */
+  /** A service that has stopped stays `read`. */
   readonly state: 'found' | 'read' | 'refused';
+  /** Set while it has stopped, or does not answer the agent. */
+  readonly down?: boolean;
   /** One sentence. */
   readonly reason?: string;
   /** A command or a piece of configuration that makes the state `read`. */
@@ -24,7 +26,9 @@ export const serviceBytes = ({ name, reason = '', remedy = '' }: HostService): n
 export const sameServices = (a: readonly HostService[] = [], b: readonly HostService[] = []): boolean =>
   a === b ||
   (a.length === b.length &&
-    a.every((one, at) => (['name', 'port', 'state', 'reason', 'remedy'] as const).every((f) => one[f] === b[at]?.[f])));
+    a.every((one, at) =>
+      (['name', 'port', 'state', 'down', 'reason', 'remedy'] as const).every((f) => one[f] === b[at]?.[f]),
+    ));
 
 function cut(text: string, max: number): string {
   const characters = Array.from(text.slice(0, 2 * max + 1));
@@ -37,10 +41,11 @@ export function servicesFromProto(services: readonly vedette.v1.IHostService[]):
   return services
     .slice(0, listMax)
     .map(
-      ({ name, port, state, reason, remedy }): HostService => ({
+      ({ name, port, state, down, reason, remedy }): HostService => ({
         name: cut(name ?? '', nameMax),
         port: port ?? 0,
         state: state === 'read' || state === 'refused' ? state : 'found',
+        ...(down ? { down } : {}),
         ...(reason ? { reason: cut(reason, reasonMax) } : {}),
         ...(remedy && remedy.length <= remedyMax ? { remedy } : {}),
       }),

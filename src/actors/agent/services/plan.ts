@@ -39,6 +39,8 @@ export interface Facts {
   readonly remembered: readonly RememberedService[];
   /** The ports of this host that --scrape and --scrape-config have. */
   readonly scrapedPorts: ReadonlySet<number>;
+  /** Tells whether the agent's last try to read a service has failed. */
+  readonly fails: (id: string) => boolean;
 }
 
 export const SCRAPED = '--scrape';
@@ -89,9 +91,8 @@ function readBy(service: PlannedService, all: readonly PlannedService[], facts: 
   const isAlone = !service.wasRead && !all.some((other) => other.known === known && other !== service);
   if (exporter === undefined || !(isAlone || known.ports.includes(port))) return undefined;
   // The agent stops reading a service only for an exporter that has answered.
-  const runs = all.some(
-    (other) => other.known === exporter && other.found !== null && (other.wasRead || !service.wasRead),
-  );
+  const isUsable = (other: PlannedService) => other.wasRead || !(service.wasRead || facts.fails(idOf(other)));
+  const runs = all.some((other) => other.known === exporter && other.found !== null && isUsable(other));
   // An exporter in a container shows only by its port.
   const isScraped = exporter.ports.some((one) => facts.scrapedPorts.has(one));
   const isOff = facts.settings.some(({ name, isOff: off }) => off && name === exporter.name);

@@ -81,7 +81,7 @@ export interface Reader {
   /** Returns the servers that these processes run. It connects to nothing. */
   find(processes: readonly ServiceProcess[], host: HostView, known: KnownService): Located[];
   /** Returns a function that reads one page, without the metric `up`. It is called again until it fails. */
-  open(access: Access): () => Promise<string>;
+  open(access: Access, known: KnownService): () => Promise<string>;
 }
 
 /** The server works, but will not let the agent read until somebody changes something. @param message a sentence. */

@@ -65,12 +65,12 @@ export class RunningService {
     const { name, port, found, wasRead } = this.#plan;
     const error = this.#failure?.error;
     const file = `${this.#ports.directory}/${idOf(this.#plan)}`;
-    if (found === null)
-      return { name, port, state: 'read', reason: `It has stopped; if it was removed on purpose, delete ${file}.` };
+    const stopped = `It has stopped; if it was removed on purpose, delete ${file}.`;
+    if (found === null) return { name, port, state: 'read', down: true, reason: stopped };
     if (error instanceof Refusal)
       return { name, port, state: 'refused', reason: error.message, ...(error.remedy && { remedy: error.remedy }) };
     const reason = error === undefined ? '' : `The agent cannot read it: ${describeError(error)}.`;
-    return { name, port, state: wasRead ? 'read' : 'found', ...(reason && { reason }) };
+    return { name, port, state: wasRead ? 'read' : 'found', ...(reason && { down: true, reason }) };
   }
 
   get target(): ScrapedTarget {
@@ -168,7 +168,7 @@ export class RunningService {
     try {
       const reader = await readerOf(this.#plan.known);
       closing.signal.throwIfAborted();
-      const read = (this.#session ??= reader.open(this.#access(found, closing.signal)));
+      const read = (this.#session ??= reader.open(this.#access(found, closing.signal), this.#plan.known));
       return await new Promise((resolve, reject) => {
         stopListening = whenAborted(closing.signal, () => reject(closing.signal.reason));
         read().then(resolve, reject);

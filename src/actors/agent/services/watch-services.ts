@@ -57,7 +57,8 @@ export function watchServices(ports: ServicesPorts): Services {
 
   function plan(): void {
     if (found === null || stopping.signal.aborted) return;
-    planned = planServices({ ...ports, found, scrapedPorts, remembered: reading?.remembered.list() ?? [] });
+    const fails = (id: string) => running.get(id)?.shown.reason !== undefined;
+    planned = planServices({ ...ports, found, scrapedPorts, fails, remembered: reading?.remembered.list() ?? [] });
     const wanted = new Map([...planned].filter(([, { wasRead, readBy }]) => wasRead || readBy === undefined));
     for (const [id, service] of running) if (!wanted.has(id) && running.delete(id)) service.stop();
     for (const [id, one] of wanted) {

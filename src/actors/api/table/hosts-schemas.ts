@@ -32,6 +32,7 @@ const Host = z.object({
         name: text.describe('Such as `postgresql`, `redis` or `nginx`. It is the label `job` of its series.'),
         port: count.describe('0 if it listens only on a Unix socket.'),
         state: z.enum(['found', 'read', 'refused']).describe('A service that has stopped stays `read`.'),
+        down: z.boolean().exactOptional().describe('True while it has stopped, or does not answer the agent.'),
         reason: text.exactOptional().describe('The reason why it is not read, or does not answer.'),
         remedy: text.exactOptional().describe('A command or a piece of configuration that makes the agent read it.'),
       }),

@@ -3,6 +3,8 @@ import { addressOf, listenersOf } from '../../../../core/services/listeners.ts';
 import { type Located, type Reader, Refusal } from '../reader.ts';
 
 const FIRST_CHARACTERS = 200;
+/** An exporter that cannot read its server has a page of about 10 KB. */
+const EXPORTER_CHARACTERS = 100_000;
 
 export const ownPage: Reader = {
   find(processes, { listeners, userName }, { ports, setup }) {
@@ -23,9 +25,13 @@ export const ownPage: Reader = {
     const obstacle = `It serves no metrics on port ${port}; add this to its configuration, and restart it.`;
     return [{ port, address: '', obstacle, remedy: setup }];
   },
-  open: (access) => async () => {
+  open: (access, known) => async () => {
+    const wanted = known.exports === undefined ? FIRST_CHARACTERS : EXPORTER_CHARACTERS;
     let text = '';
-    for await (const piece of access.fetchPage()) if ((text += piece).length >= FIRST_CHARACTERS) break;
+    for await (const piece of access.fetchPage()) if ((text += piece).length >= wanted) break;
+    // A package starts its exporter before anybody has given it a password. It must not report a healthy server as down.
+    if (known.exports !== undefined && /^(?:pg|redis|nginx|haproxy)_up(?:\{.*\})? 0$/m.test(text))
+      throw new Refusal(`It cannot read ${known.exports}; its log has the reason.`);
     if (/^\s*(?:#|[a-z_][\w:]*(?:\{| [-\d]))/i.test(text)) return '';
     throw new Refusal(`${access.found.address} is not a page of metrics.`, access.found.remedy);
   },

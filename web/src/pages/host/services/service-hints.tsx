@@ -50,6 +50,9 @@ export function ServiceHints(props: { services: readonly Found[] }) {
             {({ name, title }) => (
               <button type="button" onClick={() => document.getElementById(`service-${name}`)?.scrollIntoView()}>
                 {title}
+                <Show when={props.services.some((one) => one.name === name && one.down)}>
+                  <b class="service-down"> down</b>
+                </Show>
               </button>
             )}
           </For>
