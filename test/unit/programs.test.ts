@@ -309,6 +309,20 @@ test('an agent with its own namespace of cgroups finds the places of all program
   assert.equal(Object.keys(mib).sort(), ['cron in cron.service', 'java in shop/db', 'other', 'vedette in shop/agent']);
 });
 
+test('an agent that cannot find its own cgroup says so once, and still reports the programs', () => {
+  for (const isMounted of [true, false]) {
+    const warnings: string[] = [];
+    const { host, start, after } = machine({ warn: (message) => warnings.push(message) });
+    if (!isMounted) host.remove('sys/fs/cgroup');
+    host.write('proc/1/cgroup', '0::/../../init.scope\n');
+    start('cron', { cgroup: '0::/../cron.service\n', mib: 300 });
+    after();
+    assert.is(after().mib['cron in cron.service'], 300);
+    assert.is(warnings.length, 1);
+    assert.match(warnings.join(), /cannot find its own cgroup in .*sys\/fs\/cgroup.*hostPID/);
+  }
+});
+
 test('jobs that have ended leave a full list before the daemons do', () => {
   const { start, end, after } = machine();
   const daemons = Array.from({ length: 8 }, (_, at) => start(`daemon-${at}`, { mib: 20 }).name);

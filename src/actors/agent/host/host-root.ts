@@ -43,10 +43,11 @@ export function hasOwnNetwork(root: string): boolean {
  * Returns a function that gives /proc/PID/cgroup as the host sees it. With cgroup v2, a container has its own namespace of cgroups, and
  * the kernel writes each path from there: `/../../system.slice/cron.service`.
  */
-export function cgroupsAsOnHost(root: string): (text: string) => string {
+export function cgroupsAsOnHost(root: string, warn: (message: string) => void): (text: string) => string {
   const mount = `${root}/sys/fs/cgroup`;
   const pathOf = (pid: string) => /^0::(.*)$/m.exec(readText(`${root}/proc/${pid}/cgroup`))?.[1] ?? '';
-  if (!existsSync(`${mount}/cgroup.controllers`) || !pathOf('1').startsWith('/..')) return (text) => text;
+  const isVersion1 = existsSync(`${mount}/cpuacct`);
+  if (isVersion1 || !pathOf('1').startsWith('/..')) return (text) => text;
   const paths = [''];
   for (const path of paths) {
     if (readText(`${mount}${path}/cgroup.procs`).split('\n').includes(String(process.pid))) {
@@ -56,5 +57,9 @@ export function cgroupsAsOnHost(root: string): (text: string) => string {
     if (paths.length < limits.agent.cgroupsMax)
       paths.push(...directoriesIn(`${mount}${path}`).map((name) => `${path}/${name}`));
   }
+  warn(
+    `the agent cannot find its own cgroup in ${mount}, so programs may lack their container, workload or disk I/O. ` +
+      "Give it the host's processes (--pid=host, or hostPID) and --host-root, or the host's cgroups (--cgroupns=host)",
+  );
   return (text) => text;
 }

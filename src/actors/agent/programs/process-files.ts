@@ -8,11 +8,11 @@ import { cgroupsAsOnHost } from '../host/host-root.ts';
 /** Sockets and the queue need descriptors, too. */
 const DESCRIPTORS_SHARE = 0.25;
 
-export function openProcessFiles(root: string): ProcessFiles {
+export function openProcessFiles(root: string, warn: (message: string) => void): ProcessFiles {
   const allowed = Number(/^Max open files +(\d+)/m.exec(readText(`${root}/proc/self/limits`))?.[1] ?? 1024);
   const keptMax = Math.min(limits.agent.processFilesMax, DESCRIPTORS_SHARE * allowed);
   const kept = new Map<number, number>();
-  const asOnHost = cgroupsAsOnHost(root);
+  const asOnHost = cgroupsAsOnHost(root, warn);
   const buffer = Buffer.alloc(8192);
 
   function read(pid: number, name: string): string {

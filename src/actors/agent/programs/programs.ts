@@ -45,7 +45,7 @@ const TICK_MS = 10;
 
 export function watchPrograms(ports: ProgramPorts): (now: Millis, host: WholeHost) => ProgramReadings {
   const { root, names, counters, warn } = ports;
-  const table = new ProcessTable(openProcessFiles(root));
+  const table = new ProcessTable(openProcessFiles(root, warn));
   const busiest = new BusiestPrograms(limits.agent.programsMax);
   const readIo = watchCgroupIo(root, counters);
   const pageBytes = 1024 * Number(/^KernelPageSize: +(\d+)/m.exec(readText(`${root}/proc/self/smaps`))?.[1] ?? 4);
