@@ -198,6 +198,17 @@ test('an upgrade to four brokers keeps the secrets, and changes no pod', async (
   assert.equal((await main.get('configmap/vedette-cluster')).data?.['founded'], 'true');
 });
 
+test('an upgrade of the brokers, the dashboard and the scrape interval leaves the agents running', async () => {
+  const agents = () => main.field('daemonset/vedette-agent', '{.spec.template}');
+  const before = await agents();
+  await main.deploy({
+    broker: { replicas: 4, flags: { retention: '9d' } },
+    dashboard: { replicas: 2 },
+    scrape: { interval: '10s' },
+  });
+  assert.equal(await agents(), before);
+});
+
 test('an empty volume founds a cluster only before there is one', async () => {
   const [{ command = [] }] = (await main.podOf('statefulset/vedette-broker')).containers;
   const { founders = '', brokers = '' } = (await main.get('configmap/vedette-cluster')).data ?? {};

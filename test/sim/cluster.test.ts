@@ -3,6 +3,7 @@
 // Complete brokers on virtual time: what they know about leaders, links and members, which brokers they refuse, and how they stop and fail.
 import { strict as assert } from 'node:assert';
 import { ReplaySubject, Subject } from 'rxjs';
+import SnappyJS from 'snappyjs';
 import { test } from 'uvu';
 import { NO_FIGURES } from '../../src/actors/api/metrics-text.ts';
 import { prometheusText } from '../../src/actors/broker/broker-metrics.ts';
@@ -12,7 +13,7 @@ import { isReply } from '../../src/actors/api/http-route.ts';
 import type { BrokerId, HostId } from '../../src/core/ids.ts';
 import type { VedetteError } from '../../src/core/errors.ts';
 import { shardOf } from '../../src/core/placement.ts';
-import { vedette } from '../../src/core/proto.ts';
+import { prometheus, vedette } from '../../src/core/proto.ts';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 
@@ -429,6 +430,37 @@ test('the HTTP API of the cluster has the documented fields', async () => {
   assert.ok(isReply(unready));
   assert.equal(unready.status, 503);
   assert.match(JSON.stringify(unready.body), /the control group has no leader/);
+});
+
+test('/readyz of a restarted broker answers 200 only when it has the entries that it missed', async () => {
+  const cluster = await started(3, 1, 11);
+  const http = statusAt(cluster, id(1)).brokers.find((broker) => broker.id === id(3))?.http ?? '';
+  const appliedAt = (broker: BrokerId) =>
+    cluster.broker(broker).groups.find((group) => group.id === 'shard-0')?.status.applied ?? 0;
+  await cluster.advance(2_000);
+  cluster.crash(id(3));
+  await cluster.advance(2_000);
+  // The entries must not fit into one message.
+  const samples = Array.from({ length: 20_000 }, (_, at) => ({
+    timestamp: cluster.clock.now() - 20_000 + at,
+    value: Math.sin(at),
+  }));
+  for (const value of ['a', 'b', 'c', 'd', 'e']) {
+    const timeseries = [{ labels: [{ name: '__name__', value }], samples }];
+    const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries }).finish());
+    const written = cluster.broker(id(1)).service.write({ body }, { forwarded: false, remoteAddress: '' });
+    await cluster.advance(500);
+    assert.equal((await written).stored, samples.length);
+  }
+  const missed = appliedAt(id(1));
+
+  cluster.links.inject('*', cluster.addresses[2] ?? '', { bandwidth: 4_000_000 });
+  cluster.start(id(3));
+  await cluster.until('it believes that it has caught up', () => ready(cluster));
+  assert.ok(appliedAt(id(3)) < missed, 'it is still behind');
+  const answer = cluster.fetchJson(http, '/readyz').then(({ status }) => [status, appliedAt(id(3)) >= missed]);
+  await cluster.advance(5_000);
+  assert.deepEqual(await answer, [200, true]);
 });
 
 test.run();
