@@ -1,6 +1,7 @@
 // Prints the results of a benchmark, with facts about the machine.
 import { cpus, loadavg } from 'node:os';
 import { type BenchFlags, percentile } from '../flags.ts';
+import { printGoals } from './goals.ts';
 
 export const now = (): number => performance.now();
 
@@ -49,6 +50,7 @@ export function createReport(name: string, { json }: Pick<BenchFlags, 'json'>) {
     end(): void {
       if (process.stderr.isTTY) process.stderr.write('\r\x1b[2K');
       if (json) process.stdout.write(`${JSON.stringify(figures)}\n`);
+      else printGoals(name);
     },
   };
 }

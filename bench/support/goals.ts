@@ -1,0 +1,38 @@
+// The goals that a report prints below its figures. They are for two cores, and for the default flags unless they name others.
+const GOALS: Readonly<Record<string, readonly string[]>> = {
+  raft: ['compared with etcd: at most 1.2 × the latency, at least 2 × the rate, at most 0.5 × the CPU'],
+  failover: ['median and worst: 150 and 600 ms after kill -9, 700 and 1,200 ms after SIGSTOP'],
+  steadiness: ['no election'],
+  agents: [
+    '300 agents out of phase: at most 2.5 × the CPU of VictoriaMetrics, and 25 syncs/s',
+    '500 agents in phase: at most 2.0 × the CPU of VictoriaMetrics',
+    '1,000 agents in phase: no reconnect, and a p99 of 1 s from the start',
+    'each of six brokers takes at most 0.7 × the CPU of each of three',
+  ],
+  overload: [
+    'twice the agents that fit: 80 % of the best throughput, and no lost leader',
+    '1,000 agents are current within a minute after the restart',
+  ],
+  'ingest-history': ['beside files and queries, the p99 of acknowledgements is at most 1.5 × as long'],
+  exporters: [
+    'at most 2.5 × the CPU of VictoriaMetrics for each copy',
+    'at most 400 MB for a broker, 350 MB for its history process, and 750 MB for all with queries of a day',
+    'a query takes at most 4 × the time of VictoriaMetrics + 30 ms, and a list of names 50 ms',
+    '200 queries take at most 3 × the time of VictoriaMetrics, and a quarter of their first time when repeated',
+  ],
+  scrape: ['the agent takes at most 3 × the CPU of Prometheus'],
+  history: ['at most 15 ms for one series, 300 ms for a day of one metric, and 0.95 bytes a sample'],
+  promql: ['every acknowledgement within 1 s, and no election'],
+  push: ['100 viewers: p50 60 ms, p99 200 ms', '1,000 viewers: all rows, p99 500 ms'],
+  idle: [
+    'with 4 shards: at most 3.2 × the PSS and 1.5 × the CPU of Netdata',
+    '--help and hosts take at most 4 and 8 × the CPU of bare Node.js',
+  ],
+  programs: ["programs cost at most 0.5 % of a core, and add up to the host's CPU time within 3 %"],
+  explain: ['one host within 100 ms; with --faults, an Avg@5 of 0.98'],
+  culprits: ['the culprit is among the first three in 90 % of the faults; at most 5 % of quiet ranges name something'],
+};
+
+export function printGoals(name: string): void {
+  for (const goal of GOALS[name] ?? []) process.stdout.write(`  goal: ${goal}\n`);
+}
