@@ -104,7 +104,7 @@ export const limits = {
   control: {
     /** The number of documents (alert rules, silences, receivers, tokens and so on) in a cluster, and the size of each. */
     documents: { max: 20_000, lengthMax: 128 * KIB },
-    /** The same until the cluster has the feature `alerts`. These are the limits of release 0.1.0, and all replicas must agree. */
+    /** The same until the cluster has the feature `alerts`. Brokers without it have these limits, and all replicas must agree. */
     formerDocuments: { max: 5_000, lengthMax: 16 * KIB },
     /** The maximum number of voters. The other members are learners: they get the log, but have no vote. */
     votersMax: 5,
