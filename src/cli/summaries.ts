@@ -24,7 +24,7 @@ export const SUMMARIES = {
   prometheus: 'move from Prometheus: check its configuration, import its data, compare both systems',
   certs: 'create the certificates that encrypt connections',
   tokens: 'create, list and revoke the tokens that identify people, agents and programs',
-  audit: 'list the changes that admins made',
+  audit: 'list who changed what, and who logged in',
   machines: 'list the running statecharts of brokers and agents, or draw one',
   inspect: 'open a recording: states, messages and faults, step by step',
   scenario: 'test a cluster with failures: from files (run), or random ones (fuzz)',

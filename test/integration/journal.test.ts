@@ -38,7 +38,7 @@ const journal = await startJournald();
 const base = await freePortBase(3);
 const [grpc, broker, dashboard] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`) as [string, string, string];
 const processes: Pick<VedetteProcess, 'child' | 'output'>[] = [];
-const tokens = { admin: '', viewer: '', agent: '' };
+const tokens = { admin: '', operator: '', viewer: '', agent: '' };
 const about = (unit: string, MESSAGE: string | Buffer, more = {}) => ({ OBJECT_SYSTEMD_UNIT: unit, MESSAGE, ...more });
 
 /** The receiver `/echo` fails, and quotes the request as some servers do. */
@@ -65,7 +65,7 @@ async function ask(token: string, address: string, path: string, method = 'GET',
 }
 
 async function alertsWithLines(address = dashboard) {
-  const { text } = await ask(tokens.admin, address, '/api/v1/alerts?logLines=true');
+  const { text } = await ask(tokens.operator, address, '/api/v1/alerts?logLines=true');
   return (JSON.parse(text) as Json<'AlertList'>).alerts.filter(({ logLines, state }) => logLines && state === 'firing');
 }
 
@@ -141,6 +141,7 @@ test('admins, and receivers that ask, get the lines about a failed unit and an O
     assert.ok(status < 300, text);
     return text;
   }
+  tokens.operator = tokenIn(await change('POST', 'tokens', { role: 'operator' }));
   tokens.viewer = tokenIn(await change('POST', 'tokens', { role: 'viewer' }));
   tokens.agent = tokenIn(await change('POST', 'tokens', { role: 'agent', hosts: ['db-1'] }));
   await once(hooks.listen(0, '127.0.0.1'), 'listening');

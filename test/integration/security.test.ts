@@ -241,6 +241,7 @@ test('each role is refused every gRPC method that it does not need', async () =>
   const allowed: Record<string, string> = {
     nobody: 'Check List Watch',
     viewer: `${forAll} ${reads}`,
+    operator: `${forAll} ${reads}`,
     agent: `${forAll} ${reports} SyncChecks SyncTargets SendLogLines`,
     dashboard: `${forAll} ${reads} ${reports}`,
     admin: `${forAll} ${reads} ${reports} SyncChecks SyncTargets SendLogLines ${changes}`,

@@ -1,13 +1,19 @@
 // Every call of every port has a rule that says who may use it.
 import { Server } from '@grpc/grpc-js';
+import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GRPC_ACCESS, WEBSOCKET_ACCESS } from '../../src/actors/access/rules.ts';
+import { mintToken } from '../../src/actors/access/tokens.ts';
 import type { AdminService } from '../../src/actors/api/admin-service.ts';
+import { TOKEN_ROLES } from '../../src/actors/api/caller.ts';
 import type { HttpReply, Route } from '../../src/actors/api/http-route.ts';
 import type { MonitorService } from '../../src/actors/api/monitor-service.ts';
+import { relayRoute } from '../../src/actors/api/route.ts';
+import { routeKeys, splitKey } from '../../src/actors/api/table/routes.ts';
 import { OPERATIONS } from '../../src/actors/dashboard/browser-messages.ts';
 import { loginRoutes } from '../../src/actors/dashboard/login-routes.ts';
+import { createGate } from '../../src/actors/transports/access.ts';
 import { parseBasePath } from '../../src/actors/transports/base-path.ts';
 import { createGrpcPeers } from '../../src/actors/transports/grpc/grpc-peers.ts';
 import { startGrpcServer } from '../../src/actors/transports/grpc/grpc-server.ts';
@@ -35,6 +41,104 @@ test('every gRPC method that a broker serves has a rule', async () => {
     Server.prototype.register = register;
   }
   assert.equal(served.toSorted(), Object.keys(GRPC_ACCESS).toSorted());
+});
+
+const READERS = 'viewer admin dashboard operator';
+/** The callers of each route that is neither a GET for `READERS` nor a change for admins. */
+const EXCEPTIONS: Record<string, string[]> = {
+  'nobody viewer agent admin dashboard operator': [
+    'GET /healthz',
+    'GET /readyz',
+    'POST /login',
+    'POST /login-link',
+    'POST /logout',
+  ],
+  'viewer agent admin dashboard operator': [
+    'GET /api/v1/openapi.json',
+    'GET /api/v1/version',
+    'GET /download/{processor}',
+    'POST /api/v1/logins/end',
+  ],
+  [READERS]: [
+    'POST /api/v1/pull',
+    'POST /api/v1/query/batch',
+    ...'format_query labels query query_exemplars query_range series'
+      .split(' ')
+      .map((name) => `POST /prometheus/api/v1/${name}`),
+  ],
+  'admin operator': [
+    'GET /api/v1/audit',
+    'POST /api/v1/alerts/acknowledge',
+    'POST /api/v1/silences',
+    'PUT /api/v1/silences/{id}',
+    'DELETE /api/v1/silences/{id}',
+    'POST /api/v1/dashboards/translate',
+    'PUT /api/v1/dashboards/{name}',
+    'DELETE /api/v1/dashboards/{name}',
+    'DELETE /api/v1/annotations/{id}',
+  ],
+  'agent admin operator': ['POST /api/v1/annotations'],
+  'agent admin': ['POST /api/v1/checks/{name}/ping'],
+  'agent admin dashboard': ['POST /otlp/v1/metrics', 'POST /prometheus/api/v1/write'],
+  admin: ['GET /api/v1/tokens'],
+  dashboard: ['GET /api/v1/tokens/known', 'POST /api/v1/tokens/used', 'POST /api/v1/logins/redeem'],
+};
+
+/** Serves every route of the table with the same handler, and has a token of each role. */
+async function serveTable(handle: Route['handle']) {
+  const all = TOKEN_ROLES.map((role) => ({
+    id: role,
+    role,
+    name: '',
+    hosts: [],
+    createdMs: 0,
+    ...mintToken(role, () => 's'.repeat(20)),
+  }));
+  const tokens = { areLoaded: true, all, changes: new Subject<void>() };
+  // Brokers and dashboards have some paths in common, so each route gets a number instead.
+  const routes = routeKeys.map((key, at): Route => ({ ...relayRoute(key, handle), path: `/${at}`, body: 'ignored' }));
+  const server = await startHttpServer({
+    address: '127.0.0.1:0',
+    routes,
+    gate: createGate({ tokens, needsTokens: true }),
+  });
+  async function statusOf(key: (typeof routeKeys)[number], role: string) {
+    const token = all.find(({ id }) => id === role)?.token;
+    const response = await fetch(`http://127.0.0.1:${server.port}/${routeKeys.indexOf(key)}`, {
+      method: splitKey(key)[0],
+      headers: token ? { Authorization: `Bearer ${token}` } : {},
+    });
+    await response.text();
+    return response.status;
+  }
+  return { tokens, statusOf, stop: () => new Promise<void>((done) => server.stop(done)) };
+}
+
+test('every route admits exactly the roles that it is meant for', async () => {
+  const { statusOf, stop } = await serveTable(() => ({}));
+  const wrong: string[] = [];
+  for (const key of routeKeys) {
+    const usual = key.startsWith('GET') ? READERS : 'admin';
+    const meant = Object.keys(EXCEPTIONS).find((roles) => EXCEPTIONS[roles]?.includes(key)) ?? usual;
+    for (const role of ['nobody', ...TOKEN_ROLES]) {
+      const [status, refusal] = [await statusOf(key, role), role === 'nobody' ? 401 : 403];
+      if (status !== (meant.includes(role) ? 200 : refusal)) wrong.push(`${key} answers ${role} with ${status}`);
+    }
+  }
+  await stop();
+  assert.equal(wrong, []);
+});
+
+test('a pull that waits for data ends when its token is revoked', async () => {
+  let work: AbortSignal | undefined;
+  const { tokens, statusOf, stop } = await serveTable(({ signal }) => {
+    work = signal;
+    setImmediate(() => Object.assign(tokens, { all: [] }).changes.next());
+    return new Promise(() => {});
+  });
+  const status = await statusOf('POST /api/v1/pull', 'viewer');
+  await stop();
+  assert.equal([status, work?.aborted], [401, true]);
 });
 
 test('every WebSocket operation has a rule', () => {

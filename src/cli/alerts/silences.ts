@@ -155,7 +155,7 @@ export async function silences(values: Values): Promise<number> {
   else
     print(
       table(
-        ['id', 'when', 'hosts', 'rules', 'labels', 'why'],
+        ['id', 'when', 'hosts', 'rules', 'labels', 'why', 'by'],
         answer.silences.map((each) => [
           cell(each.id),
           cell(whenText(each), each.active ? undefined : 'dim'),
@@ -163,6 +163,7 @@ export async function silences(values: Values): Promise<number> {
           cell(each.rules.join(', ') || 'all'),
           cell(labelsText(each) || '–'),
           cell(each.why),
+          cell(each.by ?? ''),
         ]),
       ),
     );
