@@ -60,6 +60,7 @@ const EXCEPTIONS: Record<string, string[]> = {
     'POST /api/v1/logins/end',
   ],
   [READERS]: [
+    'POST /mcp',
     'POST /api/v1/pull',
     'POST /api/v1/query/batch',
     ...'format_query labels query query_exemplars query_range series'

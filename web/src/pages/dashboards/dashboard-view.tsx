@@ -95,9 +95,11 @@ function Board(props: { dashboard: Dashboard; stored: Stored }) {
       <Show when={props.dashboard.panels.length === 0}>
         <section class="card empty">
           <h2>This dashboard has no panels</h2>
-          <p class="muted">
-            Draw a query in <a href={link(editor.inExplore())}>Explore</a>, and choose Save.
-          </p>
+          <Show when={may('operator')}>
+            <p class="muted">
+              Draw a query in <a href={link(editor.inExplore())}>Explore</a>, and choose Save.
+            </p>
+          </Show>
         </section>
       </Show>
       <div class="dashboard" aria-busy={props.stored.isChanging()}>
