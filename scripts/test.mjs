@@ -21,6 +21,8 @@ const NEEDS = {
     variable: 'VEDETTE_CHROMIUM',
   },
   curl: { programs: ['curl'], debian: 'curl', variable: 'VEDETTE_CURL' },
+  ping: { programs: ['ping'], debian: 'iputils-ping', variable: 'VEDETTE_PING' },
+  'gnutls-serv': { programs: ['gnutls-serv'], debian: 'gnutls-bin', variable: 'VEDETTE_GNUTLS_SERV' },
   nginx: { programs: ['nginx'], debian: 'nginx', variable: 'VEDETTE_NGINX' },
   'redis-server': { programs: ['redis-server'], debian: 'redis-server', variable: 'VEDETTE_REDIS_SERVER' },
   postgresql: { programs: ['pg_createcluster'], debian: 'postgresql', variable: 'VEDETTE_PG_CREATECLUSTER' },

@@ -13,7 +13,7 @@ const CHUNKED = 'transfer-encoding:chunked';
 const printable = (text: string): string => text.replace(/[^\t -~\x80-\xff]/g, ' ').replace(/^[ \t]+/, '');
 
 /** Lines that are no headers are left out. So is a length that is no number, or that chunks make needless. */
-function headersIn(lines: string): string[] {
+function headersIn(lines: string, mayHaveChunks: boolean): string[] {
   const headers = lines
     .replace(/\r?\n[ \t]/g, ' ')
     .split(/[\r\n]/)
@@ -25,7 +25,7 @@ function headersIn(lines: string): string[] {
     headers.flatMap(({ name, value }) => (name === wanted ? value.split(',') : [])).map((word) => word.trim());
   // Two different lengths stay, and the parser refuses them, as browsers do.
   const lengths = new Set(wordsOf('content-length').filter((word) => /^\d{1,15}$/.test(word)));
-  const isChunked = wordsOf('transfer-encoding').some((word) => word.toLowerCase() === 'chunked');
+  const isChunked = mayHaveChunks && wordsOf('transfer-encoding').some((word) => word.toLowerCase() === 'chunked');
   return [
     ...headers.flatMap(({ name, value }) =>
       name === 'content-length' || name === 'transfer-encoding' ? [] : `${name}:${value}`,
@@ -40,13 +40,16 @@ export interface Guesses {
   readonly status: boolean;
   /** A server that hangs up in place of the empty line after its headers has sent an empty body. */
   readonly endOfHead: boolean;
+  /** A response in HTTP/1.0 has no chunks, whatever its headers say. */
+  readonly noOldChunks?: boolean;
 }
 
 function repairedHead(head: string, guesses: Guesses): string {
   const [line, version = '', status, reason = ''] = STATUS_LINE.exec(head) ?? [];
   if (line === undefined || (status === '' && !guesses.status)) return head;
   const minor = /^\/(?:1\.[1-9]|[2-9])/.test(version) ? 1 : 0;
-  const lines = [`HTTP/1.${minor} ${status || 200} ${printable(reason).trim()}`, ...headersIn(head.slice(line.length))];
+  const headers = headersIn(head.slice(line.length), minor === 1 || guesses.noOldChunks !== true);
+  const lines = [`HTTP/1.${minor} ${status || 200} ${printable(reason).trim()}`, ...headers];
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
 

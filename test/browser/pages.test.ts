@@ -656,7 +656,9 @@ test('a check is added from an address, changed and deleted, and a job gets its 
     await page.getByRole('button', { name: 'Save check' }).click();
     await site.getByText(shown).first().waitFor();
   }
-  await expect('Expected status', '204', 'down: status 200');
+  await expect('Expected status', '204, 400 - 499', 'down: status 200');
+  await expect('Body to send', 'key=1', 'POST with a body');
+  await expect('Forbidden text', 'error', 'forbids “error” · POST with a body');
   // The site still gets the password that the page never saw.
   await expect('Expected text', btoa('ops:secret'), 'expects “');
   await site.getByRole('img', { name: 'up', exact: true }).first().waitFor();

@@ -44,6 +44,10 @@ function probeContract(name: string, start: Start): void {
     assert.equal((await run('https', { answers: 'refusal' }, { headers })).reason, 'connection refused');
     assert.equal((await run('http', { status: 502 }, { headers })).reason, 'status 502');
     assert.equal((await run('http', { status: 401 }, { expect: { status: 401 } })).reason, '');
+    assert.equal((await run('http', { status: 499 }, { expect: { status: [200, '4xx'] } })).reason, '');
+    assert.equal((await run('http', { status: 404 }, { expect: { status: '200-403' } })).reason, 'status 404');
+    assert.equal((await run('http', {}, { expect: { absent: 'error' } })).reason, '');
+    assert.equal((await run('http', {}, { expect: { absent: 'filler' } })).reason, 'forbidden text found');
     assert.equal((await run('http', {}, { expect: { text: 'filler' } })).reason, '');
     assert.equal((await run('http', {}, { expect: { text: 'secret' } })).reason, 'expected text not found');
     assert.equal((await run('http', { answers: 'never' }, { timeout: '500ms' })).reason, 'no answer within 500ms');

@@ -165,6 +165,8 @@ export const brokerParsers: readonly Parser[] = [
       'PUT /api/v1/alerts/receivers/own {"url":"https://example.com/a","secret":"s"}',
       'POST /api/v1/alerts/receivers/own/test',
       'PUT /api/v1/checks/own {"url":"https://u:p@example.com/a?b","every":"5s","from":{"a":"b*"},"expect":{"status":[200],"text":"a"},"headers":{"A":"b"}}',
+      'PUT /api/v1/checks/own {"url":"http://127.1","method":"PUT","body":"a","expect":{"status":["2xx","400-404"],"absent":"b"}}',
+      'PUT /api/v1/checks/own {"url":"ping://[::1]"}',
       'PUT /api/v1/checks/own {"url":"dns://10.0.0.1:53/example.com?type=MX","timeout":"1s"}',
       'PUT /api/v1/checks/own {"heartbeat":"25h","version":0}',
       'POST /api/v1/checks/own/ping',

@@ -266,6 +266,7 @@ test('a failing rule is named, and a silence says what it matches, or why it mat
   const weekly = await run('silence', '--label', 'instance=~web-.*', '--weekly', 'mon-fri 02:00-03:00');
   assert.match(weekly.output, /every mon, tue, wed, thu, fri 02:00-03:00.*it looks like a regular expression/s);
   assert.match((await run('silence', '--label', 'a=1', '--label', 'a=2')).output, 'has a twice');
+  assert.match((await checks('add', '127.0.0.1:3', '--from', 'a=1', '--from', 'a=2')).output, 'has a twice');
   const printed = (await run('rules')).output;
   assert.match(printed, 'the rule broken fails: ');
   assert.not.match(printed, /[^\P{Cc}\n]|\u202e/u);
@@ -275,12 +276,19 @@ test('a failing rule is named, and a silence says what it matches, or why it mat
 
 test('`checks` adds, applies, lists and deletes checks, and prints no secret', async () => {
   const headers = ['--header', 'Accept: a, b', '--header', 'X-Key: secret'];
-  const added = await checks('add', 'ops:secret@127.0.0.1:1/', '--status', '200,401', ...headers, '--json');
+  const more = ['--method', 'put', '--body', 'a=secret,b', '--absent', 'error'];
+  const added = await checks('add', 'ops:secret@127.0.0.1:1/', '--status', '2xx,401', ...headers, ...more, '--json');
   const check = JSON.parse(added.output) as Json<'Check'>;
   assert.equal(
     [check.name, check.url, check.expect, check.headers],
-    ['127.0.0.1-1', 'http://…@127.0.0.1:1/', { status: [200, 401] }, { Accept: '…', 'X-Key': '…' }],
+    [
+      '127.0.0.1-1',
+      'http://…@127.0.0.1:1/',
+      { status: ['200-299', 401], absent: 'error' },
+      { Accept: '…', 'X-Key': '…' },
+    ],
   );
+  assert.equal([check.method, check.body], ['PUT', '…']);
   const file = join(directory, 'checks.yml');
   writeFileSync(file, 'checks:\n  backup: { heartbeat: 25h }\n  db: tcp://127.0.0.1:1\n');
   assert.match((await checks('add', 'backup', '--heartbeat', '25h')).output, '/api/v1/checks/backup/ping');

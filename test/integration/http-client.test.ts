@@ -69,6 +69,9 @@ test('the client and checks read what browsers read', async () => {
   ]) {
     const url = `http://127.0.0.1:${await startRaw(answer)}`;
     assert.equal(await get(url).catch(String), 'ready', answer);
+    const sent = await httpRequest({ method: 'POST', url }, { timeoutMs: 20_000 });
+    sent.close();
+    assert.equal(sent.status, 200, answer);
     const check = parseCheck({ url, expect: { text: 'ready' } }) as ServiceCheck;
     assert.equal((await createNodeProbe()(check, signal)).reason, '', answer);
   }

@@ -15,6 +15,7 @@ import {
   issue,
   seenOverTls,
   startDns,
+  startMail,
   startRaw,
   startSecureSite,
   startSite,
@@ -37,6 +38,7 @@ const zone: Zone = {
   'several.test': { A: ['127.0.0.3', '127.0.0.4', '127.0.0.1'] },
   'six.test': { AAAA: [LOOPBACK_6] },
   'half.test': { ...HERE, AAAA: 'silent' },
+  'blocked.test': { A: ['0.0.0.0'] },
   'empty.test': {},
   'broken.test': 2,
   'hung.test': 'silent',
@@ -99,6 +101,43 @@ test('a body is read up to a limit, and the reason says so', async () => {
     assert.match(await verdict(`${site}/${path}`, text('end')), /^expected text not found in the first 4 ?MiB$/);
 });
 
+test('a stream is up once the status and the text have arrived', async () => {
+  const reasons = [{}, { text: 'on air' }, { absent: 'error' }, { absent: 'air' }, { text: 'music' }].map((expect) =>
+    verdict(`${site}/stream`, { expect, timeout: '3s' }),
+  );
+  assert.deepEqual(await Promise.all(reasons), [
+    'up',
+    'up',
+    'up',
+    'forbidden text found',
+    'expected text not found within 3s',
+  ]);
+});
+
+test('a forbidden text is found after the expected one, and in DNS', async () => {
+  for (const path of ['bytes', 'packed?gzip', 'latin1'])
+    assert.equal(
+      await verdict(`${site}/${path}`, { expect: { text: 'filler', absent: 'Köln' } }),
+      'forbidden text found',
+    );
+  assert.equal(await verdict('dns://several.test', { expect: { absent: '127.0.0.4' } }), 'forbidden text found');
+});
+
+test('a request has its method and body, which redirects treat as browsers do, but never take to another origin', async () => {
+  for (const [path, fields, sent] of [
+    ['request', { body: '{"city": "Köln"}' }, 'POST application/json <{"city": "Köln"}>'],
+    ['request', { method: 'get', body: 'a=1' }, 'GET application/x-www-form-urlencoded <a=1>'],
+    ['request', { body: 'abc', headers: { 'Content-Type': 'a/b', 'Content-Length': 1 } }, 'POST a/b <abc>'],
+    ['request', { method: 'DELETE' }, 'DELETE undefined <>'],
+    ['kept?/request', { method: 'PUT', body: '[]' }, 'PUT application/json <[]>'],
+    [`moved?${other}/request`, { body: 'secret' }, 'GET undefined <>'],
+  ] as const)
+    assert.equal(await verdict(`${site}/${path}`, { ...fields, ...text(sent) }), 'up', sent);
+  assert.match(await verdict(`${site}/kept?${other}/request`, { body: 'secret' }), /^the body is not sent/);
+  for (const url of [`${site}/packed?gzip`, `http://127.0.0.1:${await startRaw('HTTP/1.1 200 OK\r\n\r\na body')}`])
+    assert.equal(await verdict(url, { method: 'HEAD' }), 'up');
+});
+
 test('sloppy HTTP is accepted, and broken HTTP is down', async () => {
   const raw = async (answer: string, more?: object) => verdict(`http://127.0.0.1:${await startRaw(answer)}`, more);
   assert.equal(await raw('HTTP/1.0 200 OK\nServer: printer\n\nready', text('ready')), 'up');
@@ -111,8 +150,8 @@ test('sloppy HTTP is accepted, and broken HTTP is down', async () => {
 });
 
 test('redirects are followed up to a limit, unless one is expected', async () => {
-  assert.equal(await verdict(`${site}/hops?10`, text('Köln')), 'up');
-  assert.equal(await verdict(`${site}/hops?11`), 'more than 10 redirects');
+  assert.equal(await verdict(`${site}/hops?20`, text('Köln')), 'up');
+  assert.equal(await verdict(`${site}/hops?21`), 'more than 20 redirects');
   assert.equal(await verdict(`${site}/cookie`), 'up');
   assert.equal(await verdict(`${site}/moved`, { expect: { status: 302 } }), 'up');
   assert.equal(await verdict(`${site}/moved?ftp://127.0.0.1/`), 'redirect to something other than HTTP');
@@ -131,6 +170,7 @@ test('a redirect to the name in the header Host stays at the server that was ask
   const asking = (Host: string, more = {}) => ({ headers: { Host, 'X-Key': 'k1' }, ...more });
   assert.equal(await verdict(`${site}/moved?http://twelve.test/status?500`, asking('twelve.test')), 'status 500');
   for (const [host, to] of [
+    ['twelve.test', 'twelve.test.'],
     ['Twelve.test:81', 'twelve.test:81'],
     ['twelve.test', `twelve.test:${port}`],
   ] as const)
@@ -209,6 +249,69 @@ test('the end of a certificate is known even if it is invalid, and then nothing 
   assert.equal(await verdict(`https://127.0.0.1:${port}`, { ca: root.cert }), 'the server does not speak TLS');
 });
 
+test('a certificate with a short life counts for the alert only near its end', async () => {
+  const middle = (from: number, days: number) => issue('middle', { from, days, by: root });
+  for (const [from, days, by, counted] of [
+    [-0.125, 6.5, root, 1000],
+    [-4, 2, root, 1000],
+    [-5, 1, root, 1],
+    [-85, 5, root, 5],
+    [-0.25, 0.25, await middle(-5, 2), 1000],
+    [-0.25, 0.25, await middle(-6.5, 0.5), 0.5],
+    [-1, 5, await middle(-400, 9), 9],
+  ] as const) {
+    const at = await startSecureSite(await issue('shop', { from, days, hosts, by }));
+    const { certificateEndMs, renewalEndMs } = await run(`tls://shop.test:${at}`, { ca: root.cert });
+    assert.deepEqual([certificateEndMs, renewalEndMs], [inDays(days), inDays(counted)]);
+  }
+});
+
+test('only the certificates on the verified path count', async () => {
+  const retired = await issue('retired', { days: 6 });
+  const crossed = await issue('root', { days: 5, by: retired }, root);
+  const middle = await issue('middle', { days: 200, by: root });
+  const { cert, key } = await issue('shop', { days: 300, hosts, by: middle });
+  const url = `https://shop.test:${await startSecureSite({ cert: cert + crossed.cert, key })}`;
+  for (const [trust, days] of [
+    [{ ca: root.cert }, 200],
+    [{ ca: retired.cert + root.cert }, 200],
+    [{ ca: middle.cert }, 200],
+    [{ ca: cert.replace(middle.cert, '') }, 300],
+    [{ insecure: true }, 300],
+    [{ ca: retired.cert }, 5],
+  ] as const) {
+    const { reason, certificateEndMs, renewalEndMs } = await run(url, trust);
+    assert.deepEqual([reason, certificateEndMs, renewalEndMs], ['', inDays(days), inDays(days)]);
+  }
+});
+
+test('a mail server is up if STARTTLS leads to a valid certificate', async () => {
+  const own = await issue('mail', { days: 70, hosts, by: root });
+  for (const [scheme, texts, commands] of [
+    ['smtp', ['220-wait\n220 mail', '250-mail\r\n250 STARTTLS', '220'], /^EHLO (?!localhost)[\w.-]+,STARTTLS,QUIT$/],
+    ['imap', ['* OK mail', '* CAPABILITY IMAP4rev1\r\na OK go'], /^a STARTTLS,b LOGOUT$/],
+  ] as const) {
+    const heard: string[] = [];
+    const url = `${scheme}://shop.test:${await startMail(own, texts, heard)}`;
+    const { reason, certificateEndMs } = await run(url, { ca: root.cert });
+    assert.deepEqual([reason, certificateEndMs], ['', inDays(70)]);
+    await until('it has said goodbye', () => commands.test(heard.join()));
+    assert.match(await verdict(url), /^certificate from an unknown authority/);
+  }
+  for (const [scheme, texts, reason] of [
+    ['smtp', ['421 busy'], 'refused the connection with status 421'],
+    ['smtp', ['220 mail', '250 mail', '454 no key'], 'refused STARTTLS with status 454'],
+    ['smtp', ['* OK mail'], 'does not speak SMTP'],
+    ['imap', ['* BYE busy'], 'refused the connection'],
+    ['imap', ['* OK mail', 'a BAD what'], 'refused STARTTLS'],
+    ['imap', ['220 mail'], 'does not speak IMAP'],
+  ] as const)
+    assert.equal(
+      await verdict(`${scheme}://shop.test:${await startMail(own, [...texts, ''])}`),
+      `the server ${reason}`,
+    );
+});
+
 test('a private authority is not trusted by default, also after a redirect', async () => {
   const { reason, certificateEndMs } = await run(`${site}/moved?https://shop.test:${securePort}/`);
   assert.match(reason, /^certificate from an unknown authority.*redirected to https:\/\/shop.test/);
@@ -231,6 +334,7 @@ test('names come from the hosts file, search domains and DNS, and one working ad
   for (const host of ['printer', 'localhost', 'app.localhost', 'db', 'nas.local', 'several.test', 'half.test'])
     assert.equal(await verdict(`tcp://${host}:${port}`), 'up', host);
   assert.equal(await verdict('tcp://missing.test:1'), 'name not found');
+  assert.equal(await verdict(`tcp://blocked.test:${port}`), 'name is blocked: its address is 0.0.0.0');
   assert.equal(await verdict('tcp://empty.test:1'), 'name has no address');
   assert.equal(await verdict('tcp://broken.test:1'), 'DNS server failure');
   writeFileSync(sources.hostsFile, '127.0.0.1 missing.test\n');

@@ -199,7 +199,7 @@ async function manageChecks({ call }: Client): Promise<void> {
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/?key=secret`;
   const check: Required<Omit<Json<'NewCheck'>, 'heartbeat'>> = {
     ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
-    ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true },
+    ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true, method: 'POST', body: 'a=1' },
   };
   await call('PUT /api/v1/checks/{name}', { params, body: check });
   const isUp = async () => (await call('GET /api/v1/checks/{name}', { params })).state === 'up';

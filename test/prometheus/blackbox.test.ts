@@ -1,5 +1,5 @@
 // level: slow
-// Runs the same checks with vedette and with Prometheus's blackbox exporter, against servers on loopback. docs/checks.md lists the differences.
+// Runs the same checks with vedette and with Prometheus's blackbox exporter, against servers on loopback. docs/reference/checks.md lists the differences.
 // needs: blackbox-exporter
 import { strict as assert } from 'node:assert';
 import { spawn } from 'node:child_process';
@@ -57,7 +57,7 @@ function translate({ url, timeoutMs, expect, headers, insecure }: ServiceCheck):
   }
   if (!target.protocol.startsWith('http'))
     return [new URL(url).host, module('tcp', { tls: target.protocol === 'tls' })];
-  const follows = !expect.status.some((status) => status >= 300 && status < 400);
+  const follows = !expect.status.map(Number).some((status) => status >= 300 && status < 400);
   const http = { headers, valid_status_codes: expect.status, fail_if_body_not_matches_regexp: patterns };
   return [url, module('http', { ...http, follow_redirects: follows })];
 }
@@ -109,7 +109,7 @@ test('both agree about HTTP', async () => {
     [true, `${site}/bytes`, text('Grüße aus Köln')],
     [false, site, text('Bonn')],
     [true, `${site}/hops?10`, text('Köln')],
-    [false, `${site}/hops?11`],
+    [false, `${site}/hops?21`],
     [false, `${site}/moved`],
     [true, `${site}/moved`, { expect: { status: 302 } }],
     [true, `${site}/cookie`],
@@ -177,6 +177,7 @@ test('the intended differences', async () => {
   for (const [isUpForUs, url, more] of [
     [true, `${site}/packed?gzip`, text('Köln')],
     [true, `${site}/latin1`, text('Köln')],
+    [true, `${site}/hops?20`, {}],
     [true, `${site}/endless`, { timeout: '1s' }],
     [false, `${site}/moved?${other}/echo`, { headers: { 'X-Key': 'k1' }, ...text('k1') }],
     [false, `dns://${dns.address}/shop.test?type=AAAA`, {}],

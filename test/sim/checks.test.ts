@@ -1,4 +1,5 @@
 // level: full
+// watchdog: 180s
 // Checks from their documents to their alerts: whole brokers and agents on virtual time. scenarios/alerts/checks.yaml adds dying leaders.
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
@@ -6,7 +7,7 @@ import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import { createMemoryDisk } from '../../scenarios/engine/world/memory-disk.ts';
 import { createMemoryProbe, type MemoryService } from '../../scenarios/engine/world/memory-probes.ts';
 import { settlePromises } from '../../scenarios/engine/world/promises.ts';
-import type { WorldOptions } from '../../scenarios/engine/world/world.ts';
+import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts';
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { startCheckRunner } from '../../src/actors/checks/runner.ts';
 import { createRuns } from '../../src/actors/checks/runs.ts';
@@ -27,7 +28,7 @@ const NOW = Date.UTC(2026, 0, 1, 12);
 const SHOP = { url: 'https://shop.test/health', every: '2s', timeout: '1s' };
 const HEALTHY: MemoryService = { answers: 'yes', status: 200, body: '', certificateEndMs: NOW + 90 * DAY_MS };
 
-async function started(brokers = 1, holdsFormats = false, shards = 1) {
+async function started(brokers = 1, options: Parameters<World['start']>[1] = {}, shards = 1) {
   /** The messages of alerts, as `RECEIVER STATE: TEXT`. */
   const told: string[] = [];
   const sendMessage: WorldOptions['sendMessage'] = async ({ url }, { body }) => {
@@ -43,7 +44,7 @@ async function started(brokers = 1, holdsFormats = false, shards = 1) {
     startMs: NOW,
     sendMessage,
   });
-  for (const id of cluster.ids) cluster.start(id, { holdsFormats });
+  for (const id of cluster.ids) cluster.start(id, options);
   await cluster.until('the brokers are ready', allReady(cluster));
   const leader = () => cluster.ids.find((id) => cluster.isRunning(id) && leaderSeenBy(id) === id) as BrokerId;
   const leaderSeenBy = (id: BrokerId) => cluster.broker(id).groups.find((one) => one.id === 'control')?.status.leader;
@@ -210,7 +211,7 @@ test('results are series of the agent, which end with the check', async () => {
 });
 
 test('availability follows the vote, and says how much of its range is known', async () => {
-  const { cluster, service, call, put, agent } = await started(1, false, 2);
+  const { cluster, service, call, put, agent } = await started(1, {}, 2);
   for (const name of ['a', 'b']) agent(name);
   agent('c').sees.answers = 'refusal';
   await put('shop', SHOP);
@@ -259,7 +260,7 @@ test('the alert about a certificate outlasts an outage, and ends with a new cert
   await cluster.advance(15_000);
   assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
   Object.assign(service, HEALTHY);
-  await cluster.advance(15_000);
+  await cluster.advance(75_000);
   assert.deepEqual(
     told.map((text) => text.split(':')[0]),
     ['web firing', 'web ended'],
@@ -278,6 +279,57 @@ test('the alert about a certificate does not end while the agent that sees it is
   cut.lift();
   await cluster.advance(12_000);
   assert.deepEqual(told, ['web firing: The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC']);
+});
+
+test('servers that are renewed one by one cause one alert, which ends when the old certificate stays away', async () => {
+  const { cluster, told, service, put, agent, receive } = await started();
+  agent('a');
+  await receive('web');
+  await put('shop', SHOP);
+  for (const absentMs of [10_000, 20_000, 80_000]) {
+    service.certificateEndMs = NOW + 9.5 * DAY_MS;
+    await cluster.advance(10_000);
+    Object.assign(service, HEALTHY);
+    await cluster.advance(absentMs);
+  }
+  const text = 'The certificate of shop expires in 9 days, on 2026-01-11 00:00 UTC';
+  assert.deepEqual(told, [`web firing: ${text}`]);
+  await cluster.advance(45_000);
+  assert.deepEqual(told, [`web firing: ${text}`, `web ended: ${text}`]);
+});
+
+test('a renewal at the last moment is no alert, and a short certificate alerts only while it is overdue', async () => {
+  const { cluster, told, service, put, agent, receive } = await started();
+  agent('a');
+  await receive('web');
+  await put('shop', SHOP);
+  async function serve(from: number, to: number, forMs: number): Promise<number> {
+    Object.assign(service, { certificateFromMs: NOW + from * DAY_MS, certificateEndMs: NOW + to * DAY_MS + 30_000 });
+    await cluster.advance(forMs);
+    return told.length;
+  }
+  assert.deepEqual(
+    [await serve(-76, 14, 15_000), await serve(0, 6, 40_000), await serve(-5, 1, 15_000), await serve(0, 6, 75_000)],
+    [0, 0, 1, 2],
+  );
+  assert.equal(told[1], told[0]?.replace('firing', 'ended'));
+});
+
+test('escalations, reminders and the end give the reason of the first message', async () => {
+  const { cluster, told, service, put, agent, receive } = await started();
+  agent('a');
+  await receive('web', { repeat: '1m' });
+  await receive('boss', { after: '30s' });
+  await put('shop', SHOP);
+  for (const status of [502, 503, 504, 200]) {
+    service.status = status;
+    await cluster.advance(30_000);
+  }
+  const messages = ['boss ended', 'boss firing', 'web ended', 'web firing', 'web firing'];
+  assert.deepEqual(
+    told.sort(),
+    messages.map((start) => `${start}: Check shop is down: status 502`),
+  );
 });
 
 test('after an outage of the brokers, a job has time for its next call', async () => {
@@ -357,11 +409,50 @@ test('only the agents get the secrets of a check, and a change need not repeat t
   await assert.rejects(cluster.broker('broker-1' as BrokerId).service.syncChecks(asked, caller), /not for a/);
 });
 
+test('a body is a secret, which is kept only for its server', async () => {
+  const { cluster, call, put, get, agent } = await started();
+  const { runs } = agent('a');
+  assert.equal((await put('shop', { ...SHOP, method: 'PUT', body: 'key=SECRET' })).body, '…');
+  await cluster.advance(8_000);
+  await put('shop', { ...(await get()), every: '3s' });
+  await put('shop', { every: '1s' });
+  await cluster.advance(5_000);
+  assert.deepEqual([runs.at(-1)?.method, runs.at(-1)?.body], ['PUT', 'key=SECRET']);
+  assert.doesNotMatch(JSON.stringify(await call('/api/v1/checks')), /SECRET/);
+  await assert.rejects(put('shop', { url: 'https://other.test', body: '…' }), /no body is stored/);
+  await assert.rejects(put('shop', { ...SHOP, body: '...' }), /what is left of the character/);
+  assert.equal((await put('shop', SHOP)).body, undefined);
+});
+
+test('an address that means another one gets a warning', async () => {
+  const { put } = await started();
+  const warning = async (url: string) => (await put('shop', { url })).warnings?.join() ?? '';
+  assert.match(await warning('http://ops:a@127.0.0.010/'), /^the host 127.0.0.010 in url means 127.0.0.8/);
+  assert.match(await warning('ping://127.1.2'), /means 127.1.0.2/);
+  for (const url of ['http://127.0.0.1:81/@a', 'ping://[::1]', 'https://Shop.test'])
+    assert.equal(await warning(url), '');
+});
+
+test('fields that an older broker cannot read wait for their format, and their defaults are not stored', async () => {
+  const { put } = await started(1, { readsFormats: ['samples', 'alerts'] });
+  const urls = ['ping', 'smtp', 'IMAP'].map((scheme) => ({ url: `${scheme}://shop.test` }));
+  for (const fields of [
+    ...urls,
+    { method: 'HEAD' },
+    { body: 'a' },
+    { expect: { absent: 'a' } },
+    { expect: { status: '2xx' } },
+  ])
+    await assert.rejects(put('shop', { ...SHOP, ...fields }), /the format "probes" is off/);
+  const { method, body, expect } = await put('shop', { ...SHOP, method: 'GET', body: '', expect: { absent: '' } });
+  assert.deepEqual([method, body, expect], [undefined, undefined, {}]);
+});
+
 test('a token is not bound to labels while older brokers could ignore them', async () => {
   const create = (world: Awaited<ReturnType<typeof started>>, labels: object) =>
     world.call('/api/v1/tokens', 'POST', { role: 'agent', labels });
   await create(await started(), { region: 'eu' });
-  const held = await started(1, true);
+  const held = await started(1, { holdsFormats: true });
   await assert.rejects(create(held, { region: 'eu' }), /a token with labels needs the new formats/);
   await create(held, {});
 });
@@ -379,11 +470,18 @@ test('a wrong check is refused with its field, and so is any check during an upg
     [{ ...SHOP, expect: { status: 'ok' } }, /expect.status is "ok"/],
     [{ ...SHOP, headers: { Key: 'a\nSECRET' } }, /^Error: the header Key must be one line of ASCII text$/],
     [{ url: 'tls://shop.test', expect: { text: 'a' } }, /leave it out for tls/],
+    [{ ...SHOP, expect: { status: '299-200' } }, /a range such as "200-399"/],
+    [{ ...SHOP, expect: { text: 'no error', absent: 'error' } }, /could never be up/],
+    [{ ...SHOP, method: 'POTS' }, /method is "POTS"; it must be one of GET/],
+    [{ ...SHOP, method: 'HEAD', expect: { absent: 'error' } }, /gets no body/],
+    [{ ...SHOP, body: { key: 'SECRET' } }, /^Error: body must be a string: put JSON in quotes$/],
+    [{ url: 'ping://db.test:22' }, /takes no port/],
+    [{ url: 'smtp://mail.test:465' }, /write tls:\/\/HOST:465/],
     [{ ...SHOP, heartbeat: '1h' }, /leave out url/],
   ];
   for (const [body, message] of wrong) await assert.rejects(put('shop', body), message);
   await assert.rejects(put('a b', SHOP), /name "a b"/);
-  await assert.rejects((await started(1, true)).put('shop', SHOP), /Upgrade every broker/);
+  await assert.rejects((await started(1, { holdsFormats: true })).put('shop', SHOP), /Upgrade every broker/);
 });
 
 test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {
@@ -424,6 +522,22 @@ test('a probe that throws gives no vote, and its report says why', async () => {
   clock.advance(1);
   await new Promise(setImmediate);
   assert.equal(runs.reports()[0]?.reason, 'the agent failed to run it: broken');
+  runs.stop();
+});
+
+test('an agent has no vote and no sample if it may not ping, or does not know a field', async () => {
+  const clock = createVirtualClock({ startMs: NOW });
+  const refused = { up: false, reason: 'may not ping', durationMs: 1, phases: {}, cannotRun: true } as const;
+  const probe = async () => ({ ...refused, certificateEndMs: null, renewalEndMs: null });
+  const runs = createRuns({ clock, probe, record: (_, __, result) => assert.equal(result, null), changed() {} });
+  const checks = [{ url: 'ping://db.test' }, { ...SHOP, expect: { later: 'a' } }];
+  runs.assign(checks.map((check, at) => ({ name: `c${at}`, version: 1, definition: JSON.stringify(check) })));
+  clock.advance(100);
+  await settlePromises();
+  assert.deepEqual(
+    runs.reports().map(({ outcome, reason }) => outcome === vedette.v1.CheckOutcome.CHECK_SKIPPED && reason),
+    ['may not ping', 'the agent is too old for this check'],
+  );
   runs.stop();
 });
 

@@ -5,6 +5,8 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
+import { text as textOf } from 'node:stream/consumers';
+import { TLSSocket } from 'node:tls';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import * as x509 from '@peculiar/x509';
 import { DAY_MS } from '../../src/core/units.ts';
@@ -27,6 +29,22 @@ async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<num
 export const startRaw = (answer?: string): Promise<number> =>
   listen(createTcpServer((socket) => socket.on('data', () => answer === undefined || socket.end(answer))));
 
+export const startTalking = (talk: (socket: Socket) => void): Promise<number> => listen(createTcpServer(talk));
+
+/** A mail server that greets with the first text, answers each command with the next, and begins TLS after the last. */
+export const startMail = ({ cert, key }: Issued, texts: readonly string[], heard: string[] = []): Promise<number> =>
+  startTalking((socket) => {
+    const left = [...texts];
+    const hear = (line: Buffer) => heard.push(line.toString().trim());
+    function answer(): void {
+      socket.write(`${left.shift()}\r\n`);
+      if (left.length > 0) return void socket.once('data', hear).once('data', answer);
+      const secure = new TLSSocket(socket, { isServer: true, cert, key }).on('error', () => {});
+      secure.on('data', hear).on('data', () => secure.end('bye\r\n'));
+    }
+    answer();
+  });
+
 export async function closedPort(): Promise<number> {
   const server = createTcpServer();
   const port = await listen(server);
@@ -38,7 +56,8 @@ const PAGE = `${'<p>filler</p>'.repeat(200)}<p>Grüße aus Köln</p>`;
 const PACKERS = { gzip: gzipSync, deflate: deflateSync, br: brotliCompressSync };
 
 /** The first part of the path chooses the behaviour, and the query is its argument. */
-const site: RequestListener = ({ url = '', headers }, response) => {
+const site: RequestListener = (request, response) => {
+  const { url = '', headers, method } = request;
   const [, path, argument = ''] = /^\/([^?]*)\??(.*)/.exec(url) ?? [];
   if (path === '') response.end(PAGE);
   else if (path === 'status') response.writeHead(Number(argument)).end();
@@ -46,6 +65,10 @@ const site: RequestListener = ({ url = '', headers }, response) => {
   else if (path === 'hops')
     response.writeHead(307, { Location: argument === '1' ? '/' : `?${Number(argument) - 1}` }).end();
   else if (path === 'echo') response.end(`${headers.authorization} ${String(headers['x-key'])} ${headers.host}.`);
+  else if (path === 'request')
+    void textOf(request).then((body) => response.end(`${method} ${headers['content-type']} <${body}>`));
+  else if (path === 'kept') response.writeHead(307, { Location: argument }).end();
+  else if (path === 'stream') response.write('on air');
   else if (path === 'cookie' && headers.cookie === 'seen=1') response.end();
   else if (path === 'cookie') response.writeHead(302, { Location: url, 'Set-Cookie': 'seen=1; Path=/' }).end();
   else if (path === 'packed')
@@ -65,7 +88,7 @@ const site: RequestListener = ({ url = '', headers }, response) => {
     more();
   } else if (path === 'large-headers') response.writeHead(200, { 'X-Policy': 'x'.repeat(40_000) }).end();
   else if (path === 'cut') response.write('half', () => response.socket?.end());
-  else if (path === 'stalled') response.write('half');
+  else if (path === 'stalled') response.writeHead(200, { 'Content-Length': 8 }).write('half');
   else if (path === 'slow') setTimeout(() => response.end(), Number(argument));
   else if (path !== 'silent') response.writeHead(404).end();
 };
@@ -82,20 +105,22 @@ export interface Issued {
   readonly key: string;
   readonly subject: string;
   readonly isRoot: boolean;
-  readonly signingKey: CryptoKey;
+  readonly keys: CryptoKeyPair;
 }
 
 /** Without `hosts`, it is an authority. Without `by`, it is self-signed. */
 export async function issue(
   name: string,
   options: { readonly days: number; readonly from?: number; readonly hosts?: readonly string[]; readonly by?: Issued },
+  sameKeyAs?: Issued,
 ): Promise<Issued> {
   const { days, from = -100, hosts, by } = options;
-  const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const keys = sameKeyAs?.keys ?? (await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']));
+  const { publicKey, privateKey } = keys;
   const subject = `CN=${name}`;
   const names = (hosts ?? []).map((value) => ({ type: /^[\d.]+$|:/.test(value) ? 'ip' : 'dns', value }) as const);
   const certificate = await x509.X509CertificateGenerator.create({
-    ...{ subject, issuer: by?.subject ?? subject, publicKey, signingKey: by?.signingKey ?? privateKey },
+    ...{ subject, issuer: by?.subject ?? subject, publicKey, signingKey: by?.keys.privateKey ?? privateKey },
     ...{ signingAlgorithm: ALGORITHM, notBefore: new Date(inDays(from)), notAfter: new Date(inDays(days)) },
     extensions: [
       hosts === undefined
@@ -106,7 +131,7 @@ export async function issue(
   return {
     cert: `${certificate.toString('pem')}\n${by === undefined || by.isRoot ? '' : by.cert}`,
     key: x509.PemConverter.encode(await crypto.subtle.exportKey('pkcs8', privateKey), 'PRIVATE KEY'),
-    ...{ subject, isRoot: by === undefined, signingKey: privateKey },
+    ...{ subject, isRoot: by === undefined, keys },
   };
 }
 

@@ -1,5 +1,6 @@
 // The checks of a scenario, and their services. Agents run in this process on either stage, so the services are always in memory.
 import type { Json } from '../../../src/actors/api/table/json.ts';
+import { boundsOf } from '../../../src/core/checks/expect.ts';
 import type { Probe } from '../../../src/core/checks/probe.ts';
 import { VedetteError } from '../../../src/core/errors.ts';
 import { DAY_MS } from '../../../src/core/units.ts';
@@ -28,7 +29,7 @@ export function createServices({ checks }: Scenario): Services {
       const has = (kind: Kind) => hit.some((fault) => fault.kind === kind);
       return {
         answers: has('unreachable') ? 'never' : has('down') ? 'refusal' : 'yes',
-        status: has('error') ? 502 : (expect.status[0] ?? 200),
+        status: has('error') ? 502 : boundsOf(expect.status[0] ?? 200)[0],
         body: expect.text,
         certificateEndMs: (Math.floor(clock.now() / DAY_MS) + (has('expiring') ? 6 : 90)) * DAY_MS,
       };

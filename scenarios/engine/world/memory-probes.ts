@@ -1,5 +1,7 @@
 // Runs checks against services in memory. test/contract/probes.test.ts holds it to the results of the real probes.
+import { expectsStatus, textProblem } from '../../../src/core/checks/expect.ts';
 import type { Phase, Probe, ProbeInput, ProbeResult } from '../../../src/core/checks/probe.ts';
+import { countedEnds } from '../../../src/core/checks/renewal.ts';
 import { parseTarget, type Target } from '../../../src/core/checks/target.ts';
 import type { Millis } from '../../../src/core/ids.ts';
 import { durationText } from '../../../src/core/units.ts';
@@ -13,6 +15,8 @@ export interface MemoryService {
   /** The body of HTTP, or the answer of DNS. */
   readonly body: string;
   readonly certificateEndMs: Millis;
+  /** By default, the certificate has a long life. */
+  readonly certificateFromMs?: Millis;
 }
 
 const PHASE_MS: Millis = 5;
@@ -22,15 +26,17 @@ const PHASES_OF: Readonly<Record<Target['protocol'], readonly Phase[]>> = {
   tcp: ['connect'],
   tls: ['connect', 'tls'],
   dns: ['dns'],
+  smtp: ['connect', 'wait', 'tls'],
+  imap: ['connect', 'wait', 'tls'],
+  ping: ['wait'],
 };
 
 function failureIn(phase: Phase, service: MemoryService, { expect, insecure }: ProbeInput, now: Millis): string {
   const { answers, status, body, certificateEndMs } = service;
   if (answers === 'refusal') return phase === 'dns' ? 'DNS server unreachable' : 'connection refused';
   if (phase === 'tls') return certificateEndMs < now && !insecure ? 'certificate expired' : '';
-  const isExpected = expect.status.length === 0 ? status >= 200 && status < 300 : expect.status.includes(status);
-  if (phase === 'wait') return isExpected ? '' : `status ${status}`;
-  return phase === 'connect' || body.includes(expect.text) ? '' : 'expected text not found';
+  if (phase === 'wait') return expectsStatus(expect, status) ? '' : `status ${status}`;
+  return phase === 'connect' ? '' : textProblem(expect, (text) => body.includes(text));
 }
 
 function resultOf(input: ProbeInput, service: MemoryService, now: Millis): ProbeResult {
@@ -48,7 +54,9 @@ function resultOf(input: ProbeInput, service: MemoryService, now: Millis): Probe
     if (reason !== '') break;
   }
   const certificateEndMs = phases.tls === undefined ? null : service.certificateEndMs;
-  return { up: reason === '', reason, durationMs, phases, certificateEndMs };
+  const path = certificateEndMs === null ? [] : [{ fromMs: service.certificateFromMs ?? 0, endMs: certificateEndMs }];
+  const [renewalEndMs = null] = countedEnds(path, now);
+  return { up: reason === '', reason, durationMs, phases, certificateEndMs, renewalEndMs };
 }
 
 /** @param find returns the service of a check as it is now. */

@@ -1,6 +1,7 @@
 // The verdicts about checks, as values for alert rules. Without a value, the alert of a check stays as it is.
 import { levelOf } from '../../core/alerts/level.ts';
 import type { Rule } from '../../core/alerts/rule.ts';
+import { leftMs } from '../../core/checks/renewal.ts';
 import { type CheckState, expiryText, type Verdict } from '../../core/checks/vote.ts';
 import type { Millis } from '../../core/ids.ts';
 import { matchLabels } from '../../core/labels.ts';
@@ -35,15 +36,17 @@ export const notRunReading = (rule: Rule, all: Verdicts): Reading =>
 
 export function certificateReading(rule: Rule, all: Verdicts, now: Millis): Reading {
   const verdicts = selected(rule, all);
-  const daysUntil = (endMs: Millis) => (endMs - now) / DAY_MS;
-  const ends = [...verdicts].flatMap(([name, { state, awaited, certificateEndMs: endMs }]) => {
+  const ends = [...verdicts].flatMap(([name, { state, awaited, certificateEndMs, renewal }]) => {
+    const endMs = renewal?.endMs ?? certificateEndMs;
     if (state === 'unknown' || endMs === null) return [];
+    // If no certificate counts, all are new enough, whatever the threshold is.
+    const days = renewal === undefined ? rule.recover : leftMs(renewal, now) / DAY_MS;
     // An awaited agent may see an earlier end, so the others can begin an alert, but not end one.
-    return awaited === 0 || levelOf(rule, daysUntil(endMs)) === 'breached' ? [[name, endMs] as const] : [];
+    return awaited === 0 || levelOf(rule, days) === 'breached' ? { name, endMs, days } : [];
   });
   return {
-    values: new Map(ends.map(([name, endMs]) => [name, daysUntil(endMs)])),
-    reasons: new Map(ends.map(([name, endMs]) => [name, expiryText(endMs, now)])),
+    values: new Map(ends.map(({ name, days }) => [name, days])),
+    reasons: new Map(ends.map(({ name, endMs }) => [name, expiryText(endMs, now)])),
     isGone(name) {
       const verdict = verdicts.get(name);
       // A service that is down shows no certificate, but still has one.

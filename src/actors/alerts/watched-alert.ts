@@ -111,6 +111,7 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
     alert.machine.send({ type: 'gone', at });
   const mode = !hasFired(alert) ? 'quiet' : phaseOfAlert(alert) === 'silenced' ? 'held' : 'told';
   const isWhole = finding.subject === finding.owner;
+  const toldOf = hasFired(alert) && rule.message.includes('{reason}') ? alert.failing.marks().join() : null;
   const failing = isWhole ? alert.failing.update(rule, finding.series, at, mode) : finding.series;
   const reason = reading.reasons?.get(finding.subject) ?? '';
   const described = levelOf(rule, finding.value) === 'breached' ? describe(rule, finding, failing, reason) : null;
@@ -118,7 +119,12 @@ export function updateAlert(alert: WatchedAlert, rule: Rule, finding: Finding, r
   // The series of a host cannot always be read. Then the alert keeps their labels.
   const seriesLabels = reading.labels?.get(finding.owner) ?? (series.length > 0 ? seriesLabelsOf(series) : undefined);
   const description = described && { ...described, ...(seriesLabels && { seriesLabels }) };
+  // All messages about an alert give the reason for which it fired, unless other series fail now.
+  const keepsText =
+    toldOf !== null &&
+    toldOf === alert.failing.marks().join() &&
+    (seriesLabels === undefined || sameLabels(seriesLabels, alert.facts.seriesLabels ?? {}));
   // Alertmanager recognises an alert by its labels, so they stay the same once it has fired.
-  const kept = hasFired(alert) ? { labels: alert.facts.labels } : {};
+  const kept = hasFired(alert) ? { labels: alert.facts.labels, ...(keepsText && { text: alert.facts.text }) } : {};
   alert.facts = { ...alert.facts, ...description, ...kept, value: finding.value };
 }

@@ -1,6 +1,7 @@
 // The checks of a broker (docs/checks.md): their documents, the calls of jobs, and their states.
 import { shownCheck } from '../../core/checks/secrets.ts';
 import { checkKind, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
+import { addressWarnings } from '../../core/checks/target.ts';
 import { jobVerdict, undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { foreignLabelWarnings } from '../../core/foreign-patterns.ts';
@@ -80,7 +81,10 @@ export function createChecks(ports: ChecksPorts): Checks {
     const [name, { check, version }] = named;
     const { awaited: _, ...verdict } = verdictOf(named, voted);
     const from = check.kind === 'service' && verdict.agents.length === 0 ? check.from : {};
-    const warnings = foreignLabelWarnings('from', Object.entries(from));
+    const warnings = [
+      ...foreignLabelWarnings('from', Object.entries(from)),
+      ...(check.kind === 'service' ? addressWarnings(check.url) : []),
+    ];
     return {
       name,
       version,

@@ -5,6 +5,7 @@
 import { cutText } from '../../core/alerts/text.ts';
 import { parseCheck, type ServiceCheck } from '../../core/checks/check.ts';
 import type { Probe, ProbeResult } from '../../core/checks/probe.ts';
+import { SeenCertificates } from '../../core/checks/renewal.ts';
 import type { CheckSamples } from '../../core/checks/samples.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { hash32 } from '../../core/hash.ts';
@@ -35,10 +36,11 @@ interface Running {
   /** Null if this version of the agent cannot read it. */
   readonly check: ServiceCheck | null;
   readonly ending: AbortController;
+  readonly certificates: SeenCertificates;
   agents: number;
   timer: Timer | null;
   last: ProbeResult | null;
-  /** Set if the last run threw an error. That says nothing about the service. */
+  /** Set if the agent could not do the last run. That says nothing about the service. */
   fault: string | null;
   /** The monotonic time at which the last run ended; before that, at which the first was due. */
   lastAt: Millis;
@@ -62,12 +64,15 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     // After a pause of this process, a timeout says nothing about the service.
     const wasPaused = clock.monotonic() - startedAt > check.timeoutMs + limits.checks.quietMs;
     const hadFault = running.fault !== null;
-    running.fault = typeof result === 'string' ? cutText(`the agent failed to run it: ${result}`, reasonMax) : null;
+    running.fault = faultOf(result);
+    if (running.fault !== null) record(name, Math.floor(startMs), null);
     if (hadFault !== (running.fault !== null)) changed();
-    if (typeof result !== 'string' && !wasPaused) {
+    if (typeof result !== 'string' && running.fault === null && !wasPaused) {
       const hasChanged = running.last?.up !== result.up;
       running.last = { ...result, reason: cutText(result.reason, reasonMax) };
       running.lastAt = clock.monotonic();
+      // A service that is down may show no certificate, but still has one.
+      if (result.up || result.certificateEndMs !== null) running.certificates.note(result.renewalEndMs, running.lastAt);
       record(name, Math.floor(startMs), result);
       if (hasChanged) changed();
     }
@@ -82,7 +87,8 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     const delay = afterMs % (check?.everyMs ?? 1);
     const ending = new AbortController();
     const lastAt = clock.monotonic() + delay;
-    const running: Running = { name, version, check, ending, agents: 0, timer: null, last: null, fault: null, lastAt };
+    const unrun = { agents: 0, timer: null, last: null, fault: null, certificates: new SeenCertificates() };
+    const running: Running = { name, version, check, ending, lastAt, ...unrun };
     if (check !== null) running.timer = clock.after(delay, () => void run(running, check));
     return running;
   }
@@ -93,7 +99,8 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     all.delete(name);
   }
 
-  function reportOf({ name, version, agents, check, last, fault, lastAt }: Running): vedette.v1.ICheckReport {
+  function reportOf(running: Running): vedette.v1.ICheckReport {
+    const { name, version, agents, check, last, fault, lastAt, certificates } = running;
     const which = { name, version, agents };
     if (check === null) return { ...which, outcome: CHECK_SKIPPED, reason: 'the agent is too old for this check' };
     if (fault !== null) return { ...which, outcome: CHECK_SKIPPED, reason: fault };
@@ -105,6 +112,7 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
     return {
       ...{ ...which, outcome: up ? CHECK_UP : CHECK_DOWN, reason, ageMs, durationMs },
       ...{ phasesMs: phases, certificateEndMs: Math.round(certificateEndMs ?? 0) },
+      renewal: certificates.renewal(check.everyMs, clock.monotonic()) ?? {},
     };
   }
 
@@ -131,6 +139,12 @@ export function createRuns({ probe, clock, record, changed }: RunsPorts): Runs {
       for (const running of [...all.values()]) end(running);
     },
   };
+}
+
+/** @param result a text if the probe threw an error. */
+function faultOf(result: ProbeResult | string): string | null {
+  if (typeof result === 'string') return cutText(`the agent failed to run it: ${result}`, reasonMax);
+  return result.cannotRun ? cutText(result.reason, reasonMax) : null;
 }
 
 /** A newer broker may send fields that this agent does not know. Ignoring them could give a wrong vote. */

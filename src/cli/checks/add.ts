@@ -17,8 +17,11 @@ const FLAGS: Flags = {
   every: { value: 'DURATION', help: 'add: the time between two runs; 30s by default' },
   timeout: { value: 'DURATION', help: 'add: the longest time of a run; 10s by default' },
   from: { value: 'NAME=VALUE', repeats: true, help: 'add: only agents with this label run it' },
-  status: { value: 'CODE,…', repeats: true, help: 'add: the expected status; 200 to 299 by default' },
+  status: { value: 'CODE,…', repeats: true, help: 'add: the expected status, or a range; 200-299 by default' },
   text: { value: 'TEXT', help: 'add: a text that the body or a DNS record must contain' },
+  absent: { value: 'TEXT', help: 'add: a text that neither may contain' },
+  method: { value: 'METHOD', help: 'add: the method of the request; GET by default, or POST with a body' },
+  body: { value: 'TEXT', help: 'add: the body of the request' },
   header: { value: 'NAME:VALUE', repeats: true, help: 'add: a header to send' },
   ca: { value: 'FILE', help: 'add: the authority to trust instead of the usual ones, as PEM' },
   insecure: { help: 'add: up even with an invalid certificate' },
@@ -49,11 +52,17 @@ function fieldsOf(values: Values): Record<string, unknown> {
     const text = values.optional(name);
     return text === undefined ? undefined : parse(text);
   };
-  const expect = { status: read('status', (text) => text.split(/\s*,\s*/)), text: values.optional('text') };
+  const expect = {
+    status: read('status', (text) => text.split(/\s*,\s*/)),
+    text: values.optional('text'),
+    absent: values.optional('absent'),
+  };
   return {
     ...Object.fromEntries(['every', 'timeout', 'heartbeat'].map((name) => [name, values.optional(name)])),
     from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
-    expect: (expect.status ?? expect.text) === undefined ? undefined : expect,
+    expect: (expect.status ?? expect.text ?? expect.absent) === undefined ? undefined : expect,
+    method: values.optional('method'),
+    body: values.optional('body'),
     headers: read('header', headersIn),
     ca: read('ca', (path) => readTextFile(path, 'ca', { keepsWrongBytes: true })),
     insecure: values.switch('insecure') || undefined,

@@ -3,13 +3,15 @@
 //   { "url": "https://example.com/health", "every": "30s", "from": {"region": "eu"}, "expect": {"status": 200, "text": "ok"} }
 //   { "heartbeat": "25h" }                               a job, which calls us
 //
-// Invariant: no error repeats a URL or the value of a header, because they may hold secrets.
+// Invariant: no error repeats a URL, a body or the value of a header, because they may hold secrets.
 import { checkFields, labelsOf, spanOf, textOf } from '../alerts/fields.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
+import { type Expect, expectOf } from './expect.ts';
+import { requestOf } from './request.ts';
 import { parseTarget } from './target.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -24,12 +26,10 @@ export interface ServiceCheck {
   readonly timeoutMs: Millis;
   /** Labels that an agent must have to run it. Values are names or globs. */
   readonly from: Texts;
-  readonly expect: {
-    /** Only for HTTP. Empty accepts 200 to 299. A redirect is followed unless its status is listed. */
-    readonly status: readonly number[];
-    /** The body of HTTP, or one answer of DNS, must contain it. '' accepts any. */
-    readonly text: string;
-  };
+  readonly expect: Expect;
+  /** Only for HTTP. The body is a secret; '' sends none. */
+  readonly method: string;
+  readonly body: string;
   /** Only for HTTP. The values are secrets. */
   readonly headers: Texts;
   /** The certificates to trust instead of the usual ones, as PEM; or ''. */
@@ -46,7 +46,7 @@ export interface JobCheck {
 
 export type Check = ServiceCheck | JobCheck;
 
-const SERVICE_FIELDS = ['url', 'every', 'timeout', 'from', 'expect', 'headers', 'ca', 'insecure'];
+const SERVICE_FIELDS = ['url', 'every', 'timeout', 'from', 'expect', 'method', 'body', 'headers', 'ca', 'insecure'];
 const { everyMaxMs, timeoutMaxMs, heartbeatMaxMs, lengthMax } = limits.checks;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
@@ -68,6 +68,7 @@ function parseService(json: Fields): ServiceCheck {
   const url = json['url'].trim();
   const { protocol } = parseTarget(url);
   const expect = expectOf(json['expect'] ?? {});
+  const { method, body } = requestOf(json, expect);
   const headers = headersOf(json['headers'] ?? {});
   const ca = textOf(json, 'ca').trim();
   if (ca.includes('PRIVATE KEY')) throw invalidArgument('ca', 'ca contains a private key: give only the certificate');
@@ -82,14 +83,17 @@ function parseService(json: Fields): ServiceCheck {
   for (const [field, isGiven, protocols] of [
     ['expect.status', expect.status.length > 0, ['http', 'https']],
     ['expect.text', expect.text !== '', ['http', 'https', 'dns']],
+    ['expect.absent', expect.absent !== '', ['http', 'https', 'dns']],
+    ['body', body !== '', ['http', 'https']],
+    ['method', method !== 'GET', ['http', 'https']],
     ['headers', Object.keys(headers).length > 0, ['http', 'https']],
-    ['ca', ca !== '', ['http', 'https', 'tls']],
-    ['insecure', insecure, ['http', 'https', 'tls']],
+    ['ca', ca !== '', ['http', 'https', 'tls', 'smtp', 'imap']],
+    ['insecure', insecure, ['http', 'https', 'tls', 'smtp', 'imap']],
   ] as const)
     if (isGiven && !protocols.some((each) => each === protocol))
       throw invalidArgument(field, `${field} is for ${protocols.join(', ')}: leave it out for ${protocol}://`);
   return {
-    ...{ kind: 'service', url, expect, headers, ca, insecure },
+    ...{ kind: 'service', url, expect, method, body, headers, ca, insecure },
     everyMs: spanWithin(json, 'every', 30_000, 1_000, everyMaxMs),
     timeoutMs: spanWithin(json, 'timeout', 10_000, 10, timeoutMaxMs),
     from: fromOf(json['from'] ?? {}),
@@ -109,21 +113,6 @@ function fromOf(written: unknown): Texts {
   if (isObject(written) && Object.values(written).every((value) => typeof value !== 'object'))
     return labelsOf(written, 'from');
   throw invalidArgument('from', `from is ${JSON.stringify(written)}; it must have labels, such as {"region": "eu"}`);
-}
-
-function expectOf(written: unknown): ServiceCheck['expect'] {
-  if (!isObject(written))
-    throw invalidArgument('expect', `expect is ${JSON.stringify(written)}; write {"status": 200, "text": "ok"}`);
-  const json = checkFields(written, ['status', 'text'], "check's expect");
-  const status = [json['status'] ?? []].flat().map((given: unknown) => {
-    if ((typeof given === 'number' || typeof given === 'string') && /^[1-5]\d\d$/.test(String(given)))
-      return Number(given);
-    throw invalidArgument(
-      'expect.status',
-      `expect.status is ${JSON.stringify(given)}; it must be a status such as 200, or a list of them`,
-    );
-  });
-  return { status, text: textOf({ 'expect.text': json['text'] }, 'expect.text') };
 }
 
 function headersOf(written: unknown): Texts {
@@ -146,14 +135,18 @@ function headersOf(written: unknown): Texts {
 /** Returns the check in the form that `parseCheck` reads. */
 export function checkJson(check: Check) {
   if (check.kind === 'job') return { url: '', heartbeat: durationText(check.heartbeatMs) };
-  const { url, everyMs, timeoutMs, from, expect, headers, ca, insecure } = check;
+  const { url, everyMs, timeoutMs, from, expect, method, body, headers, ca, insecure } = check;
   const [status, ...more] = expect.status;
   return {
     ...{ url, every: durationText(everyMs), timeout: durationText(timeoutMs), from },
     expect: {
       ...(status !== undefined && { status: more.length === 0 ? status : expect.status }),
       ...(expect.text !== '' && { text: expect.text }),
+      ...(expect.absent !== '' && { absent: expect.absent }),
     },
+    // An agent refuses a check with a field that it does not know, so defaults are left out.
+    ...((method !== 'GET' || body !== '') && { method }),
+    ...(body !== '' && { body }),
     ...(Object.keys(headers).length > 0 && { headers }),
     ...(ca !== '' && { ca }),
     ...(insecure && { insecure }),

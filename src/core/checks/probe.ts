@@ -6,7 +6,10 @@ import type { ServiceCheck } from './check.ts';
 export const PHASES = ['dns', 'connect', 'tls', 'wait', 'transfer'] as const;
 export type Phase = (typeof PHASES)[number];
 
-export type ProbeInput = Pick<ServiceCheck, 'url' | 'timeoutMs' | 'expect' | 'headers' | 'ca' | 'insecure'>;
+export type ProbeInput = Pick<
+  ServiceCheck,
+  'url' | 'timeoutMs' | 'expect' | 'method' | 'body' | 'headers' | 'ca' | 'insecure'
+>;
 
 export interface ProbeResult {
   readonly up: boolean;
@@ -18,6 +21,10 @@ export interface ProbeResult {
   readonly phases: Readonly<Partial<Record<Phase, Millis>>>;
   /** The time at which the certificate expires, also an invalid one. Null if the run saw none. */
   readonly certificateEndMs: Millis | null;
+  /** The earliest end of the certificates that count for the alert (renewal.ts). */
+  readonly renewalEndMs: Millis | null;
+  /** Set if the failure is the agent's own, and says nothing about the service. */
+  readonly cannotRun?: true;
 }
 
 /** Opens a new connection. Resolves within `timeoutMs`, or soon after `signal` is aborted. A failure is a result, so it never rejects. */

@@ -208,6 +208,9 @@ function resultOf(report: vedette.v1.ICheckReport, heardMs: Millis): Pick<Vote, 
   const reason = cutText(report.reason ?? '', reasonMax);
   if (outcome !== CHECK_UP && outcome !== CHECK_DOWN) return { reason };
   const rounded = (ms: number) => (Number.isFinite(ms) ? Math.round(ms * 100) / 100 : 0);
+  // A time that no date can have would break the text of an alert.
+  const dateOf = (ms?: Millis | null) => (ms && !Number.isNaN(new Date(ms).getTime()) ? ms : null);
+  const endMs = dateOf(report.renewal ? report.renewal.endMs : certificateEndMs);
   return {
     ...{ state: outcome === CHECK_UP ? 'up' : 'down', reason },
     atMs: Math.round(heardMs - (ageMs ?? 0)),
@@ -215,7 +218,7 @@ function resultOf(report: vedette.v1.ICheckReport, heardMs: Millis): Pick<Vote, 
     phases: Object.fromEntries(
       PHASES.flatMap((phase) => (phasesMs?.[phase] === undefined ? [] : [[phase, rounded(phasesMs[phase])]])),
     ),
-    // A time that no date can have would break the text of an alert.
-    certificateEndMs: certificateEndMs && !Number.isNaN(new Date(certificateEndMs).getTime()) ? certificateEndMs : null,
+    certificateEndMs: dateOf(certificateEndMs),
+    ...(endMs !== null && { renewal: { endMs, unseenMs: report.renewal?.unseenMs ?? 0 } }),
   };
 }

@@ -1,9 +1,9 @@
-// The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, and the values of its headers.
+// The secrets of a check: the login and the query of its URL, the parts of its path that are not well known, the values of its headers, and its body.
 // Only the agents that run a check get them. Their results never repeat them (probe.ts).
 import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
-import { type Check, checkJson } from './check.ts';
+import { type Check, checkJson, type ServiceCheck } from './check.ts';
 
 /** Any other word could be a secret, as the name of a topic is at ntfy. */
 const WELL_KNOWN =
@@ -26,7 +26,7 @@ function shownUrl(text: string): string {
 export function shownCheck(check: Check) {
   if (check.kind === 'job') return checkJson(check);
   const headers = Object.fromEntries(Object.keys(check.headers).map((name) => [name, HIDDEN]));
-  return checkJson({ ...check, url: shownUrl(check.url), headers });
+  return checkJson({ ...check, url: shownUrl(check.url), headers, body: check.body && HIDDEN });
 }
 
 /**
@@ -42,19 +42,31 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
     throw invalidArgument('url', `url has ${HIDDEN} in place of a secret: write the whole URL`);
   if (url !== old?.url) refuseChangedHidden('url', url);
   const given = written['headers'] ?? (written['url'] === undefined ? old?.headers : undefined);
-  if (!isObject(given)) return { ...written, url };
   const isSameServer =
     old !== undefined &&
     typeof url === 'string' &&
     URL.canParse(url) &&
     new URL(url).origin === new URL(old.url).origin;
+  const restored = { ...withBody(written, isSameServer ? old : undefined), url };
+  if (!isObject(given)) return restored;
   const headers = Object.entries(given).map(([name, value]: [string, unknown]) => {
     if (value !== old?.headers[name]) refuseChangedHidden('headers', value);
     if (value !== HIDDEN) return [name, value];
     if (isSameServer && Object.hasOwn(old.headers, name)) return [name, old.headers[name]];
     throw invalidArgument('headers', `the header ${name} is not stored for this server: write its value`);
   });
-  return { ...written, url, headers: Object.fromEntries(headers) };
+  return { ...restored, headers: Object.fromEntries(headers) };
+}
+
+/** @param old the stored check, if it asks the same server. */
+function withBody(written: Fields, old: ServiceCheck | undefined): Fields {
+  const { url, body } = written;
+  if (url === undefined && body === undefined && old?.body) return { method: old.method, ...written, body: old.body };
+  const text = typeof body === 'string' ? body.trim() : '';
+  if (!/[/?]/.test(text)) refuseChangedHidden('body', text);
+  if (text !== HIDDEN) return written;
+  if (old?.body) return { ...written, body: old.body };
+  throw invalidArgument('body', 'no body is stored for this server: write the body');
 }
 
 /** A URL with hidden parts is valid as it is, but a hidden header is not ASCII. */

@@ -1,6 +1,6 @@
 // The documents of checks. The last call of a job is a document of its own, so that a call does not change the version of its check.
 import { checkName } from '../alerts/rule.ts';
-import { documentKind, type StoredKind } from '../control/document-kind.ts';
+import { documentKind, type Format, type StoredKind } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
@@ -37,11 +37,24 @@ function parsePing(document: unknown): Ping {
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
 
+function probeFormats(check: Check): Format[] {
+  if (check.kind !== 'service') return [];
+  const [scheme = ''] = /^(?:smtp|imap|ping):\/\//i.exec(check.url) ?? [];
+  const uses: [isUsed: boolean, field: string, what?: string][] = [
+    [scheme !== '', 'url', scheme],
+    [check.body !== '', 'body'],
+    [check.method !== 'GET', 'method'],
+    [check.expect.absent !== '', 'expect.absent'],
+    [check.expect.status.some((status) => typeof status === 'string'), 'expect.status', 'a range of statuses'],
+  ];
+  return uses.flatMap(([isUsed, field, what = field]) => (isUsed ? { feature: 'probes', field, what } : []));
+}
+
 export const checkKind = documentKind({
   name: 'check',
   plural: 'checks',
   path: '/api/v1/checks',
-  onlyAnswered: ['state', 'reason', 'agents', 'durationMs', 'certificateEndMs', 'lastPingMs'],
+  onlyAnswered: ['state', 'reason', 'agents', 'durationMs', 'certificateEndMs', 'renewal', 'lastPingMs'],
   read: (_, stored, version) => parseStoredCheck(stored, version),
   parse(name, written, { now, before }): StoredCheck {
     checkName(name);
@@ -53,7 +66,7 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: () => [{ feature: 'alerts', field: 'name', what: 'a check' }],
+  formats: ({ check }) => [{ feature: 'alerts', field: 'name', what: 'a check' }, ...probeFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,

@@ -2,6 +2,8 @@
 //
 //   http://host/path   https://user:password@host:8443/path?query
 //   tcp://host:5432    tls://host   tls://host:993
+//   smtp://host:587    imap://host  both with STARTTLS
+//   ping://host
 //   dns://example.com?type=MX        asks the resolver of the agent's host
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
 import { invalidArgument } from '../errors.ts';
@@ -16,7 +18,8 @@ export interface Endpoint {
 }
 
 export type Target =
-  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' } & Endpoint)
+  | ({ readonly protocol: 'http' | 'https' | 'tcp' | 'tls' | 'smtp' | 'imap' } & Endpoint)
+  | { readonly protocol: 'ping'; readonly host: string }
   | {
       readonly protocol: 'dns';
       readonly name: string;
@@ -25,21 +28,27 @@ export type Target =
       readonly server: Endpoint | null;
     };
 
-const PORTS = { http: 80, https: 443, tcp: 0, tls: 443, dns: 53 } as const;
+const PORTS = { http: 80, https: 443, tcp: 0, tls: 443, dns: 53, smtp: 25, imap: 143, ping: 0 } as const;
 const wrong = (problem: string) => invalidArgument('url', problem);
 
 /** @throws VedetteError INVALID_ARGUMENT naming `url`. The message does not contain the URL. */
 export function parseTarget(text: string): Target {
-  const scheme = /^(https?|tcp|tls|dns):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
-  if (scheme === undefined) throw wrong('url must begin with http://, https://, tcp://, tls:// or dns://, and a host');
+  const scheme = /^(https?|tcp|tls|dns|smtp|imap|ping):\/\/(?![/\\])/i.exec(text)?.[1]?.toLowerCase();
+  if (scheme === undefined)
+    throw wrong(
+      'url must begin with http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://, and a host',
+    );
   const protocol = scheme as keyof typeof PORTS;
+  const form = protocol === 'ping' ? 'ping://HOST, or ping://[ADDRESS] for IPv6' : `${protocol}://HOST:PORT`;
   if (!URL.canParse(text)) {
     checkLogin(text, 'url');
-    throw wrong(`url has no valid host or port: write ${protocol}://HOST:PORT`);
+    throw wrong(`url has no valid host or port: write ${form}`);
   }
   const url = new URL(text);
   const endpoint = { host: asciiName(url.hostname), port: url.port === '' ? PORTS[protocol] : Number(url.port) };
-  if (endpoint.port === 0) throw wrong(`url needs a port from 1 to 65535: write ${protocol}://HOST:PORT`);
+  if (protocol === 'ping' && url.port !== '')
+    throw wrong('ping:// takes no port: write ping://HOST, or tcp://HOST:PORT');
+  if (protocol !== 'ping' && endpoint.port === 0) throw wrong(`url needs a port from 1 to 65535: write ${form}`);
   if (protocol === 'http' || protocol === 'https') {
     if (decoded(`${url.username}:${url.password}`) === null)
       throw wrong('the user or the password in url has a %: write it as %25');
@@ -47,9 +56,18 @@ export function parseTarget(text: string): Target {
   }
   if (url.username !== '' || url.password !== '') throw wrong(`${protocol}:// takes no user or password`);
   if (protocol === 'dns') return dnsTarget(url, endpoint);
-  if (url.pathname.length > 1 || url.search !== '')
-    throw wrong(`${protocol}:// takes no path: write ${protocol}://HOST:PORT`);
+  if (url.pathname.length > 1 || url.search !== '') throw wrong(`${protocol}:// takes no path: write ${form}`);
+  if (['smtp:465', 'imap:993'].includes(`${protocol}:${url.port}`))
+    throw wrong(`${protocol}:// uses STARTTLS, but port ${url.port} begins with TLS: write tls://HOST:${url.port}`);
   return { protocol, ...endpoint };
+}
+
+/** A URL reads `010` as an octal number, and fills a short address with zeros. @param url one that `parseTarget` accepts. */
+export function addressWarnings(url: string): string[] {
+  const meant = asciiName(new URL(url).hostname);
+  const [, written = meant] = /\/\/(?:[^/\\?#]*@)?([^:/\\?#]+)/.exec(url) ?? [];
+  if (!/^[\d.]+$/.test(meant) || written === meant) return [];
+  return [`the host ${written} in url means ${meant}: write an address as four numbers without leading zeros`];
 }
 
 function dnsTarget({ pathname, port, search }: URL, endpoint: Endpoint): Target {

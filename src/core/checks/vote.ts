@@ -5,6 +5,7 @@
 import type { Millis } from '../ids.ts';
 import { durationText } from '../units.ts';
 import type { ProbeResult } from './probe.ts';
+import { mostUrgent, type Renewal } from './renewal.ts';
 
 export type CheckState = 'up' | 'down' | 'unknown';
 
@@ -14,6 +15,7 @@ export interface Vote extends Pick<ProbeResult, 'reason' | 'phases' | 'certifica
   readonly zone: string;
   readonly state: CheckState;
   readonly atMs: Millis | null;
+  readonly renewal?: Renewal;
   readonly durationMs: Millis | null;
 }
 
@@ -25,6 +27,7 @@ export interface Verdict {
   readonly awaited: number;
   readonly durationMs: Millis | null;
   readonly certificateEndMs: Millis | null;
+  readonly renewal?: Renewal;
 }
 
 export const NO_FIGURES = { durationMs: null, certificateEndMs: null } as const;
@@ -45,11 +48,13 @@ export function countVotes(agents: readonly Vote[], awaited: number): Verdict {
   const down = agents.filter(({ state }) => state === 'down');
   const durations = up.map(({ durationMs }) => durationMs ?? 0).sort((a, b) => a - b);
   const ends = [...up, ...down].flatMap(({ certificateEndMs }) => certificateEndMs ?? []);
+  const renewal = mostUrgent(agents.flatMap((vote) => vote.renewal ?? []));
   const figures = {
     agents,
     awaited,
     durationMs: durations[Math.floor((durations.length - 1) / 2)] ?? null,
     certificateEndMs: ends.length === 0 ? null : Math.min(...ends),
+    ...(renewal && { renewal }),
   };
   if (down.length > up.length + awaited) return { state: 'down', reason: reasonsOf(down), ...figures };
   if (up.length > 0 && up.length >= down.length + awaited)

@@ -16,6 +16,7 @@ import { VedetteError } from '../errors.ts';
  * `log-lines`: the journal's lines about failures, whose entries release 0.2.0 cannot apply; and the field `logLines` of receivers.
  * `built-in-alerts`: the alerts of the other built-in rules that release 0.2.0 lacks, such as `oom-kill`. It would end them.
  * `people`: the role `operator`, tokens that expire, logins, the authors of silences, and a longer audit log. Release 0.2.0 would never end a token.
+ * `probes`: checks with `method`, `body`, `expect.absent`, a range of statuses, `smtp://`, `imap://` or `ping://`. Release 0.2.0 would ignore them.
  */
 export const FEATURES = [
   'samples',
@@ -32,6 +33,7 @@ export const FEATURES = [
   'log-lines',
   'built-in-alerts',
   'people',
+  'probes',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -19,7 +19,33 @@ export const checks = {
   /** With larger headers in a response, the service is down. */
   headerBytesMax: 256 * KIB,
   /** With more redirects, the service is down. */
-  redirectsMax: 10,
+  redirectsMax: 20,
+  /** The cookies that a run takes from one redirect. It ignores the others. */
+  cookiesMax: 180,
+  /** A run that has all it expects waits this long for the end of a body without a length, or for the goodbye of a mail server. */
+  streamMs: 1_000,
+  /** The packets of a ping. It is down if none gets a reply. */
+  packets: 4,
+  /** The time between them, unless the timeout needs a shorter one. */
+  packetsApartMs: 1_000,
+  certificates: {
+    /** A certificate with a shorter life counts for alerts only near its end. */
+    shortLifeMs: 60 * 24 * 60 * 60 * 1000,
+    /** That of a server counts in this last share of its life. Most programs renew when a third is left. */
+    serverShare: 0.25,
+    /** The same for an authority. Servers send its old certificate until their own is renewed. */
+    authorityShare: 0.15,
+    /** A certificate still counts for this many runs that see another one. */
+    unseenRuns: 20,
+    /** If it has returned before, it counts for this many times its longest absence. */
+    gapFactor: 5,
+    /** The shortest time for both. */
+    unseenMinMs: 60_000,
+    /** The longest time for both. */
+    unseenMaxMs: 2 * 24 * 60 * 60 * 1000,
+    /** The certificates that an agent remembers for one check. It forgets the one that it has not seen for longest. */
+    rememberedMax: 32,
+  },
   /** The agents that run one check. */
   agentsPerCheck: 3,
   /** The agents with --run-checks that the leader keeps track of. Further ones get no checks. */

@@ -6,6 +6,11 @@ import { completeness, count, labels, mayBeOld, text, time, version } from './co
 const duration = text.describe('A duration such as 30s, 2m or 6h.');
 const state = z.enum(['up', 'down', 'unknown']);
 const share = z.number().describe('From 0 to 1.');
+const status = z.union([count, text.describe('A range such as `200-399` or `4xx`.')]);
+const renewal = z
+  .object({ endMs: time, unseenMs: count.describe('The time since it was last seen; 0 if the last run saw it.') })
+  .exactOptional()
+  .describe('The certificate that counts for alerts. One with a short life counts only near its end.');
 
 const definition = z
   .strictObject({
@@ -14,11 +19,14 @@ const definition = z
     from: labels.describe('Labels of the agents that may run it. Values may be globs.'),
     expect: z.strictObject({
       status: z
-        .union([count, z.array(count)])
+        .union([...status.options, z.array(status)])
         .exactOptional()
         .describe('By default, 200 to 299.'),
       text: text.exactOptional().describe('The body, or one answer of DNS, must contain it.'),
+      absent: text.exactOptional().describe('Neither the body nor any answer of DNS may contain it.'),
     }),
+    method: text.describe('GET by default, or POST with a body.'),
+    body: text.describe('Answers show it as `…`. Send that to keep it.'),
     headers: labels.describe('Answers show each value as `…`. Send that to keep the value.'),
     ca: text.describe('The certificates to trust instead of the usual ones, as PEM.'),
     insecure: z.boolean().describe('True if the service is up even with an invalid certificate.'),
@@ -37,6 +45,7 @@ const CheckAgent = z.object({
   durationMs: z.number().nullable(),
   phases: z.partialRecord(z.enum(PHASES), z.number()).describe('Milliseconds.'),
   certificateEndMs: time.nullable(),
+  renewal,
 });
 
 const Check = z.object({
@@ -49,11 +58,14 @@ const Check = z.object({
   agents: z.array(CheckAgent).describe('The agents that run it. Empty for a job.'),
   durationMs: z.number().nullable().describe('The median response time of the agents for which it is up.'),
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
+  renewal,
   lastPingMs: time.nullable().describe('The last call of a job.'),
   warnings: z
     .array(text)
     .exactOptional()
-    .describe('Present if no agent runs it, and `from` looks like another syntax.'),
+    .describe(
+      'Present if no agent runs it, and `from` looks like another syntax; or if the address in `url` may mean another one.',
+    ),
   ...mayBeOld,
 });
 
@@ -80,7 +92,7 @@ export const checkSchemas = {
     url: text
       .exactOptional()
       .describe(
-        'http://, https://, tcp://, tls:// or dns://. Leave it out, or send it as GET shows it, to keep the stored one.',
+        'http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://. Leave it out, or send it as GET shows it, to keep the stored one.',
       ),
     version: version
       .exactOptional()

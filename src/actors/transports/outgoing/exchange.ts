@@ -1,8 +1,7 @@
 // One HTTP request and its response, on a connection that the caller has opened and will close. It reads what browsers read.
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { Duplex, pipeline, Readable, type Transform } from 'node:stream';
-import { createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
+import { Duplex } from 'node:stream';
 import { type Guesses, ResponseRepair } from '../../../core/sloppy-http.ts';
 import { http } from '../node-http.ts';
 
@@ -63,6 +62,10 @@ export function exchange(socket: Socket, { body, headBytesMax, guesses, ...outgo
     // The lenient parser is harmless here, because each request has its own, and no response is passed on.
     const parsing = { insecureHTTPParser: true, maxHeaderSize: headBytesMax };
     const request = http.request({ ...outgoing, ...parsing, setHost: false, createConnection: () => stream as Socket });
+    // Node.js would drop the headers after the first thousand. Their bytes have a limit.
+    request.maxHeadersCount = 0;
+    // It would also report a damaged chunk as a closed connection.
+    request.on('response', (response) => request.on('error', (error) => response.complete || response.destroy(error)));
     const arrived = (response: IncomingMessage) =>
       resolve({
         response: response.on('error', () => {}),
@@ -80,28 +83,4 @@ export function exchange(socket: Socket, { body, headBytesMax, guesses, ...outgo
       arrived(response);
     });
   });
-}
-
-/** Each piece costs a trip to another thread. With the default, a page of node_exporter would take six. */
-const UNZIPPED_BYTES = 64 * 1024;
-
-function decoderFor(encoding: string, [first = 0]: Buffer): Transform {
-  if (encoding === 'br') return createBrotliDecompress();
-  // Some servers send `deflate` without the wrapper of zlib, whose first byte names the method 8.
-  return encoding === 'deflate' && first % 16 !== 8 && first !== 0x1f
-    ? createInflateRaw()
-    : createUnzip({ chunkSize: UNZIPPED_BYTES });
-}
-
-/** Gives the body without its compression. */
-export async function* bodyOf(response: IncomingMessage): AsyncGenerator<Buffer> {
-  const encoding = response.headers['content-encoding']?.trim().toLowerCase() ?? '';
-  const pieces = response[Symbol.asyncIterator]() as AsyncIterableIterator<Buffer>;
-  if (!['gzip', 'x-gzip', 'deflate', 'br'].includes(encoding)) return yield* pieces;
-  const first = await pieces.next();
-  if (first.done === true) return;
-  const decoder = decoderFor(encoding, first.value);
-  decoder.write(first.value);
-  // Errors reach the reader through the decoder.
-  yield* pipeline(Readable.from(pieces, { objectMode: false }), decoder, () => {}) as AsyncIterable<Buffer>;
 }

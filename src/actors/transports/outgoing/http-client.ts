@@ -8,7 +8,8 @@ import { cached } from '../../../core/cached.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
-import { bodyOf, type Exchange, exchange, REDIRECTS } from './exchange.ts';
+import { decompress } from './decompress.ts';
+import { type Exchange, exchange, REDIRECTS } from './exchange.ts';
 import { type ConnectionOptions, openHttp, proxyHeaders } from './open-socket.ts';
 import { basicAuthorization, lowerCaseNames, redirectOf, splitCredentials } from './url-parts.ts';
 
@@ -153,7 +154,8 @@ export async function httpRequest(request: HttpRequest, options: HttpOptions): P
 
   async function* body(): AsyncGenerator<Buffer> {
     try {
-      for await (const piece of bodyOf(response)) {
+      const encoding = response.headers['content-encoding'] ?? '';
+      for await (const piece of decompress(response[Symbol.asyncIterator](), encoding, 'strict')) {
         clearTimeout(timer);
         const leftMs = deadline - performance.now();
         yield piece;

@@ -3,7 +3,7 @@
 // only from 20.18 on.
 //
 // Invariant: a handshake accepts any certificate. Nothing is sent before `problemOf` has returned null.
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
   checkServerIdentity,
@@ -30,6 +30,8 @@ export interface Trust {
   optionsFor(name: string): ConnectionOptions;
   /** The error has a code of OpenSSL or Node.js. */
   problemOf(socket: TLSSocket, name: string): (Error & { readonly code: string }) | null;
+  /** The trusted certificates with this subject. */
+  anchorsNamed(subject: string): X509Certificate[];
 }
 
 const BLOCK = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]*-----END \1-----/g;
@@ -64,11 +66,13 @@ function certificateIn(block: string): X509Certificate | null {
 function anchorsIn(texts: readonly string[], now: number) {
   const blocks = new Set(texts.flatMap((text) => text.match(BLOCK) ?? []));
   const [ca, fingerprints] = [[] as string[], new Set<string>()];
+  const bySubject = new Map<string, string[]>();
   let untilMs = Number.POSITIVE_INFINITY;
   for (const block of blocks) {
     const certificate = certificateIn(block);
     if (certificate === null) continue;
     const { subject, issuer, keyUsage, raw } = certificate;
+    bySubject.set(subject, [...(bySubject.get(subject) ?? []), block]);
     const [fromMs, toMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
     // A block that says TRUSTED has settings of its own.
     const needsMark = subject !== issuer && !block.includes('TRUSTED ') && (keyUsage?.includes(SERVER_AUTH) ?? true);
@@ -81,11 +85,12 @@ function anchorsIn(texts: readonly string[], now: number) {
       fingerprints.add(certificate.fingerprint256);
     } else ca.push(block);
   }
-  return { ca, fingerprints, untilMs };
+  return { ca, fingerprints, bySubject, untilMs };
 }
 
-function createTrust(secureContext: SecureContext, fingerprints: ReadonlySet<string>): Trust {
+function createTrust(secureContext: SecureContext, { fingerprints, bySubject }: ReturnType<typeof anchorsIn>): Trust {
   return {
+    anchorsNamed: (subject) => (bySubject.get(subject) ?? []).flatMap((block) => certificateIn(block) ?? []),
     optionsFor(name) {
       const host = withoutDot(name);
       // TLS allows no address as the name of a server.
@@ -118,7 +123,9 @@ export function trustOf({ ca = '', cert, key, tlsVersion }: TlsOptions, withSyst
   if (entry?.version !== version || Date.now() >= entry.untilMs) {
     const anchors = anchorsIn([ca, ...(withSystem ? systemAuthorities() : [])], Date.now());
     const versions = tlsVersion && { minVersion: tlsVersion, maxVersion: tlsVersion };
-    const trust = createTrust(createSecureContext({ ca: anchors.ca, cert, key, ...versions }), anchors.fingerprints);
+    // Older appliances lack secure renegotiation (RFC 5746). Browsers and Go connect to them.
+    const secureOptions = constants.SSL_OP_LEGACY_SERVER_CONNECT;
+    const trust = createTrust(createSecureContext({ ca: anchors.ca, cert, key, secureOptions, ...versions }), anchors);
     entry = { trust, version, untilMs: anchors.untilMs };
   }
   kept.delete(id);

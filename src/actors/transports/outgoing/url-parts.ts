@@ -28,8 +28,8 @@ export const lowerCaseNames = (headers: Readonly<Record<string, string>>): Reado
 
 /** Returns where a response sends its client, or null if that is not HTTP. */
 export function redirectOf(location: string, from: URL): URL | null {
-  // Node.js reads headers as Latin-1, but servers write UTF-8.
-  const text = Buffer.from(location, 'latin1').toString();
+  // Node.js reads headers as Latin-1. The server must get its bytes back, whatever their charset is.
+  const text = location.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
   const url = URL.canParse(text, from.href) ? new URL(text, from) : null;
   return url !== null && /^https?:$/.test(url.protocol) ? url : null;
 }

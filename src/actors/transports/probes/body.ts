@@ -1,55 +1,52 @@
-// Reads the body of a response up to a limit, and looks for a text in it. It keeps only as much as a match across two pieces needs.
+// Reads the body of a response up to a limit, and judges it. A body without a length may be a stream that never ends.
 import type { IncomingMessage } from 'node:http';
-import { TextDecoder } from 'node:util';
+import { type Expect, textProblem } from '../../../core/checks/expect.ts';
 import { limits } from '../../../core/limits.ts';
-import { bodyOf } from '../outgoing/exchange.ts';
+import { sizeText } from '../../../core/units.ts';
+import { decompress } from '../outgoing/decompress.ts';
+import { Down } from './reasons.ts';
+import type { Run } from './run.ts';
+import { createSearch } from './text-search.ts';
 
-const CHARSET = /charset\s*=\s*["']?([\w-]+)/i;
-/** A page of HTML must name its charset within these bytes. */
-const HEAD_BYTES = 1_024;
+const { bodyBytesMax, streamMs } = limits.checks;
 
-function decoderFor(contentType: string, head: Buffer): TextDecoder {
-  const mark = { fffe: 'utf-16le', feff: 'utf-16be', efbb: 'utf-8' }[head.toString('hex', 0, 2)];
-  const meta = /<meta[^>]*charset[^>]*/i.exec(head.toString('latin1', 0, HEAD_BYTES))?.[0] ?? '';
-  try {
-    return new TextDecoder(mark ?? CHARSET.exec(contentType)?.[1] ?? CHARSET.exec(meta)?.[1] ?? 'utf-8');
-  } catch {
-    return new TextDecoder();
-  }
-}
+export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect): Promise<void> {
+  const { 'content-length': length, 'content-encoding': encoding = '' } = response.headers;
+  const texts = [expect.text, expect.absent].filter((text) => text !== '');
+  if (texts.length > 0 && /zstd/i.test(encoding))
+    throw new Down('body is compressed with zstd, which cannot be searched');
+  const search = createSearch(texts, response.headersDistinct['content-type']?.join() ?? '');
+  // Some radios and cameras state a huge length.
+  const mayBeEndless = length === undefined || Number(length) > bodyBytesMax;
+  let [bytes, problem] = [0, ''];
+  let cutBy: unknown;
 
-/** Returns a function that takes the next piece, or null at the end, and says whether the text has occurred so far. */
-function createSearch(text: string, contentType: string): (piece: Buffer | null) => boolean {
-  let decoder: TextDecoder | null = null;
-  let head: Buffer = Buffer.alloc(0);
-  let tail = '';
-  let isFound = text === '';
-  return (piece) => {
-    if (isFound) return true;
-    let bytes = piece ?? Buffer.alloc(0);
-    if (decoder === null) {
-      head = bytes = Buffer.concat([head, bytes]);
-      if (piece !== null && head.length < HEAD_BYTES) return false;
-      decoder = decoderFor(contentType, head);
+  async function* received(): AsyncGenerator<Buffer> {
+    try {
+      yield* response;
+    } catch (error) {
+      cutBy = error;
     }
-    const searched = tail + decoder.decode(bytes, { stream: true });
-    tail = searched.slice(-text.length);
-    isFound = searched.includes(text);
-    return isFound;
-  };
-}
-
-/** `isCut` is true if the body is longer than the limit, which counts bytes after decompression. */
-export async function searchBody(
-  response: IncomingMessage,
-  text: string,
-): Promise<{ readonly isFound: boolean; readonly isCut: boolean }> {
-  const search = createSearch(text, response.headers['content-type'] ?? '');
-  let left: number = limits.checks.bodyBytesMax;
-  for await (const piece of (text === '' ? response : bodyOf(response)) as AsyncIterable<Buffer>) {
-    search(piece.subarray(0, left));
-    left -= piece.length;
-    if (left < 0) break;
   }
-  return { isFound: search(null), isCut: left < 0 };
+
+  function take(piece: Buffer): void {
+    const found = search(piece.subarray(0, bodyBytesMax - bytes));
+    bytes += piece.length;
+    problem = textProblem(expect, (text) => found.has(text));
+    if (found.has(expect.absent)) throw new Down(problem);
+    if (!mayBeEndless) return;
+    run.missing = problem;
+    // A forbidden text may come late, so its search takes all the time that there is.
+    if (problem === '' && expect.absent === '') run.endWithin(streamMs);
+  }
+
+  take(Buffer.alloc(0));
+  for await (const piece of decompress(received(), encoding, 'lenient')) {
+    take(piece);
+    if (bytes > bodyBytesMax) break;
+  }
+  const isLonger = bytes > bodyBytesMax;
+  // Some servers state the length before compression.
+  if (cutBy !== undefined && !isLonger && bytes !== Number(length)) throw cutBy;
+  if (problem !== '') throw new Down(isLonger ? `${problem} in the first ${sizeText(bodyBytesMax)}` : problem);
 }

@@ -1,11 +1,11 @@
 // Opens the connections of a run.
 //
 // Invariant: a socket gets only an IP address that `usable` has returned. So no second look-up can lead it elsewhere.
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { isIP, type Socket } from 'node:net';
 import { connect as connectTls, type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import type { Endpoint } from '../../../core/checks/target.ts';
-import type { Millis } from '../../../core/ids.ts';
 import { race } from '../outgoing/race.ts';
 import type { Trust } from '../outgoing/trust.ts';
 import type { Names } from './names.ts';
@@ -27,7 +27,10 @@ export async function findAddresses(run: Run, { names, usable }: Network, host: 
   if (isIP(host) === 0) run.enter('dns');
   const addresses = usable(await names.addressesOf(host, run.signal));
   if (addresses.length === 0) throw new Down('link-local address refused');
-  return addresses;
+  // DNS filters answer with these for a blocked name, and a socket would take them for the agent's own host.
+  const real = addresses.filter((address) => address === host || !['0.0.0.0', '::'].includes(address));
+  if (real.length === 0) throw new Down(`name is blocked: its address is ${addresses[0]}`);
+  return real;
 }
 
 export async function openTcp(run: Run, network: Network, { host, port }: Endpoint): Promise<Socket> {
@@ -36,14 +39,27 @@ export async function openTcp(run: Run, network: Network, { host, port }: Endpoi
   return run.own(await race(addresses, port, run.signal));
 }
 
-function chainEnds(socket: TLSSocket, isValid: boolean): Millis[] {
+/**
+ * The certificates from the server's own to the first trusted one; only the server's own if none is trusted. Node.js does not tell the path
+ * that OpenSSL verified, and its chain prefers what the server sent, such as a cross-signed root for old clients.
+ */
+function verifiedPath(socket: TLSSocket, trust: Trust): X509Certificate[] {
   const chain = new Set<Partial<DetailedPeerCertificate>>();
   // A root is its own issuer.
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
-  for (; next !== undefined && !chain.has(next); next = next.issuerCertificate) chain.add(next);
-  const ends = [...chain].map(({ valid_to: end = '' }) => Date.parse(end)).filter(Number.isFinite);
-  // Servers may send an expired certificate for old clients. If the chain is valid, that one was not needed.
-  return isValid ? ends.filter((end, at) => at === 0 || end > Date.now()) : ends;
+  const path: X509Certificate[] = [];
+  for (; next?.raw !== undefined && !chain.has(next); next = next.issuerCertificate) {
+    chain.add(next);
+    const last = new X509Certificate(next.raw);
+    path.push(last);
+    if (trust.anchorsNamed(last.subject).some(({ raw }) => raw.equals(last.raw))) return path;
+    const [anchor] = trust
+      .anchorsNamed(last.issuer)
+      .filter((issuer) => last.checkIssued(issuer) && last.verify(issuer.publicKey))
+      .sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+    if (anchor !== undefined) return [...path, anchor];
+  }
+  return path.slice(0, 1);
 }
 
 /**
@@ -56,7 +72,12 @@ export async function openTls(run: Run, socket: Socket, name: string, tls: TlsSe
   const secure = connectTls({ socket, ...trust.optionsFor(name) });
   await once(run.own(secure), 'secureConnect');
   const problem = trust.problemOf(secure, name);
-  for (const end of chainEnds(secure, problem === null)) run.sawCertificate(end);
+  run.sawCertificates(
+    verifiedPath(secure, trust)
+      .map(({ validFrom, validTo }) => ({ fromMs: Date.parse(validFrom), endMs: Date.parse(validTo) }))
+      // A server may send an expired intermediate beside its successor. If the chain is valid, that one was not needed.
+      .filter(({ endMs }, at) => Number.isFinite(endMs) && (at === 0 || problem !== null || endMs > Date.now())),
+  );
   if (problem === null || tls.insecure) return secure;
   const { code } = problem;
   throw new Down(reasonFor(code) ?? `certificate not valid: ${/^\w+$/.test(code) ? code : 'no code'}`);

@@ -1,6 +1,7 @@
-// One run of a DNS check. It is up if the answer has a record, and one of them has the expected text.
+// One run of a DNS check. It is up if the answer has a record, one of them has the expected text, and none the forbidden one.
 import type { Resolver } from 'node:dns/promises';
 import { canonicalHost } from '../../../core/checks/addresses.ts';
+import { textProblem } from '../../../core/checks/expect.ts';
 import type { ProbeInput } from '../../../core/checks/probe.ts';
 import type { Target } from '../../../core/checks/target.ts';
 import { findAddresses, type Network } from './connect.ts';
@@ -47,6 +48,6 @@ export async function probeDns(run: Run, network: Network, target: DnsTarget, in
   // A bare name asks what a program on the agent's host would get.
   const isBare = target.server === null && new URL(input.url).search === '';
   const records = await (isBare ? network.names.addressesOf(target.name, run.signal) : ask(run, network, target));
-  if (!records.some((record) => hasText(record, input.expect.text, target.type)))
-    throw new Down('expected text not found');
+  const problem = textProblem(input.expect, (text) => records.some((record) => hasText(record, text, target.type)));
+  if (problem !== '') throw new Down(problem);
 }

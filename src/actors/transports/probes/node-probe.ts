@@ -8,14 +8,17 @@ import { setMaxListeners } from 'node:events';
 import { usableAddresses } from '../../../core/checks/addresses.ts';
 import type { Phase, Probe, ProbeInput } from '../../../core/checks/probe.ts';
 import { parseTarget } from '../../../core/checks/target.ts';
+import type { Millis } from '../../../core/ids.ts';
 import { durationText } from '../../../core/units.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { trustOf } from '../outgoing/trust.ts';
 import { type Network, openTcp, openTls, type TlsSettings } from './connect.ts';
 import { probeDns } from './dns-probe.ts';
 import { probeHttp } from './http-probe.ts';
+import { probeMail } from './mail-probe.ts';
 import { createNames, type NameSources, SYSTEM_NAMES } from './names.ts';
-import { Down, reasonOf } from './reasons.ts';
+import { probePing } from './ping-probe.ts';
+import { CannotRun, Down, reasonOf } from './reasons.ts';
 import { Run } from './run.ts';
 
 const MISSING: Readonly<Record<Phase, string>> = {
@@ -30,8 +33,10 @@ async function perform(run: Run, network: Network, tls: TlsSettings, input: Prob
   const target = parseTarget(input.url);
   if (target.protocol === 'dns') return probeDns(run, network, target, input);
   if (target.protocol === 'http' || target.protocol === 'https') return probeHttp(run, network, tls, input);
+  if (target.protocol === 'ping') return probePing(run, network, target.host, input.timeoutMs);
   const socket = await openTcp(run, network, target);
   if (target.protocol === 'tls') await openTls(run, socket, target.host, tls);
+  else if (target.protocol !== 'tcp') await probeMail(run, socket, target.protocol, target.host, tls);
 }
 
 export function createNodeProbe(
@@ -43,25 +48,37 @@ export function createNodeProbe(
   return async (input, signal) => {
     const tls = { trust: () => trustOf({ ca: input.ca }), insecure: input.insecure };
     // The time to read the host's authorities must not count as the server's.
-    if (/^(?:https|tls):/i.test(input.url)) tls.trust();
+    if (/^(?:https|tls|smtp|imap):/i.test(input.url)) tls.trust();
     const ending = new AbortController();
     setMaxListeners(0, ending.signal);
-    const run = new Run(ending.signal);
-    const timer = setTimeout(
-      () => ending.abort(new Down(`${MISSING[run.phase]} within ${durationText(input.timeoutMs)}`)),
-      input.timeoutMs,
-    );
+    const run = new Run(ending.signal, endWithin);
+    let timer: NodeJS.Timeout | undefined;
+    let endAt = Number.POSITIVE_INFINITY;
+
+    function endWithin(ms: Millis): void {
+      if (ending.signal.aborted || performance.now() + ms >= endAt) return;
+      endAt = performance.now() + ms;
+      clearTimeout(timer);
+      timer = setTimeout(() => {
+        const missing = run.missing ?? MISSING[run.phase];
+        ending.abort(missing === '' ? null : new Down(`${missing} within ${durationText(input.timeoutMs)}`));
+      }, ms);
+    }
+
+    endWithin(input.timeoutMs);
     const stopListening = whenAborted(signal, () => ending.abort(new Down('cancelled')));
-    const failure = await new Promise<string>((resolve) => {
-      const fail = (error: unknown) => resolve(reasonOf(error));
-      whenAborted(ending.signal, fail);
-      perform(run, network, tls, input).then(() => resolve(''), fail);
+    const error = await new Promise<unknown>((resolve) => {
+      whenAborted(ending.signal, () => resolve(ending.signal.reason));
+      perform(run, network, tls, input).then(() => resolve(null), resolve);
     });
+    const failure = error === null ? '' : reasonOf(error);
     const times = run.finish();
     clearTimeout(timer);
     stopListening();
     ending.abort();
     const reason = failure === '' || run.elsewhere === '' ? failure : `${failure} (redirected to ${run.elsewhere})`;
-    return { up: failure === '', reason, ...times, certificateEndMs: run.certificateEndMs };
+    const { certificateEndMs, renewalEndMs } = run;
+    const result = { up: failure === '', reason, ...times, certificateEndMs, renewalEndMs };
+    return error instanceof CannotRun ? { ...result, cannotRun: true } : result;
   };
 }

@@ -3,6 +3,9 @@
 /** A failure whose message is the reason as users see it. */
 export class Down extends Error {}
 
+/** A failure of the agent, which says nothing about the service. */
+export class CannotRun extends Down {}
+
 export const codeOf = (error: unknown): string =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
 
@@ -33,9 +36,13 @@ const REASONS: readonly (readonly [code: RegExp, reason: string])[] = [
   [/^ERR_SSL_.*(?:PROTOCOL_VERSION|UNSUPPORTED_PROTOCOL)$/, 'the server needs TLS older than 1.2'],
   [/^ERR_SSL_.*CERTIFICATE_REQUIRED$/, 'the server wants a client certificate'],
   [/^ERR_SSL_.*UNRECOGNIZED_NAME$/, 'the server has no certificate for this name'],
+  [/^ERR_(?:SSL_.*KEY_TOO_SMALL|TLS_DH_PARAM_SIZE)$/, 'TLS handshake failed: a key of the server is too short'],
+  [/^ERR_SSL_.*HANDSHAKE_FAILURE$/, 'TLS handshake failed: no common cipher, or the server wants a client certificate'],
   [/^(?:ERR_SSL_|EPROTO$)/, 'TLS handshake failed'],
 
   [/^HPE_HEADER_OVERFLOW$/, 'headers of the response too large'],
+  [/^HPE_.*CONTENT_LENGTH$/, 'response has conflicting lengths'],
+  [/^HPE_.*CHUNK/, 'a chunk of the body is damaged'],
   [/^HPE_/, 'response is not valid HTTP'],
   [/^(?:Z_|ERR_+(?:BROTLI|ERROR)_)/, 'compressed body is damaged'],
   [/^ERR_(?:INVALID_CHAR|INVALID_HTTP_TOKEN)$/, 'a header of the check cannot be sent'],

@@ -1,6 +1,7 @@
 // What the steps of one run share: its end, its sockets, the time of its phases, and the certificates that it has seen.
 import type { Socket } from 'node:net';
 import type { Phase } from '../../../core/checks/probe.ts';
+import { countedEnds, type Validity } from '../../../core/checks/renewal.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 
@@ -9,14 +10,20 @@ export class Run {
   readonly signal: AbortSignal;
   phase: Phase = 'dns';
   certificateEndMs: Millis | null = null;
+  renewalEndMs: Millis | null = null;
+  /** The reason if the time ends now; '' if the service is up then. With null, the phase gives the reason. */
+  missing: string | null = null;
+  /** Ends the time of the run within so many milliseconds, unless it ends sooner anyway. */
+  readonly endWithin: (ms: Millis) => void;
   /** The origin of the current request, if a redirect has led away from that of the check. */
   elsewhere = '';
   private readonly phases: Partial<Record<Phase, Millis>> = {};
   private readonly sockets: Socket[] = [];
-  private readonly began = performance.now();
+  private began = performance.now();
   private phaseBegan: Millis | null = null;
 
-  constructor(signal: AbortSignal) {
+  constructor(signal: AbortSignal, endWithin: (ms: Millis) => void) {
+    this.endWithin = endWithin;
     this.signal = signal;
     // Newest first: Node.js 20 crashes if a socket is destroyed before the TLS on top of it, at the end of a handshake.
     whenAborted(signal, () => this.sockets.toReversed().forEach((socket) => socket.destroy()));
@@ -37,8 +44,16 @@ export class Run {
     this.phaseBegan = now;
   }
 
-  sawCertificate(endMs: Millis): void {
-    this.certificateEndMs = Math.min(endMs, this.certificateEndMs ?? endMs);
+  /** Ends the current phase with a time that was measured more exactly. */
+  correctPhase(ms: Millis): void {
+    this.phases[this.phase] = ms;
+    this.began = performance.now() - Object.values(this.phases).reduce((sum, each) => sum + each);
+    this.phaseBegan = null;
+  }
+
+  sawCertificates(path: readonly Validity[]): void {
+    for (const { endMs } of path) this.certificateEndMs = Math.min(endMs, this.certificateEndMs ?? endMs);
+    for (const endMs of countedEnds(path, Date.now())) this.renewalEndMs = Math.min(endMs, this.renewalEndMs ?? endMs);
   }
 
   finish(): { readonly durationMs: Millis; readonly phases: Partial<Record<Phase, Millis>> } {

@@ -18,12 +18,15 @@ const PHASES = [
   ['transfer', 'Transfer'],
 ] as const;
 
-function settingsText({ every = '', timeout = '', from, expect = {}, headers = {}, ca, insecure }: Check): string {
+function settingsText(check: Check): string {
+  const { every = '', timeout = '', from, expect = {}, method, body, headers = {}, ca, insecure } = check;
   return [
     `Every ${spanText(every)}, with a timeout of ${timeout.endsWith('ms') ? timeout : spanText(timeout)}`,
     labelsText(from) && `from agents with ${labelsText(from)}`,
     expect.status && `expects status ${[expect.status].flat().join(' or ')}`,
     expect.text && `expects “${expect.text}”`,
+    expect.absent && `forbids “${expect.absent}”`,
+    method && (body ? `${method} with a body` : method),
     Object.keys(headers).length > 0 && `sends ${Object.keys(headers).join(', ')}`,
     ca && 'trusts its own authority',
     insecure && 'accepts an invalid certificate',
@@ -63,7 +66,7 @@ function Agents(props: { agents: Check['agents'] }) {
                 </Index>
                 <td class="number">{timeText(agent().durationMs)}</td>
                 <td class="number wide-only">
-                  <CertificateLeft endMs={agent().certificateEndMs} />
+                  <CertificateLeft endMs={agent().certificateEndMs} renewal={agent().renewal} />
                 </td>
                 <td class="number wide-only">
                   {agent().atMs === null ? '–' : `${duration(now() - (agent().atMs ?? 0))} ago`}

@@ -20,12 +20,7 @@ function headersIn(text: string): Record<string, string> {
   return Object.fromEntries(pairs);
 }
 
-/** @throws Error */
-const statusIn = (text: string): number[] =>
-  namesIn(text).map((word) => {
-    if (/^\d+$/.test(word)) return Number(word);
-    throw new Error(`The status has “${word}”. Write numbers, such as 200, 401.`);
-  });
+const statusIn = (text: string): string[] => namesIn(text.replace(/\s*(?:-|–|to)\s*/g, '-'));
 
 function Lines(props: { label: string; hint: string; value: string; onInput: (value: string) => void }) {
   return (
@@ -55,6 +50,7 @@ export function CheckDialog(props: {
     ...{ name: start.name, url: start.url ?? '', heartbeat: start.heartbeat ?? '', ca: start.ca ?? '' },
     ...{ every: start.every ?? '', timeout: start.timeout ?? '', from: labelsText(from) },
     ...{ status: [expect.status ?? []].flat().join(', '), text: expect.text ?? '' },
+    ...{ absent: expect.absent ?? '', method: start.method ?? '', body: start.body ?? '' },
     headers: Object.entries(headers)
       .map(([name, value]) => `${name}: ${value}`)
       .join('\n'),
@@ -65,7 +61,7 @@ export function CheckDialog(props: {
   const isOneOf = (...protocols: string[]) => protocols.includes(url().replace(/:.*/s, '').toLowerCase());
   const isHttp = () => isOneOf('http', 'https');
   const hasText = () => isOneOf('http', 'https', 'dns');
-  const hasTls = () => isOneOf('http', 'https', 'tls');
+  const hasTls = () => isOneOf('http', 'https', 'tls', 'smtp', 'imap');
   const usualName = () => (isJob || form.url === '' ? '' : nameFor(url(), props.taken));
 
   /** Hidden fields are left out. The brokers keep each secret that is sent as they show it. */
@@ -74,8 +70,11 @@ export function CheckDialog(props: {
     ...(form.every.trim() !== '' && { every: form.every.trim() }),
     ...(form.timeout.trim() !== '' && { timeout: form.timeout.trim() }),
     from: form.from === first.from ? from : labelsIn(form.from),
-    expect: { ...(isHttp() && { status: statusIn(form.status) }), ...(hasText() && { text: form.text }) },
-    ...(isHttp() && { headers: headersIn(form.headers) }),
+    expect: {
+      ...(isHttp() && { status: statusIn(form.status) }),
+      ...(hasText() && { text: form.text, absent: form.absent }),
+    },
+    ...(isHttp() && { method: form.method, body: form.body, headers: headersIn(form.headers) }),
     ...(hasTls() && { ca: form.ca, insecure: form.insecure }),
   });
 
@@ -120,16 +119,21 @@ export function CheckDialog(props: {
           <Field label="Timeout" hint="10s" {...bound('timeout')} />
         </div>
         <Field label="Labels of the agents that run it" hint="any; or region=eu" {...bound('from')} />
+        <Show when={isHttp()}>
+          <div class="pair">
+            <Field label="Method" hint={form.body === '' ? 'GET' : 'POST'} {...bound('method')} />
+            <Field label="Expected status" hint="200-299" {...bound('status')} />
+          </div>
+        </Show>
         <Show when={hasText()}>
           <div class="pair">
-            <Show when={isHttp()}>
-              <Field label="Expected status" hint="200 to 299" {...bound('status')} />
-            </Show>
             <Field label="Expected text" hint="any" {...bound('text')} />
+            <Field label="Forbidden text" hint="none" {...bound('absent')} />
           </div>
         </Show>
         <Show when={isHttp()}>
           <Lines label="Headers, one in each line" hint="Authorization: Bearer TOKEN" {...bound('headers')} />
+          <Lines label="Body to send" hint="none" {...bound('body')} />
         </Show>
         <Show when={hasTls()}>
           <Lines label="Authority to trust, as PEM" hint="those of the agent's host" {...bound('ca')} />
@@ -142,7 +146,7 @@ export function CheckDialog(props: {
             Up even with an invalid certificate
           </label>
         </Show>
-        <Show when={`${first.url}${first.headers}`.includes('…')}>
+        <Show when={`${first.url}${first.headers}${first.body}`.includes('…')}>
           <p class="muted small">“…” stands for a secret, which stays as it is. To change the URL, write all of it.</p>
         </Show>
       </Show>

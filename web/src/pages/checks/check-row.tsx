@@ -38,13 +38,14 @@ export function now(): number {
 export const timeText = (ms: number | null | undefined): string =>
   ms === null || ms === undefined ? '–' : ms < 9.95 ? `${fixed(ms, 1)} ms` : shortDuration(ms);
 
-export function CertificateLeft(props: { endMs: number | null }) {
+export function CertificateLeft(props: { endMs: number | null; renewal: Check['renewal'] }) {
+  const isDue = () => props.renewal?.unseenMs === 0 && props.renewal.endMs - now() < SOON_MS;
   const left = () => (props.endMs ?? 0) - now();
   const text = () => (left() < 2 * DAY_MS ? duration(left()) : count(Math.floor(left() / DAY_MS), 'day'));
   return (
     <Show when={props.endMs !== null} fallback="–">
       <span
-        data-tone={left() <= 0 ? 'bad' : left() < SOON_MS ? 'warn' : ''}
+        data-tone={left() <= 0 ? 'bad' : isDue() ? 'warn' : ''}
         title={`Valid until ${new Date(props.endMs ?? 0).toLocaleString()}`}
       >
         {left() <= 0 ? 'expired' : `${text()} left`}
@@ -121,7 +122,7 @@ export function CheckRow(props: {
       </span>
       <span class="number" data-empty={props.check.certificateEndMs === null}>
         <span class="muted narrow-label">Certificate </span>
-        <CertificateLeft endMs={props.check.certificateEndMs} />
+        <CertificateLeft endMs={props.check.certificateEndMs} renewal={props.check.renewal} />
       </span>
       <Strip name={props.check.name} label="24 hours" steps={24} answer={props.day} />
       <Strip name={props.check.name} label="30 days" steps={30} answer={props.month} />

@@ -1,0 +1,58 @@
+// Undoes the Content-Encoding of a response.
+import { pipeline, Readable, type Transform } from 'node:stream';
+import { constants, createBrotliDecompress, createInflateRaw, createUnzip } from 'node:zlib';
+
+/** `lenient` ignores checksums, a missing end, and bytes after the end, as browsers do. Whoever stores the data must be `strict`. */
+type Care = 'strict' | 'lenient';
+type Pieces = AsyncIterableIterator<Buffer>;
+
+/** Each piece costs a trip to another thread. With the default, a page of node_exporter would take six. */
+const chunkSize = 64 * 1024;
+/** Each layer has its own buffers. */
+const LAYERS_MAX = 3;
+const GZIP_FLAGS = { checksum: 2, extra: 4, name: 8, comment: 16 };
+
+/** The length of the header of gzip (RFC 1952) or zlib (RFC 1950), or 0 if there is none. It is beyond `start` if that is too short to tell. */
+function headerLength(start: Buffer): number {
+  const [first = 0, , , flags = 0] = start;
+  if (first !== 0x1f) return first % 16 === 8 ? 2 : 0;
+  let at = flags & GZIP_FLAGS.extra ? 12 + (start[10] ?? 0) + 256 * (start[11] ?? 0) : 10;
+  for (const text of [GZIP_FLAGS.name, GZIP_FLAGS.comment])
+    if (flags & text) at = start.indexOf(0, at) + 1 || start.length + 1;
+  return flags & GZIP_FLAGS.checksum ? at + 2 : at;
+}
+
+/** Returns the decoder, and the number of bytes that it must not get. */
+function decoderFor(encoding: string, start: Buffer, care: Care): [Transform, number] {
+  const isLenient = care === 'lenient';
+  if (encoding === 'br')
+    return [createBrotliDecompress(isLenient ? { finishFlush: constants.BROTLI_OPERATION_FLUSH } : {}), 0];
+  const header = headerLength(start);
+  // Some servers send `deflate` without the header of zlib.
+  const isRaw = header === 0 ? encoding === 'deflate' : isLenient && header <= start.length;
+  if (!isRaw) return [createUnzip({ chunkSize }), 0];
+  return [createInflateRaw({ chunkSize, ...(isLenient && { finishFlush: constants.Z_SYNC_FLUSH }) }), header];
+}
+
+async function* undo(pieces: Pieces, encoding: string, care: Care): Pieces {
+  let start = Buffer.alloc(0);
+  do {
+    const next = await pieces.next();
+    if (next.done === true) break;
+    start = Buffer.concat([start, next.value]);
+  } while (start.length < Math.min(chunkSize, headerLength(start)));
+  if (start.length === 0) return;
+  const [decoder, skipped] = decoderFor(encoding, start, care);
+  decoder.write(start.subarray(skipped));
+  // Errors reach the reader through the decoder.
+  yield* pipeline(Readable.from(pieces, { objectMode: false }), decoder, () => {}) as AsyncIterable<Buffer>;
+}
+
+/** Unknown encodings are ignored, because servers also write `none` or a charset there. */
+export const decompress = (pieces: Pieces, contentEncoding: string, care: Care): Pieces =>
+  contentEncoding
+    .split(',')
+    .map((word) => word.trim().toLowerCase())
+    .filter((word) => ['gzip', 'x-gzip', 'deflate', 'br'].includes(word))
+    .slice(-LAYERS_MAX)
+    .reduceRight((inner, encoding) => undo(inner, encoding, care), pieces);
