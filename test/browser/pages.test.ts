@@ -370,6 +370,7 @@ test('the cluster page says which history a broker lacks', async ({ page }) => {
 
 test('an alert rule can be written in PromQL, and changed later', async ({ page, url }) => {
   await goByKeys(page, 'a');
+  await page.getByRole('link', { name: /^Rules/ }).click();
   await page.getByRole('button', { name: 'New rule' }).click();
   await page.getByRole('button', { name: 'Write PromQL' }).click();
   await page.getByLabel('PromQL').fill('avg by (instance) (system_cpu_utilization_ratio');
@@ -420,8 +421,9 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   const headers = { 'Content-Type': 'application/json' };
   const rule = { metric: 'system.memory.usage', threshold: 1, for: '1h', message: '{host} uses memory' };
   await fetch(`${url}/api/v1/alerts/rules/memory`, { method: 'PUT', headers, body: JSON.stringify(rule) });
-  // The alerts of the hosts appear one after another, so the first card may change.
+  await page.goto(`${url}/alerts?q=web-2+uses+memory`);
   const card = page.getByRole('article').filter({ hasText: 'web-2 uses memory' }).first();
+  await card.getByText('web-2 uses memory').click();
   await card.getByText('notifies after 1 h').waitFor();
   await card.getByRole('button', { name: 'Silence 1 h' }).click();
   await card.getByText('no notifications until').waitFor();
@@ -430,7 +432,7 @@ test('an alert can be silenced before it fires, and the silence can be ended', a
   await fetch(`${url}/api/v1/alerts/rules/memory`, { method: 'DELETE', headers });
 });
 
-test('an alert is acknowledged on its card, and a host is silenced on its page', async ({ page, url }) => {
+test('an alert is acknowledged in its row, and a host is silenced on its page', async ({ page, url }) => {
   const headers = { 'Content-Type': 'application/json' };
   const annotations = {
     ...{ summary: '{{ $labels.instance }} <b>is alive</b>', description: 'It <i>reports</i>.' },
@@ -439,16 +441,20 @@ test('an alert is acknowledged on its card, and a host is silenced on its page',
   const rule = { promql: 'up{instance="web-2"}', prometheus: { name: 'alive', annotations } };
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'PUT', headers, body: JSON.stringify(rule) });
   const card = page.getByRole('article').filter({ hasText: 'web-2 <b>is alive</b>' });
+  await page.getByLabel('Find an alert').fill('');
+  await card.getByText('is alive').click();
   await card.getByText('It <i>reports</i>.').waitFor();
   const links = await card.getByRole('link').evaluateAll((all) => all.map((link) => link.getAttribute('href')));
   // The link to the host has a range once the alert says what has changed.
-  assert.equal(
-    [...new Set(links.map((link) => link?.split('?')[0]))],
-    ['/hosts/web-2', 'https://example.com/alive', '/explore'],
-  );
+  assert.equal([...new Set(links.map((link) => link?.split('?')[0] ?? ''))].sort(), [
+    '/alerts',
+    '/explore',
+    '/hosts/web-2',
+    'https://example.com/alive',
+  ]);
   await card.getByRole('button', { name: 'Acknowledge' }).click();
   await card.getByText('acknowledged by a local user').waitFor();
-  await card.getByRole('link').first().click();
+  await card.getByRole('link', { name: 'Open web-2' }).click();
   await fetch(`${url}/api/v1/alerts/rules/alive`, { method: 'DELETE', headers });
 
   await page.getByRole('button', { name: 'Silence', exact: true }).click();
@@ -475,7 +481,7 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
   await put('receivers/ops', { url: 'http://127.0.0.1:1/a', proxy: 'none', match: { hosts: ['no body'] } });
   await put('rules/big', { metric: 'system.memory.usage', threshold: '1000 GiB', each: 'series', to: ['ops'] });
   const [{ receivers }, { rule }] = [await get('receivers'), await get('rules/big')];
-  await page.goto(`${url}/alerts`);
+  await page.goto(`${url}/alerts?tab=receivers`);
   await page.getByRole('button', { name: 'ops', exact: true }).click();
   await page.getByLabel('Remind every').fill('4h');
   await page.getByRole('button', { name: 'Save receiver' }).click();
@@ -484,6 +490,7 @@ test('a change on the page keeps the fields of a receiver and a rule that the fo
   await page.getByText('again every 4 h').waitFor();
   const withoutVersion = (list: unknown) => ({ ...(list as object[])[0], version: 0 });
   assert.equal(withoutVersion((await get('receivers'))['receivers']), { ...withoutVersion(receivers), repeat: '4h' });
+  await page.getByRole('link', { name: /^Rules/ }).click();
   await page.getByRole('button', { name: 'big', exact: true }).click();
   await page.getByLabel('Severity').fill('critical');
   await saveRule(page);
@@ -502,6 +509,7 @@ test('a failing rule shows its error, and a new silence says which alerts it mat
   await page.goto(`${url}/alerts`);
   await page.getByRole('article').filter({ hasText: 'one is one' }).waitFor();
   await page.getByText(/^The rule broken fails: .*duplicate series/).waitFor();
+  await page.getByRole('link', { name: /^Silences/ }).click();
   await page.getByRole('button', { name: 'Plan a silence' }).click();
   const dialog = page.getByRole('dialog');
   await dialog.getByLabel('Matchers').fill('alertname=~"alw.*"');
@@ -529,11 +537,11 @@ test('the bell on the chart of a counter creates a rule for its rate', async ({ 
   await page.getByLabel('Threshold').fill('500');
   await page.getByRole('button', { name: 'Save rule' }).click();
   await page.getByText('There is already a rule').waitFor();
-  await page.goto(`${url}/alerts`);
+  await page.goto(`${url}/alerts?tab=receivers`);
 });
 
 test('if a receiver is a plain e-mail address, the form shows the URL to use instead', async ({ page }) => {
-  const card = page.locator('.card', { has: page.getByRole('heading', { name: 'Notifications' }) });
+  const card = page.locator('.alert-list');
   await card.getByLabel('Name of the receiver').fill('mail');
   await card.getByLabel('URL of the receiver').fill('ops@example.com');
   await card.getByRole('button', { name: 'Add' }).click();
@@ -720,6 +728,7 @@ test('all pages fit on the screen of a phone, in both themes', async ({ page, ur
     '/hosts/web-2',
     '/hosts/nobody',
     '/alerts',
+    ...['history', 'rules', 'silences', 'receivers'].map((tab) => `/alerts?tab=${tab}`),
     '/checks',
     '/targets',
     '/cluster',

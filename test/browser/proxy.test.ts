@@ -132,6 +132,7 @@ test('a proxy may remove the path, and a new receiver links to the dashboard und
   await page.goto(url);
   await cornerSays(page, /live/);
   await page.getByRole('link', { name: /^Alerts/ }).click();
+  await page.getByRole('link', { name: 'Receivers' }).click();
   await page.getByLabel('Name of the receiver').fill('ops');
   await page.getByPlaceholder('Webhook URL').fill(`http://127.0.0.1:${base}/hook`);
   const [saved] = await Promise.all([

@@ -287,15 +287,16 @@ test('the page shows the lines as text when an admin unfolds them, and tells a v
   try {
     for (const [value, text] of [
       [tokens.admin, `<b>again</b> ${SECRET}`],
-      [tokens.viewer, 'only admins and operators see log lines'],
+      [tokens.viewer, 'Only admins and operators see its log lines'],
     ] as const) {
       const page = await browser.newPage({ ignoreHTTPSErrors: true });
       await page.context().addCookies([{ name: SESSION_COOKIE, value, url: `https://${dashboard}` }]);
-      await page.goto(`https://${dashboard}/alerts`);
+      await page.goto(`https://${dashboard}/alerts?q=backup.service`);
       const card = page.locator('.alert', { hasText: 'backup.service' });
-      await card.getByText('Last log line').waitFor();
+      await card.getByRole('button', { expanded: false }).first().click();
+      await card.getByText('log line').waitFor();
       assert.not.match(await page.content(), SECRET);
-      await card.getByText('Last log line').click();
+      if (value === tokens.admin) await card.getByText('Last log line').click();
       await card.getByText(text).waitFor();
       await page.close();
     }

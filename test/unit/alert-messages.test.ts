@@ -152,7 +152,11 @@ test('two hundred offline hosts are one entry with their names, and hide no othe
   const [headline, hosts = '', ...rest] = textFor('slack', [...offline, alert(1, 'web_1 is busy', '')]).split('\n');
   assert.is(headline, '🔴 *200 hosts are offline*');
   assert.equal(hosts.split(', '), offline.map(({ host }) => host).toReversed());
-  assert.equal(rest.slice(0, 3), ['It is down.', '<https://vedette.example/alerts|Alerts>', '🔴 *web_1 is busy*']);
+  assert.equal(rest.slice(0, 3), [
+    'It is down.',
+    '<https://vedette.example/alerts?rule=host-offline|Alerts>',
+    '🔴 *web_1 is busy*',
+  ]);
   const [, named = '', more] =
     /\n\n(web-1, .*) … and (\d+) more\n/.exec(textFor('discord', [...offline, alert(1), alert(2)])) ?? [];
   assert.is(named.split(', ').length + Number(more), 200);

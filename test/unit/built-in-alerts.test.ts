@@ -2,11 +2,13 @@
 // Built-in rules that need an hour of history. The scenarios in scenarios/alerts test the other rules.
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { builtInWords } from '../../src/core/alerts/built-in-words.ts';
 import { createEvaluator } from '../../src/actors/alerts/evaluator.ts';
 import { createReadings } from '../../src/actors/alerts/readings.ts';
 import type { QueryClient, QueryPool } from '../../src/actors/api/query-client.ts';
 import { createAlertLog } from '../../src/core/alerts/alert-log.ts';
 import { builtInAlerts, builtInRules } from '../../src/core/alerts/built-in.ts';
+import type { Rule } from '../../src/core/alerts/rule.ts';
 import { createClusterEvents } from '../../src/core/control/cluster-events.ts';
 import { invalidArgument } from '../../src/core/errors.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
@@ -181,6 +183,17 @@ test('every built-in alert fires in a scenario that CI runs', async () => {
     builtInAlerts.filter((rule) => !isInScenario(rule)),
     [],
   );
+});
+
+test('each built-in rule has a sentence, which follows a change or is left out', () => {
+  for (const rule of builtInRules.values()) assert.match(builtInWords(rule), /^[^{}]+$/, rule.name);
+  const changed = (name: string, change: object) => builtInWords({ ...(builtInRules.get(name) as Rule), ...change });
+  assert.is(
+    changed('disk-full', { threshold: 0.8, forMs: 300_000 }),
+    'A file system is more than 80 % full, for 5 min',
+  );
+  assert.is(changed('disk-full', { when: 'below' }), '');
+  assert.is(changed('bond-degraded', { threshold: 1 }), '');
 });
 
 test.run();

@@ -1,5 +1,6 @@
 // Lists, stores, tests and deletes alert rules.
 import { builtInRules, isBuiltInMetric } from '../../core/alerts/built-in.ts';
+import { builtInWords } from '../../core/alerts/built-in-words.ts';
 import { parseRule, type Rule, ruleJson } from '../../core/alerts/rule.ts';
 import { type KnownNames, NOT_CHECKED, receiverWarnings, ruleWarnings } from '../../core/alerts/warnings.ts';
 import { VedetteError } from '../../core/errors.ts';
@@ -24,13 +25,17 @@ export interface RulesPorts {
   readonly clock: Clock;
 }
 
-const answerOf = (rule: Rule, version: number, warnings: readonly string[]): RuleAnswer => ({
-  name: rule.name,
-  version,
-  builtIn: version === 0,
-  rule: ruleJson(rule),
-  warnings,
-});
+function answerOf(rule: Rule, version: number, warnings: readonly string[]): RuleAnswer {
+  const description = builtInWords(rule);
+  return {
+    name: rule.name,
+    version,
+    builtIn: version === 0,
+    ...(description && { description }),
+    rule: ruleJson(rule),
+    warnings,
+  };
+}
 
 export function createRules(ports: RulesPorts): Pick<Alerts, 'rules' | 'putRule' | 'deleteRule' | 'test'> {
   const { documents, store, names, promql, clock } = ports;

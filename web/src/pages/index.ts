@@ -1,4 +1,4 @@
-import { alertsPage } from './alerts/alerts-page.tsx';
+import { alertsPage } from './alerts/alerts-page.ts';
 import { checksPage } from './checks/checks-page.ts';
 import { clusterPage } from './cluster/cluster-page.tsx';
 import { comparePage } from './compare/compare-page.ts';

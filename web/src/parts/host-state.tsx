@@ -1,6 +1,6 @@
 // The state of a host: a mark, and a text if something is wrong.
 import { Show } from 'solid-js';
-import { link } from '../frame/address.ts';
+import { hostPath, link } from '../frame/address.ts';
 import { alertsOf } from '../store/alerts.ts';
 import { isClusterUnavailable } from '../store/cluster.ts';
 import { type Host, hostName } from '../store/host.ts';
@@ -74,7 +74,7 @@ export const AlertNote = (props: { hostId: string }) => {
       <a
         class="pill"
         data-tone="bad"
-        href={link('/alerts')}
+        href={link(`/alerts?about=${encodeURIComponent(hostPath(props.hostId))}`)}
         title={alerts()
           .map(({ text }) => text)
           .join('\n')}

@@ -11,10 +11,12 @@ const EVERY_MS = 5_000;
 const [store, setStore] = createStore<Json<'AlertList'>>({ alerts: [], past: [], complete: false });
 const loader = createLoader(
   () => request('GET /api/v1/alerts'),
-  // Keeps the objects of alerts that have not changed, so that their cards and charts stay.
+  // Keeps the objects of alerts that have not changed, so that their rows and charts stay.
   (answer) => setStore(reconcile(answer, { key: 'id' })),
 );
 export const isLoaded = (): boolean => loader.loadedMs() !== null;
+/** False until the alerts are loaded, and while the brokers have no leader. */
+export const isComplete = (): boolean => store.complete;
 
 export const activeAlerts = () => store.alerts;
 export const pastAlerts = () => store.past;

@@ -28,10 +28,3 @@ export function may(needed: 'operator' | 'admin'): boolean {
   const role = ownToken()?.role ?? 'admin';
   return token() !== undefined && (role === 'admin' || role === needed);
 }
-
-/** Properties for buttons that change something: unless the user is an admin, they are disabled and say why. */
-export function onlyAdmin(): { readonly disabled?: boolean; readonly title?: string } {
-  // Without a token, no login is needed, or the answer has not arrived yet. The buttons are enabled then.
-  const role = ownToken()?.role ?? 'admin';
-  return role === 'admin' ? {} : { disabled: true, title: `Only admins can do this. You have the role ${role}` };
-}

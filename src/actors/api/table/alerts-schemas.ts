@@ -64,6 +64,9 @@ const RuleAnswer = z.object({
   name: text,
   version: version.describe('0 for a built-in rule that has not been replaced.'),
   builtIn: z.boolean(),
+  description: text
+    .exactOptional()
+    .describe('The condition of a built-in rule in words, also if its threshold was changed.'),
   rule: Rule,
   warnings: texts,
   ...health,

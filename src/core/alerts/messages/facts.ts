@@ -15,14 +15,20 @@ export function safeLink(text: string): string {
 }
 
 /** The address of a chart around the time at which the alert fired; '' if the address of the dashboard is not known. */
-export function linkOf({ dashboard }: Receiver, { host, subject, rule, labels, firedMs }: NotifiedAlert): string {
+export function linkOf({ dashboard }: Receiver, { id, host, subject, rule, labels, firedMs }: NotifiedAlert): string {
   if (dashboard === '') return '';
   const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
   if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}`;
   if (labels['check'] === subject) return `${dashboard}/checks?check=${encodeURIComponent(subject)}`;
   const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
-  return `${dashboard}/${isAboutBrokers ? 'cluster' : 'alerts'}`;
+  if (isAboutBrokers) return `${dashboard}/cluster`;
+  // An id has the labels of its alert, so it may be too long for a link.
+  return safeLink(`${dashboard}/alerts?${new URLSearchParams({ alert: id })}`) || ruleLink(dashboard, rule);
 }
+
+/** The address of all active alerts of a rule. */
+export const ruleLink = (dashboard: string, rule: string): string =>
+  `${dashboard}/alerts?${new URLSearchParams({ rule })}`;
 
 export const descriptionOf = ({ annotations }: NotifiedAlert): string =>
   annotations['description'] ?? annotations['message'] ?? '';

@@ -10,7 +10,7 @@ import { shownName } from '../../own-hosts.ts';
 import { nameAt, type NotifiedAlert, oldestFirst } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 import { DEFAULT_SEVERITY } from '../rule.ts';
-import { changesOf, descriptionOf, linkOf, logTextsOf, occasionOf, runbookOf, safeLink } from './facts.ts';
+import { changesOf, descriptionOf, linkOf, logTextsOf, occasionOf, ruleLink, runbookOf, safeLink } from './facts.ts';
 import { URGENCIES, urgencyOf } from '../severity.ts';
 import { clip, cut, type Markup, oneLine } from './markup.ts';
 
@@ -129,7 +129,7 @@ export function messageText(
     if (isFiring) told.add(alert.why);
     const texts = [...own, why, by, runbook !== '' && safeLink(runbook) === '' ? `Runbook: ${runbook}` : ''];
     const shown = isFiring ? [...new Set(texts.map(oneLine))].filter((text) => !headline.includes(text)) : [];
-    const chart = hosts.length === 0 ? linkOf(receiver, alert) : `${receiver.dashboard}/alerts`;
+    const chart = hosts.length === 0 ? linkOf(receiver, alert) : ruleLink(receiver.dashboard, alert.rule);
     const links = [
       [hosts.length === 0 ? 'Chart' : 'Alerts', safeLink(chart)],
       ['Runbook', safeLink(runbook)],

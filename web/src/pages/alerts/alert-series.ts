@@ -1,4 +1,4 @@
-// The series behind an alert: for the chart on its card, and for Explore.
+// The series behind an alert: for its chart, and for Explore.
 import { hostValues } from '../../panels/fleet-queries.ts';
 import type { PanelSpec } from '../../panels/panel-spec.ts';
 import { equals, like, oneOf, selector } from '../../panels/write-query.ts';
@@ -21,7 +21,7 @@ export function seriesOf({ hostId, ruleNow, labels }: Alert): {
   };
 }
 
-/** @param seconds the step of the chart on the card. */
+/** @param seconds the step of its chart. */
 export function specOf(alert: Alert, seconds: number): PanelSpec {
   const { fn = 'avg', promql } = alert.ruleNow ?? {};
   if (promql === undefined) {

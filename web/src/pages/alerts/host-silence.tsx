@@ -8,7 +8,7 @@ import { whenText } from '../../parts/format.ts';
 import { SilenceDialog } from '../../parts/silence-dialog.tsx';
 import { activeAlerts, reloadAlerts } from '../../store/alerts.ts';
 import { hostName } from '../../store/host.ts';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { createLoader } from '../../parts/loader.ts';
 import { poll } from '../../parts/poll.ts';
 import type { Silence } from './alerts-data.ts';
@@ -76,16 +76,18 @@ export function HostSilence(props: { hostId: string; labels: Readonly<Record<str
           <a
             class="pill"
             data-tone={silence.active ? 'warn' : ''}
-            href={link('/alerts')}
+            href={link('/alerts?tab=silences')}
             title={silence.why || selectionText(silence)}
           >
             {text}
           </a>
         )}
       </For>
-      <button type="button" {...onlyAdmin()} onClick={() => (own().length > 0 ? void end() : setOpen(true))}>
-        {own().length > 0 ? 'End silence' : 'Silence'}
-      </button>
+      <Show when={may('operator')}>
+        <button type="button" onClick={() => (own().length > 0 ? void end() : setOpen(true))}>
+          {own().length > 0 ? 'End silence' : 'Silence'}
+        </button>
+      </Show>
       <Show when={isOpen()}>
         <SilenceDialog
           hosts={props.hostId}

@@ -3,6 +3,7 @@ import { createResource, createSignal, For, Show } from 'solid-js';
 import { messageOf, request } from '../../parts/api.ts';
 import { timeOfDay, whenText } from '../../parts/format.ts';
 import type { Alert } from '../../store/alerts.ts';
+import { may } from '../../store/session.ts';
 
 async function linesOf({ id }: { readonly id: string }) {
   const { alerts, past } = await request('GET /api/v1/alerts', { query: { id, logLines: 'true' } });
@@ -14,7 +15,10 @@ export function LogLines(props: { alert: Alert }) {
   const count = () => props.alert.logLineCount ?? 0;
   const [lines] = createResource(() => isOpen() && { id: props.alert.id, count: count() }, linesOf);
   return (
-    <Show when={count() > 0}>
+    <Show
+      when={count() > 0 && may('operator')}
+      fallback={count() > 0 && <p class="log-lines muted small">Only admins and operators see its log lines.</p>}
+    >
       <details class="log-lines small" onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>{count() === 1 ? 'Last log line' : `Last ${count()} log lines`}</summary>
         <Show when={lines.error === undefined} fallback={<p class="muted">{messageOf(lines.error)}</p>}>

@@ -2,10 +2,10 @@
 import { createSignal, For, Show } from 'solid-js';
 import { dashboardUrl } from '../../frame/address.ts';
 import { selectorText } from '../../parts/form-dialog.tsx';
-import { count, spanText } from '../../parts/format.ts';
+import { spanText } from '../../parts/format.ts';
 import { activeAlerts } from '../../store/alerts.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import type { AlertsData, Receiver } from './alerts-data.ts';
 import { ReceiverDialog } from './receiver-dialog.tsx';
 
@@ -53,36 +53,41 @@ export function Receivers(props: { data: AlertsData }) {
   }
 
   return (
-    <section class="card part">
+    <section class="card alert-list">
       <header>
-        <h2>Notifications</h2>
-        <span class="muted small">{count(props.data.receivers()?.length ?? 0, 'receiver')}</span>
-        <button type="button" class="plain more" {...onlyAdmin()} onClick={() => setOpen({})}>
-          New receiver
-        </button>
+        <p>A receiver gets a message when an alert fires, and when it ends.</p>
+        <Show when={may('admin')}>
+          <button type="button" class="primary" onClick={() => setOpen({})}>
+            New receiver
+          </button>
+        </Show>
       </header>
-      <For each={props.data.receivers() ?? []}>
+      <For
+        each={props.data.receivers() ?? []}
+        fallback={
+          <p class="empty muted">{props.data.receivers() ? 'There is no receiver yet.' : 'Asking the brokers …'}</p>
+        }
+      >
         {(entry) => (
           <div class="line">
+            <div class="line-name" title={entry.url}>
+              <Show when={may('admin')} fallback={entry.name}>
+                <button type="button" onClick={() => setOpen({ before: entry })}>
+                  {entry.name}
+                </button>
+              </Show>{' '}
+              <span class="pill">{entry.kind}</span>
+            </div>
             <div class="words">
-              <button type="button" class="plain" title={entry.url} onClick={() => setOpen({ before: entry })}>
-                <b>{entry.name}</b>
-              </button>
-              <span class="muted">{entry.kind}</span>
-              <Show when={failureOf(entry.name)}>
-                {(alert) => (
-                  <span class="warning" title={alert().text}>
-                    {' '}
-                    failing
-                  </span>
-                )}
-              </Show>
-              <p class="muted small">{routingText(entry)}</p>
+              <p>{routingText(entry)}</p>
+              <Show when={failureOf(entry.name)}>{(alert) => <p class="small warning">{alert().text}</p>}</Show>
               <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
             </div>
-            <button type="button" class="plain" {...onlyAdmin()} onClick={() => void test(entry.name)}>
-              {sent() === entry.name ? 'sent' : 'Test'}
-            </button>
+            <Show when={may('admin')}>
+              <button type="button" class="plain" onClick={() => void test(entry.name)}>
+                {sent() === entry.name ? 'sent' : 'Test'}
+              </button>
+            </Show>
             <DeleteButton
               label={`Delete ${entry.name}`}
               question={`Delete the receiver ${entry.name}?`}
@@ -93,39 +98,41 @@ export function Receivers(props: { data: AlertsData }) {
           </div>
         )}
       </For>
-      <form class="receiver" onSubmit={(event) => void add(event)}>
-        <input
-          required
-          placeholder="Name"
-          title="A short name, such as ops"
-          aria-label="Name of the receiver"
-          value={name()}
-          onInput={(event) => setName(event.currentTarget.value)}
-        />
-        <input
-          required
-          value={url()}
-          onInput={(event) => setUrl(event.currentTarget.value)}
-          autocomplete="off"
-          placeholder="Webhook URL, or smtp://…"
-          aria-label="URL of the receiver"
-          title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
-        />
-        <button type="submit" {...onlyAdmin()}>
-          Add
-        </button>
-      </form>
-      <Show
-        when={problem()}
-        fallback={
-          <p class="muted small words">
-            For e-mail: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=ops@example.com
-          </p>
-        }
-      >
-        <p class="notice words" role="alert">
-          {problem()}
-        </p>
+      <Show when={may('admin')}>
+        <footer>
+          <form onSubmit={(event) => void add(event)}>
+            <input
+              required
+              placeholder="Name"
+              title="A short name, such as ops"
+              aria-label="Name of the receiver"
+              value={name()}
+              onInput={(event) => setName(event.currentTarget.value)}
+            />
+            <input
+              required
+              value={url()}
+              onInput={(event) => setUrl(event.currentTarget.value)}
+              autocomplete="off"
+              placeholder="Webhook URL, or smtp://…"
+              aria-label="URL of the receiver"
+              title="A webhook of Slack, Telegram, Discord, Teams, DingTalk, Feishu or WeCom; https://ntfy.sh/TOPIC; an Alertmanager; smtp://user:password@host/?from=…&to=…; or any URL that takes JSON"
+            />
+            <button type="submit">Add</button>
+          </form>
+          <Show
+            when={problem()}
+            fallback={
+              <p class="muted small">
+                For e-mail: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=ops@example.com
+              </p>
+            }
+          >
+            <p class="notice" role="alert">
+              {problem()}
+            </p>
+          </Show>
+        </footer>
       </Show>
       <Show when={open()} keyed>
         {({ before }) => (

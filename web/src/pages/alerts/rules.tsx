@@ -1,72 +1,96 @@
-// The list of rules, with their conditions.
-import { For, Show } from 'solid-js';
+// The tab "Rules": each rule with its condition.
+import { createMemo, For, Show } from 'solid-js';
+import { link } from '../../frame/address.ts';
 import { DeleteButton } from '../../parts/delete-button.tsx';
-import { onlyAdmin } from '../../store/session.ts';
+import { firing } from '../../store/alerts.ts';
+import { may } from '../../store/session.ts';
 import type { AlertsData, RuleAnswer } from './alerts-data.ts';
 import { conditionText } from './condition-text.ts';
-import { createLongList } from './long-list.tsx';
+import { createPaging, findIn } from './long-list.tsx';
 import { Severity } from './severity.tsx';
 
-const SHOWN = 30;
+const SHOWN = 100;
 
-export function Rules(props: { data: AlertsData; onEdit: (entry: RuleAnswer) => void }) {
+const wordsOf = ({ description, rule }: RuleAnswer): string => description ?? conditionText(rule);
+const textOf = (entry: RuleAnswer): string =>
+  `${entry.name} ${entry.rule.severity} ${entry.rule.prometheus?.group ?? ''} ${wordsOf(entry)} ${conditionText(entry.rule)}`;
+
+/** Failing rules come first, and then the user's. A built-in rule keeps its place when it is switched off. */
+const placeOf = ({ error, builtIn, description }: RuleAnswer): number => (error ? 0 : builtIn || description ? 2 : 1);
+
+export function Rules(props: { data: AlertsData; search: () => string; onEdit: (entry: RuleAnswer) => void }) {
   const own = () => props.data.rules().filter(({ builtIn }) => !builtIn).length;
-  const list = createLongList(
-    () =>
-      props.data
-        .rules()
-        .toSorted((a, b) => Number(!a.error) - Number(!b.error) || Number(a.builtIn) - Number(b.builtIn)),
-    ({ name, rule }) => `${name} ${rule.severity} ${rule.prometheus?.group ?? ''} ${conditionText(rule)}`,
-    SHOWN,
+  const found = createMemo(() =>
+    findIn(props.data.rules(), textOf, props.search()).toSorted((a, b) => placeOf(a) - placeOf(b)),
   );
+  const list = createPaging(found, SHOWN);
+  const firingRules = createMemo(() => firing().map(({ rule }) => rule));
+  const toggle = ({ name, rule, version }: RuleAnswer) =>
+    props.data.change('PUT /api/v1/alerts/rules/{name}', {
+      params: { name },
+      body: { ...rule, off: !rule.off, version },
+    });
   return (
-    <section class="card part rules">
+    <section class="card alert-list">
       <header>
-        <h2>Rules</h2>
-        <span class="muted small">
-          {props.data.rules().length - own()} built in, {own()} yours
-        </span>
+        <p>
+          {own()} yours · {props.data.rules().length - own()} built in
+        </p>
       </header>
-      <list.Search label="Find a rule" />
-      <For each={list.shown()} fallback={<p class="muted small">No rule matches.</p>}>
+      <For
+        each={list.shown()}
+        fallback={<p class="empty muted">{props.search() ? 'No rule matches.' : 'Asking the brokers …'}</p>}
+      >
         {(entry) => (
-          <div class="line" data-off={entry.rule.off}>
-            <div class="words">
-              <button type="button" class="plain" title={entry.rule.why} onClick={() => props.onEdit(entry)}>
-                {entry.name}
-              </button>
-              <Show when={entry.rule.severity !== 'warning'}>
-                <Severity of={entry.rule.severity} />
+          <div class="line rule-line" data-active={!entry.rule.off}>
+            <Severity of={entry.rule.severity} />
+            <div class="line-name" title={entry.rule.why}>
+              <Show when={may('admin')} fallback={entry.name}>
+                <button type="button" onClick={() => props.onEdit(entry)}>
+                  {entry.name}
+                </button>
               </Show>
-              <p class="small muted condition" title={conditionText(entry.rule)}>
-                {conditionText(entry.rule)}
+            </div>
+            <div class="words">
+              <p
+                classList={{ 'rule-query': !entry.description && !!entry.rule.promql }}
+                title={conditionText(entry.rule)}
+              >
+                {wordsOf(entry)}
               </p>
               <Show when={entry.error}>
                 <p class="small warning">It fails: {entry.error}</p>
               </Show>
               <For each={entry.warnings}>{(warning) => <p class="small warning">{warning}</p>}</For>
             </div>
-            <button
-              type="button"
-              class="plain"
-              {...onlyAdmin()}
-              aria-label={`Switch ${entry.name} ${entry.rule.off ? 'on' : 'off'}`}
-              onClick={() =>
-                void props.data.change('PUT /api/v1/alerts/rules/{name}', {
-                  params: { name: entry.name },
-                  body: { ...entry.rule, off: !entry.rule.off, version: entry.version },
-                })
-              }
-            >
-              {entry.rule.off ? 'off' : 'on'}
-            </button>
+            <Show when={firingRules().filter((name) => name === entry.name).length}>
+              {(total) => (
+                <a class="pill" data-tone="bad" href={link(`/alerts?rule=${encodeURIComponent(entry.name)}`)}>
+                  {total()} firing
+                </a>
+              )}
+            </Show>
             <Show when={!entry.builtIn}>
               <DeleteButton
                 label={`Delete ${entry.name}`}
-                question={`Delete the rule ${entry.name}?`}
+                question={
+                  entry.description ? `Return to the built-in rule ${entry.name}?` : `Delete the rule ${entry.name}?`
+                }
                 onDelete={() =>
                   props.data.change('DELETE /api/v1/alerts/rules/{name}', { params: { name: entry.name } })
                 }
+              />
+            </Show>
+            <Show when={entry.rule.off}>
+              <span class="pill">off</span>
+            </Show>
+            <Show when={may('admin')}>
+              <button
+                type="button"
+                role="switch"
+                aria-checked={!entry.rule.off}
+                aria-label={entry.name}
+                onClick={() => void toggle(entry)}
               />
             </Show>
           </div>

@@ -7,6 +7,10 @@ import type { Silence } from './alerts-data.ts';
 /** A weekly silence without an end lasts until the year 9999. */
 const isEndless = (until: number): boolean => until >= Date.UTC(9000, 0);
 
+/** The time at which the last of them ends; 0 if there are none. */
+export const endOf = (silences: readonly Silence[]): number =>
+  Math.max(0, ...silences.map(({ window }) => window?.until ?? 0));
+
 export const untilText = (until: number): string => `until ${isEndless(until) ? 'further notice' : whenText(until)}`;
 
 /** `db-*, everything with role=db` */

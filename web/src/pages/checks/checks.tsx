@@ -4,6 +4,8 @@ import { query, setQuery } from '../../frame/address.ts';
 import { messageOf, request } from '../../parts/api.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { may } from '../../store/session.ts';
+import { checkPath } from '../alerts/alert-facts.ts';
+import { AlertsHere } from '../alerts/alerts-here.tsx';
 import { createLongList } from '../alerts/long-list.tsx';
 import { CheckDetails } from './check-details.tsx';
 import { CheckDialog, type Draft } from './check-dialog.tsx';
@@ -101,6 +103,8 @@ export function Checks() {
     (check) => [check.name, check.url || 'job', groupOf(check), check.reason, labelsText(check.from)].join(' '),
     SHOWN,
   );
+  // Only for the check of the link that opened the page. Otherwise a click on a row would move the list.
+  const linkedPath = checkPath(query('check') ?? '');
   const opened = createMemo(() => checks().find(({ name }) => name === query('check')));
   // A check that was just added, or that a link names, comes first if the list would not show it.
   const shown = createMemo(() => {
@@ -139,6 +143,7 @@ export function Checks() {
           </Show>
         </div>
       </div>
+      <AlertsHere path={linkedPath} />
       <Show when={may('admin')}>
         <AddForm data={data} onMore={setDraft} />
       </Show>

@@ -2,6 +2,7 @@
 import { createMemo, Show } from 'solid-js';
 import './cluster.css';
 import type { Host } from '../../store/host.ts';
+import { AlertsHere } from '../alerts/alerts-here.tsx';
 import type { Page } from '../page.ts';
 import { BreakIt } from './break-it/break-it.tsx';
 import { createFaults } from './break-it/faults.ts';
@@ -31,8 +32,11 @@ function Cluster() {
       before === undefined ? state === 'online' : hostId === before.hostId;
     return data.hosts.find(isWatched) ?? before;
   });
+  // The alerts that the user causes by breaking the cluster must not move the scene.
+  const openedMs = Date.now();
   return (
     <>
+      <AlertsHere path="/cluster" firedBeforeMs={mayBreak() ? openedMs : undefined} />
       <Show
         when={mayBreak()}
         fallback={

@@ -9,7 +9,7 @@ import { LineChart } from '../../charts/line-chart.tsx';
 import { createPageView, TIME_KEYS, TimeControls } from '../../charts/time-controls.tsx';
 import { HostChanges } from '../../explain/alert-changes.tsx';
 import { WhatChanged } from '../../explain/what-changed.tsx';
-import { go, link } from '../../frame/address.ts';
+import { go, hostPath, link } from '../../frame/address.ts';
 import { DeleteHost } from '../../parts/delete-host.tsx';
 import { bytes, shortDuration, timeOfDay, wholeDuration } from '../../parts/format.ts';
 import {
@@ -28,6 +28,7 @@ import { brokerOf, hostName } from '../../store/host.ts';
 import { newestMoment } from '../../store/newest-moment.ts';
 import { columnsOf, gauge, withValues } from '../../store/points.ts';
 import { PROGRAM_METRICS } from '../../store/programs.ts';
+import { AlertsHere } from '../alerts/alerts-here.tsx';
 import { HostSilence } from '../alerts/host-silence.tsx';
 import type { Page } from '../page.ts';
 import { Containers } from './containers.tsx';
@@ -162,6 +163,7 @@ function HostView(props: { id: string }) {
         </section>
       </Show>
       <Show when={broker === '' && source.host()}>{(host) => <Presence host={host()} onChoose={view.zoom} />}</Show>
+      <AlertsHere path={hostPath(props.id)} />
       <HostChanges hostId={props.id} />
       <Show when={found().length > 0}>
         <ServiceHints services={found()} />

@@ -1,5 +1,5 @@
 // The page "Hosts": cards for a few hosts, a table for many, or a heat map. It shows the present, or a moment of the past.
-import { createMemo, For, Match, onMount, Show, Switch } from 'solid-js';
+import { createMemo, createSignal, For, Match, onMount, Show, Switch } from 'solid-js';
 import './hosts.css';
 import { go, link, query, setQuery } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
@@ -60,6 +60,8 @@ const Title = () => (
 /** With `kind=target`, it is the view "All sources" of the page "Targets". */
 export function Hosts() {
   const at = createMemo(moment);
+  // A phone shows the view and the moment only on request, to leave room for the hosts.
+  const [showsOptions, setShowsOptions] = createSignal(at() !== null);
   const fleet = createMemo(() => {
     const time = at();
     return time === null ? createLiveFleet() : createPastFleet(time);
@@ -92,7 +94,7 @@ export function Hosts() {
 
   return (
     <>
-      <div class="head">
+      <div class="head hosts-head">
         <Title />
         <div class="filters">
           <For each={fleet().states.filter((name) => inState(name) > 0 || state() === name)}>
@@ -124,13 +126,23 @@ export function Hosts() {
             <datalist id="labels">
               <For each={commonLabels(hosts())}>{(label) => <option value={label} />}</For>
             </datalist>
-            <Show when={kind() === 'host'}>
-              <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
-            </Show>
-            <MomentChooser step={view() === 'heat' ? heatWindow().seconds / 2 : LOOKBACK} />
-            <Show when={may('admin')}>
-              <AddHostButton />
-            </Show>
+            <button
+              type="button"
+              class="host-options-button"
+              aria-expanded={showsOptions()}
+              onClick={() => setShowsOptions(!showsOptions())}
+            >
+              Options
+            </button>
+            <div class="host-options">
+              <Show when={kind() === 'host'}>
+                <Segmented label="View" choices={VIEWS} chosen={view()} onChoose={(as) => setQuery({ as })} />
+              </Show>
+              <MomentChooser step={view() === 'heat' ? heatWindow().seconds / 2 : LOOKBACK} />
+              <Show when={may('admin')}>
+                <AddHostButton />
+              </Show>
+            </div>
           </div>
         </Show>
       </div>

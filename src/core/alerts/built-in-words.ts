@@ -1,0 +1,95 @@
+// The conditions of the built-in rules in words. They follow a changed threshold or waiting time.
+import { exact, sizeText } from '../rounding.ts';
+import { durationText } from '../units.ts';
+import { builtInRules } from './built-in.ts';
+import type { Rule } from './rule.ts';
+
+/** `{n}`, `{share}` and `{size}` stand for the threshold. */
+const WORDS: Readonly<Record<string, string>> = {
+  'host-offline': 'A host has missed three heartbeats, or its exporters fail',
+  'target-down': 'The scrape of a target fails',
+  'job-silent': 'A job has stopped reporting',
+  'cpu-high': 'The CPU is more than {share} busy',
+  'memory-high': 'More than {share} of the memory is in use',
+  'disk-full': 'A file system is more than {share} full',
+  'disk-full-soon': 'A file system fills fast enough to be {share} full within a day',
+  'inodes-full': 'A file system uses more than {share} of its inodes',
+  'inodes-full-soon': 'A file system takes inodes fast enough to use {share} of them within a day',
+  'disk-read-only': 'The kernel keeps a file system read-only after an error',
+  'disk-damaged': 'A file system has had an error, and still takes writes',
+  'disk-unreadable': 'A file system hangs or fails',
+  'disk-saturated': 'More than {n} requests wait for a disk',
+  'raid-degraded': 'A software RAID is degraded or has failed',
+  'raid-disk-failed': 'A software RAID has a failed disk',
+  'zfs-pool-degraded': 'A ZFS pool is degraded or has failed',
+  'major-faults': 'There are more than {n} major page faults a second',
+  'network-errors': 'The errors of a network interface exceed {n} a second',
+  'bond-degraded': 'A port of a bond is down',
+  'conntrack-full': 'The table of tracked connections is more than {share} full',
+  'file-handles-full': "More than {share} of the kernel's file handles are in use",
+  'unit-failed': 'A systemd unit has failed',
+  'oom-kill': 'The kernel has killed a process for lack of memory',
+  'clock-not-synchronized': 'Neither NTP nor PTP keeps the clock right',
+  'textfile-failing': 'A text file with metrics cannot be read',
+  'scrape-config-failing': 'The scrape configuration has an error, or a source of targets fails',
+  'postgresql-down': 'PostgreSQL does not answer',
+  'postgresql-connections-full': 'PostgreSQL uses more than {share} of its connections',
+  'postgresql-replication-broken': 'A replication slot has no reader',
+  'postgresql-replica-cut-off': 'A replica does not stream from its primary',
+  'postgresql-replica-late': 'A replica is more than {n} s behind',
+  'postgresql-replica-behind': 'A replica lacks more than {size} of WAL',
+  'postgresql-archiving-fails': 'PostgreSQL cannot archive its WAL',
+  'postgresql-ids-running-out': 'A database has used more than {share} of its transaction ids',
+  'redis-down': 'Redis does not answer',
+  'redis-connections-full': 'Redis uses more than {share} of its connections',
+  'redis-memory-full': 'Redis uses more than {share} of its memory, and can evict no keys',
+  'redis-replication-broken': 'A replica has no link to its primary',
+  'redis-replica-late': "A replica's last confirmation is more than {n} s old",
+  'redis-saving-fails': 'Redis cannot save its data',
+  'nginx-down': 'nginx does not answer',
+  'nginx-connections-full': 'nginx drops connections',
+  'check-down': 'A check is down, or a job has not called in time',
+  'check-not-run': 'No agent can run a check',
+  'certificate-expires': 'The certificate of a check expires within {n} days',
+  'clock-skew': 'A clock is wrong by more than {n} s',
+  'duplicate-host': 'Several agents report as one host',
+  'rows-rejected': 'The brokers reject rows of a host',
+  'broker-down': 'A broker does not answer',
+  'broker-clock-in-doubt': 'The clock of a broker has jumped, or the broker was stopped for long',
+  'brokers-overloaded': 'The work of a broker keeps waiting for the processor',
+  'receiver-failing': 'A receiver accepts no messages',
+  'rule-failing': 'A rule cannot be evaluated',
+  'frequent-elections': 'The brokers have elected more than {n} leaders within 10 min',
+  'shards-without-leader': 'A shard has no leader',
+  'broker-cut-off': 'A broker cannot reach another one that is up',
+  'slow-writes': 'Half of the writes take a broker longer than {n} s',
+  'slow-queries': 'Half of the queries take a broker longer than {n} s',
+  timeouts: 'Queries, or commands to Redis, keep failing at a broker',
+  'fewer-rows': "Rows arrive at less than {share} of the last hour's lowest rate",
+  'more-rows': "Rows arrive at more than {n} times the last hour's highest rate",
+  'more-queries': "Queries arrive at more than {n} times the last hour's highest rate",
+  'redis-away': "The brokers' Redis accepts no rows",
+  'redis-full': "The brokers' Redis uses more than {share} of its memory",
+  'too-many-series': 'A broker refuses samples because of a limit on series',
+  'history-fills-disk': 'The history of a broker will fill its disk within {n} days',
+  'history-missing': 'A broker lacks files of its history',
+  'broker-disk-full': 'Less than {size} is left for the data of a broker',
+};
+
+const measureOf = ({ promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels }: Rule): string =>
+  JSON.stringify([promql, metric, fn, windowMs, when, aheadMs, together, hosts, labels]);
+
+/** Returns '' for a user's rule, and for a built-in one that was changed in a way that its sentence cannot tell. */
+export function builtInWords(rule: Rule): string {
+  const { name, threshold, forMs } = rule;
+  const [usual, words] = [builtInRules.get(name), WORDS[name]];
+  if (usual === undefined || words === undefined || measureOf(usual) !== measureOf(rule)) return '';
+  if (threshold !== usual.threshold && !(words.includes('{') && Number.isFinite(threshold))) return '';
+  const condition = words
+    .replace('{n}', String(threshold))
+    .replace('{share}', () => `${exact(threshold * 100)} %`)
+    .replace('{size}', () => sizeText(threshold));
+  return forMs === 0
+    ? condition
+    : `${condition}, for ${durationText(forMs).replace(/\d+/, '$& ').replace(/m$/, 'min')}`;
+}

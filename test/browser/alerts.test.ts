@@ -1,0 +1,154 @@
+// level: full
+// watchdog: 180s
+// needs: chromium
+/// <reference lib="dom" />
+// The page "Alerts" with many alerts, and the way from a message to its acknowledgement on a phone.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import type { Browser, Locator, Page } from 'playwright-core';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { launchBrowser, watchProblems } from '../support/browser.ts';
+import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { until } from '../support/until.ts';
+
+const test = suite('the page of alerts');
+let cluster: ClusterProcess;
+let browser: Browser;
+let page: Page;
+let problems: readonly string[];
+
+/** The link in the message about each rule. */
+const links = new Map<string, string>();
+const webhook = createServer((request, response) => {
+  void text(request).then((body) => {
+    for (const { rule, link } of JSON.parse(body).alerts) links.set(rule, link);
+    response.end();
+  });
+});
+
+async function put(path: string, body: object) {
+  const headers = { 'Content-Type': 'application/json' };
+  const response = await fetch(`${cluster.url}/api/v1/${path}`, { method: 'PUT', headers, body: JSON.stringify(body) });
+  assert.ok(response.ok, await response.text());
+}
+const queues = (...names: string[]) =>
+  names.map((name) => `label_replace(vector(1), "queue", "${name}", "", "")`).join(' or ');
+const alertsOf = async (name: string) =>
+  ((await cluster.json('/api/v1/alerts')) as Partial<Json<'AlertList'>>).alerts?.filter(({ rule }) => rule === name) ??
+  [];
+const bottomOf = (part: Locator) => part.evaluate((element) => element.getBoundingClientRect().bottom);
+const button = (name: string) => page.getByRole('button', { name, exact: true });
+
+test.before(async () => {
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
+  cluster = await startCluster('--brokers 1 --replicas 1 --shards 1 --hosts 1'.split(' '));
+  await put('alerts/receivers/ops', {
+    url: `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`,
+    dashboard: cluster.url,
+  });
+  await put('checks/shop', { url: `${cluster.url}/api/nothing`, every: '1s' });
+  await put('alerts/rules/memory', { metric: 'system.memory.utilization', hosts: ['web-1'], threshold: 0 });
+  await put('alerts/rules/whole', { promql: 'vector(1)', severity: 'critical' });
+  await put('alerts/rules/many', { promql: queues('a', 'b', 'c', 'd', 'e'), severity: 'P1' });
+  for (let at = 0; at < 20; at++) await put(`alerts/rules/q${at}`, { promql: queues('a&b #1'), severity: 'info' });
+  browser = await launchBrowser();
+  page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
+  problems = watchProblems(page);
+  await until('all are sent', () => ['check-down', 'memory', 'q19'].every((rule) => links.has(rule)), 90_000);
+});
+test.after(async () => {
+  await browser?.close();
+  await cluster.stop();
+  webhook.close();
+});
+
+test('twenty rows fit on a laptop, and similar alerts share one', async () => {
+  await page.goto(`${cluster.url}/alerts`);
+  // A busy machine causes notices, which move the list.
+  await page.addStyleTag({ content: '.notice { display: none }' });
+  assert.ok((await bottomOf(page.locator('.alert-row').nth(19))) <= 768);
+  const group = page.locator('.alert-group', { hasText: 'many' });
+  await group.getByText('5 ×').click();
+  assert.is(await group.locator('.alert').count(), 5);
+  await button('Acknowledge 5').click();
+  await until(
+    'all are acknowledged',
+    async () => (await group.locator('[data-state="acknowledged"]').count()) === 5,
+    30_000,
+  );
+  assert.ok(
+    (await bottomOf(group)) < (await bottomOf(page.locator('.alert', { hasText: 'q19' }))),
+    'it keeps its place',
+  );
+});
+
+test('the tab and the search are in the address, and a built-in rule keeps its words when it is off', async () => {
+  await page.getByRole('link', { name: 'Rules' }).click();
+  await page.getByLabel('Find a rule').fill('raid degraded');
+  await page.reload();
+  await page.getByRole('switch').click();
+  await page.locator('[data-active="false"]').getByText('A software RAID is degraded or has failed').waitFor();
+  await page.goBack();
+  await page.getByText('5 ×').waitFor();
+});
+
+test('on a phone, one tap after the link in a message acknowledges its alert', async () => {
+  await page.setViewportSize({ width: 420, height: 700 });
+  for (const rule of ['memory', 'check-down', 'whole', 'q7']) {
+    await page.goto(links.get(rule) ?? '');
+    const first = button('Acknowledge').first();
+    assert.ok((await bottomOf(first)) <= 700, rule);
+    await first.click();
+    await until(
+      `${rule} is acknowledged`,
+      async () => (await alertsOf(rule))[0]?.acknowledged?.by === 'a local user',
+      30_000,
+    );
+  }
+});
+
+test('the link to an alert that has ended shows its end', async () => {
+  await page.goto(links.get('q7') ?? '');
+  await put('alerts/rules/q7', { promql: queues('a&b #1'), off: true });
+  await page
+    .getByRole('region', { name: 'Linked alert' })
+    .getByText(/^ended /)
+    .waitFor();
+  await page.getByRole('link', { name: 'History' }).click();
+  await page.locator('.alert', { hasText: 'q7' }).waitFor();
+});
+
+test('on a phone, the controls of Hosts take two lines until they are opened', async () => {
+  await page.goto(cluster.url);
+  await button('Options').waitFor();
+  assert.ok(((await page.locator('.head').boundingBox())?.height ?? 700) < 80);
+  await button('Options').click();
+  await button('Table').click();
+  await page.locator('.fleet').waitFor();
+});
+
+test('each role sees only the buttons that it may use', async () => {
+  for (const [role, expected] of [
+    ['viewer', []],
+    ['operator', ['Acknowledge', 'Silence 1 h', 'Plan a silence', 'Silence']],
+  ] as const) {
+    await page.route('**/api/v1/session', (route) => route.fulfill({ json: { token: { id: '1', name: '', role } } }));
+    await page.goto(`${cluster.url}/alerts?rule=q1`);
+    await button('Log out').waitFor();
+    await page.locator('.alert-text').click();
+    const buttons = () => page.locator('main button:not([aria-expanded])').allInnerTexts();
+    const seen = await buttons();
+    for (const name of ['Rules', 'Silences', 'Receivers 1']) {
+      await page.getByRole('link', { name }).click();
+      seen.push(...(await buttons()));
+    }
+    assert.equal(seen, expected);
+  }
+  assert.equal(problems, []);
+});
+
+test.run();

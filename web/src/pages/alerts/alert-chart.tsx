@@ -1,0 +1,88 @@
+// The small chart of an open alert.
+import { createMemo, createResource, createSignal, onCleanup, Show } from 'solid-js';
+import { type SparkData, Sparkline } from '../../charts/sparkline.tsx';
+import { ExploreLink } from '../../panels/explore-link.tsx';
+import { request } from '../../parts/api.ts';
+import { secondsOf, whenText } from '../../parts/format.ts';
+import type { Alert } from '../../store/alerts.ts';
+import { hostName } from '../../store/host.ts';
+import { seriesOf, specOf } from './alert-series.ts';
+import { forecastOf } from './forecast.ts';
+
+const SECONDS = 900;
+const STEP_MS = 10_000;
+
+/** The points of the series of the alert, or else of its host. If there is none, and the query returns just one series, uses that one. */
+async function queryPoints(query: string, { hostId, labels }: Alert) {
+  const end = Math.floor(Date.now() / STEP_MS) * (STEP_MS / 1000);
+  const range = { query, start: String(end - SECONDS), end: String(end), step: '10' };
+  const { data } = await request('POST /prometheus/api/v1/query_range', { form: range }).catch(() => ({
+    data: { result: [] },
+  }));
+  const isOwn = ([name, value]: [string, string]) => name === '__name__' || labels[name] === value;
+  const ofHost =
+    data.result.find(({ metric }) => Object.entries(metric).every(isOwn)) ??
+    data.result.find(({ metric }) => metric['instance'] === hostName(hostId));
+  const { values } = ofHost ?? (data.result.length === 1 ? data.result[0] : undefined) ?? { values: [] };
+  return { times: values.map(([time]) => time), values: values.map(([, value]) => Number(value)), end };
+}
+
+/** The last 15 minutes of the rule's value. If the rule looks ahead, its window and the forecast. */
+export function AlertChart(props: { alert: Alert }) {
+  const [turn, setTurn] = createSignal(0);
+  const timer = setInterval(() => setTurn((before) => before + 1), STEP_MS);
+  onCleanup(() => clearInterval(timer));
+  const [span, ahead] = [
+    () => secondsOf(props.alert.ruleNow?.window ?? ''),
+    () => secondsOf(props.alert.ruleNow?.ahead ?? ''),
+  ];
+  const threshold = () => props.alert.ruleNow?.threshold;
+  const [points] = createResource(
+    () => [turn()],
+    async () => {
+      const { fn = 'avg', promql } = props.alert.ruleNow ?? {};
+      if (promql !== undefined) return queryPoints(promql, props.alert);
+      const { selector, hosts } = seriesOf(props.alert);
+      const range =
+        ahead() === 0
+          ? { step: '10s', start: '-15m' }
+          : { step: `${Math.ceil(span() / 12)}s`, start: `-${Math.ceil(3 * span())}s` };
+      const query = { metric: selector, fn, hosts: hosts.join(), ...range };
+      const { series } = await request('GET /api/v1/aggregate', { query }).catch(() => ({ series: [] }));
+      const [{ timestamps, values } = { timestamps: [], values: [] }] = series;
+      return { times: timestamps.map((time) => time / 1000), values, end: (timestamps.at(-1) ?? 0) / 1000 };
+    },
+  );
+  const data = createMemo((): SparkData => {
+    const past = points.latest ?? { times: [], values: [], end: 0 };
+    const forecast =
+      ahead() === 0 ? undefined : forecastOf(past, { window: span(), ahead: ahead(), threshold: threshold() ?? 0 });
+    return forecast === undefined ? past : { ...past, forecast, end: forecast.to[0] };
+  });
+  const isShare = () => props.alert.ruleNow?.metric.includes('.utilization') === true;
+  return (
+    <div class="alert-chart">
+      <ExploreLink
+        spec={specOf(props.alert, STEP_MS / 1000)}
+        when={ahead() === 0 ? SECONDS : 3 * span()}
+        about={props.alert.rule}
+      />
+      <Sparkline
+        data={data}
+        seconds={data().forecast === undefined ? SECONDS : data().end - (data().times[0] ?? 0)}
+        {...(isShare() ? { top: 1 } : {})}
+        {...(threshold() === undefined ? {} : { threshold: threshold() as number })}
+        label={`${props.alert.text}: ${data().forecast === undefined ? 'last 15 minutes' : 'trend and forecast'}`}
+      />
+      <Show when={ahead() === 0}>
+        <p class="muted small">Last 15 minutes</p>
+      </Show>
+      <Show when={data().forecast?.reaches}>
+        <p class="muted small">
+          At this rate, {isShare() && threshold() === 1 ? 'full' : 'at the threshold'} around{' '}
+          {whenText(data().end * 1000)}
+        </p>
+      </Show>
+    </div>
+  );
+}

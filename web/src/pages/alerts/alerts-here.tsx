@@ -1,0 +1,52 @@
+// The firing alerts of a host, a check or the cluster, on its own page. Messages link to these pages, so one tap there acknowledges.
+import { createMemo, For, Show } from 'solid-js';
+import { rankOf } from '../../../../src/core/alerts/severity.ts';
+import { link, query } from '../../frame/address.ts';
+import { count } from '../../parts/format.ts';
+import { type Alert, activeAlerts } from '../../store/alerts.ts';
+import { Acknowledge } from './acknowledge.tsx';
+import { alertPath, subjectPath } from './alert-facts.ts';
+import { Severity } from './severity.tsx';
+
+const SHOWN = 3;
+
+/** @param props.path the `subjectPath` of the alerts. */
+export function AlertsHere(props: { path: string; firedBeforeMs?: number | undefined }) {
+  // The range in a message's link begins 15 minutes before its alert fired (`linkOf` in core/alerts/messages/facts.ts).
+  const linkedMs = Number(query('from')) + 15 * 60_000;
+  const rank = ({ firedMs, severity }: Alert) => (firedMs === linkedMs ? -1 : rankOf(severity));
+  const alerts = createMemo(() =>
+    activeAlerts()
+      .filter((alert) => ['firing', 'recovering'].includes(alert.state) && subjectPath(alert) === props.path)
+      .filter(({ firedMs }) => firedMs < (props.firedBeforeMs ?? Number.POSITIVE_INFINITY))
+      .sort((a, b) => rank(a) - rank(b)),
+  );
+  return (
+    <Show when={alerts().length > 0}>
+      <section class="card alerts-here" aria-label="Active alerts">
+        <For each={alerts().slice(0, SHOWN)}>
+          {(alert) => (
+            <div>
+              <a href={link(alertPath(alert))}>
+                <Severity of={alert.severity} /> <span>{alert.text}</span>
+              </a>
+              <Show when={alert.state === 'recovering'}>
+                <span class="pill" data-tone="ok">
+                  recovering
+                </span>
+              </Show>
+              <Show when={alert.acknowledged} fallback={<Acknowledge alerts={[alert]} />}>
+                <span class="muted small">acknowledged by {alert.acknowledged?.by}</span>
+              </Show>
+            </div>
+          )}
+        </For>
+        <Show when={alerts().length > SHOWN}>
+          <a class="small" href={link(`/alerts?about=${encodeURIComponent(props.path)}`)}>
+            {count(alerts().length - SHOWN, 'more alert')}
+          </a>
+        </Show>
+      </section>
+    </Show>
+  );
+}

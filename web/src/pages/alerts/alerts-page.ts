@@ -1,0 +1,10 @@
+import { lazy } from 'solid-js';
+import type { Page } from '../page.ts';
+
+export const alertsPage: Page = {
+  path: /^\/alerts$/,
+  section: 'Alerts',
+  title: () => 'Alerts',
+  keys: [['/', 'search']],
+  view: lazy(async () => ({ default: (await import('./alerts.tsx')).Alerts })),
+};

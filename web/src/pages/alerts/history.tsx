@@ -1,0 +1,41 @@
+// The tab "History": the alerts that have ended.
+import { createMemo, createSignal, For, Show } from 'solid-js';
+import { count } from '../../parts/format.ts';
+import { isLoaded, pastAlerts } from '../../store/alerts.ts';
+import { AlertDetails } from './alert-details.tsx';
+import { searchText } from './alert-facts.ts';
+import { AlertRow } from './alert-row.tsx';
+import { createPaging, findIn } from './long-list.tsx';
+
+const SHOWN = 50;
+
+export function History(props: { search: () => string }) {
+  const list = createPaging(
+    createMemo(() => findIn(pastAlerts(), searchText, props.search())),
+    SHOWN,
+  );
+  return (
+    <Show
+      when={pastAlerts().length > 0}
+      fallback={<p class="card empty muted">{isLoaded() ? 'No alert has ended yet.' : 'Asking the brokers …'}</p>}
+    >
+      <section class="card alert-list">
+        <header>
+          <p>The last {count(pastAlerts().length, 'alert')} that ended</p>
+          <span class="wide-only">Lasted</span>
+        </header>
+        <For each={list.shown()} fallback={<p class="empty muted">No alert matches.</p>}>
+          {(alert) => {
+            const [isOpen, setOpen] = createSignal(false);
+            return (
+              <AlertRow alerts={[alert]} isOpen={isOpen()} onToggle={() => setOpen(!isOpen())}>
+                <AlertDetails alert={alert} silencedUntil={0} />
+              </AlertRow>
+            );
+          }}
+        </For>
+        <list.More />
+      </section>
+    </Show>
+  );
+}
