@@ -30,6 +30,7 @@ function settingsText(check: Check): string {
     Object.keys(headers).length > 0 && `sends ${Object.keys(headers).join(', ')}`,
     ca && 'trusts its own authority',
     insecure && 'accepts an invalid certificate',
+    ...(check.warnings ?? []).map((warning) => `warning: ${warning}`),
   ]
     .filter(Boolean)
     .join(' · ');

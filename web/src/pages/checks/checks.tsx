@@ -54,7 +54,7 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
       <input
         required
         aria-label="URL to check"
-        placeholder="example.com, https://…, tcp://db:5432, tls://mail:993 or dns://example.com"
+        placeholder="example.com, https://…, tcp://db:5432, tls://mail:993, smtp://mail, ping://router or dns://example.com"
         inputmode="url"
         autocomplete="off"
         autocapitalize="off"
