@@ -26,7 +26,7 @@ const ACTORS = [
   ...['agent', 'fleet', 'ingest'],
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
   ...['protocols', 'promql', 'targets', 'checks', 'alerts', 'mcp'],
-  ...['dashboards', 'annotations'],
+  ...['dashboards', 'annotations', 'status-pages'],
   ...['broker', 'dashboard', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */

@@ -25,6 +25,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   why: async () => (await import('./why.ts')).whyCommand,
   alerts: async () => (await import('./alerts/alerts.ts')).alertsCommand,
   checks: async () => (await import('./checks/checks.ts')).checksCommand,
+  'status-pages': async () => (await import('./status-pages.ts')).statusPagesCommand,
   dashboards: async () => (await import('./dashboards/dashboards.ts')).dashboardsCommand,
   annotate: async () => (await import('./dashboards/annotations.ts')).annotateCommand,
   annotations: async () => (await import('./dashboards/annotations.ts')).annotationsCommand,

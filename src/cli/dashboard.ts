@@ -12,6 +12,7 @@ import { askOverChannel } from '../actors/inspector/machine-channel.ts';
 import { mcpRoute } from '../actors/mcp/mcp-route.ts';
 import { protocolRoutes } from '../actors/protocols/protocol-routes.ts';
 import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
+import { createPublicPages } from '../actors/status-pages/public-routes.ts';
 import { openProgramArchives } from '../actors/stores/program-archive.ts';
 import { packageRoot } from '../actors/stores/package-root.ts';
 import { createGate } from '../actors/transports/access.ts';
@@ -98,7 +99,7 @@ const PAGES = [
 const STREAM_PATH = '/api/v1/stream';
 
 /** A release accepted these as a base path, before the dashboard had them. They are then missing only behind a proxy that removes the path. */
-const NEWER_PATHS = new Set(['targets', 'settings', 'mcp']);
+const NEWER_PATHS = new Set(['targets', 'ping', 'status', 'settings', 'mcp']);
 
 const isOwnSegment = (segment: string): boolean =>
   segment === 'assets' ||
@@ -172,8 +173,10 @@ async function runDashboard(values: Values): Promise<number> {
     clock,
     warn,
   });
+  const status = createPublicPages({ ask: askBrokers, pool: dashboard.pool, clock, warn });
   const routes = [
-    ...dashboard.routes,
+    ...dashboard.routes.map(status.watch),
+    ...status.routes,
     ...faults.routes,
     ...protocolRoutes(samples),
     ...installRoutes({ pool: dashboard.pool, archives: openProgramArchives(), certificates }),
@@ -198,7 +201,7 @@ async function runDashboard(values: Values): Promise<number> {
   // Processes that were paused from the Cluster page would not notice that their supervisor is gone.
   for (const pid of faults.frozen()) resume(pid);
   subscription.unsubscribe();
-  for (const part of [tokens, logins, samples, dashboard, sockets, sessions]) part.stop();
+  for (const part of [status, tokens, logins, samples, dashboard, sockets, sessions]) part.stop();
   await new Promise<void>((done) => http.stop(done));
   clients.close();
   return 0;

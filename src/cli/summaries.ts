@@ -18,6 +18,7 @@ export const SUMMARIES = {
   why: 'show what has changed on a host, and since when',
   alerts: 'list and acknowledge alerts, check and test rules, silence hosts, send test messages',
   checks: 'list, add, export, apply and delete checks of services and jobs',
+  'status-pages': 'publish the state of some checks, and notes about incidents',
   dashboards: 'list, export, apply and delete saved dashboards',
   annotate: 'add a line of text, such as a deploy, to the charts of some hosts',
   annotations: 'list and delete the lines of text that charts show',

@@ -4,6 +4,7 @@ import { assert } from './assert.ts';
 import { alerts } from './limits/alerts.ts';
 import { health, memory, moving, overload, peers, supervisor, transport } from './limits/brokers.ts';
 import { checks } from './limits/checks.ts';
+import { statusPages } from './limits/status-pages.ts';
 import { annotations, dashboards } from './limits/dashboards.ts';
 import { http, mcp } from './limits/http.ts';
 import { kubernetes } from './limits/kubernetes.ts';
@@ -246,6 +247,7 @@ export const limits = {
   alerts,
   logLines,
   checks,
+  statusPages,
   agent,
   fleet,
   inspector: {

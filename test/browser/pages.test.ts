@@ -679,7 +679,7 @@ test('a check is added from an address, changed and deleted, and a job gets its 
   await page.getByLabel('Name').fill('backup');
   await page.getByRole('button', { name: 'Save check' }).click();
   const command = await page.locator('[data-check="backup"] code').innerText();
-  assert.ok((await fetch(command.split(' ').at(-1) ?? '', { method: 'POST' })).ok);
+  assert.ok((await fetch(command.split(' ').at(-1)?.replace('$?', '0') ?? '')).ok);
   await page.locator('[data-check="backup"][data-state="up"]').waitFor();
 });
 

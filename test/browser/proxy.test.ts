@@ -4,6 +4,7 @@
 /// <reference lib="dom" />
 // A dashboard with a login, under /vedette, behind nginx with the block of docs/proxy.md, and with the mistakes that people make in it.
 import { readFileSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { firstValueFrom } from 'rxjs';
@@ -59,7 +60,7 @@ async function run(...args: string[]): Promise<string> {
 test.before(async () => {
   browser = await launchBrowser();
   context = await browser.newContext({ ignoreHTTPSErrors: true });
-  base = await freePortBase(8);
+  base = await freePortBase(9);
   const [grpc = '', http = '', dashboard = ''] = [1, 2, 3].map((at) => `127.0.0.1:${base + at}`);
   await run('certs', 'init', '--dir', certs, '--hosts', 'example.com');
   ca = readFileSync(join(certs, 'ca.crt'), 'utf8');
@@ -206,6 +207,57 @@ test('a program reads with a token and a private authority, and is told which of
   assert.match((await failureOf(connect(url, { ca }).hosts())).message, 'the option token');
   assert.match((await failureOf(connect(`http://127.0.0.1:${base + 3}`).hosts())).message, 'try https://');
   assert.match((await failureOf(connect(url.replace('https', 'http')).hosts())).message, 'try https://');
+});
+
+test('an admin publishes a status page with a note, and its own proxy exposes nothing else', async () => {
+  await connect(urlOf('documented'), { token, ca }).request('PUT /api/v1/checks/{name}', {
+    params: { name: 'backup' },
+    body: { heartbeat: '1h' },
+  });
+  const page = await browser.newPage({ ignoreHTTPSErrors: true });
+  await page.goto(`${urlOf('documented')}/checks`);
+  await page.getByLabel('Token').fill(token);
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  await press('Log in');
+  await press('New status page');
+  for (const [label, text] of Object.entries({ Title: 'Acme', 'Name, as in': 'acme', backup: 'Export' }))
+    await page.getByRole('dialog').getByLabel(label).fill(text);
+  await press('Publish');
+  await press('Add note');
+  await page.getByLabel('Text for everybody').fill('<b>Slow</b>');
+  await press('Publish');
+  await press('End');
+  await page.close();
+
+  const port = base + 9;
+  const changes: Changes = [
+    ['listen 443', `listen 127.0.0.1:${port}`],
+    ['127.0.0.1:8080', `127.0.0.1:${base + 3}`],
+    ['/etc/ssl/example.com.crt', join(certs, 'dashboard.crt')],
+    ['/etc/ssl/example.com.key', join(certs, 'dashboard.key')],
+    ['/etc/ssl/vedette-ca.crt', join(certs, 'ca.crt')],
+  ];
+  const own = await startNginx([documentedServer(changes, 'docs/status-page.md')], port);
+  const visitor = await browser.newPage({ ignoreHTTPSErrors: true, javaScriptEnabled: false });
+  for (const url of [`https://localhost:${port}/`, `${urlOf('documented')}/status/acme`]) {
+    await visitor.goto(url);
+    assert.match(await visitor.innerText('main'), '<b>Slow</b>');
+    await visitor.getByRole('link', { name: 'JSON' }).click();
+    await visitor.getByText('"title":"Acme"').waitFor();
+  }
+  for (const path of [
+    '/healthz',
+    '/status/../healthz',
+    '/status/..\\healthz',
+    '/status/%2e%2e/login',
+    '/status/other',
+  ]) {
+    const status = new Promise((resolve) =>
+      get({ host: 'localhost', port, path, ca }, (answer) => resolve(answer.resume().statusCode)),
+    );
+    assert.is(await status, 404, path);
+  }
+  own.stop();
 });
 
 test.run();

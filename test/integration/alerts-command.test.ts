@@ -291,7 +291,9 @@ test('`checks` adds, applies, lists and deletes checks, and prints no secret', a
   assert.equal([check.method, check.body], ['PUT', '…']);
   const file = join(directory, 'checks.yml');
   writeFileSync(file, 'checks:\n  backup: { heartbeat: 25h }\n  db: tcp://127.0.0.1:1\n');
-  assert.match((await checks('add', 'backup', '--heartbeat', '25h')).output, '/api/v1/checks/backup/ping');
+  const advice = (await checks('add', 'backup', '--heartbeat', '25h')).output;
+  assert.match(advice, `${(await checks('url', 'backup')).output.trim()}/$?`);
+  assert.is((await checks('pause', check.name)).output, '127.0.0.1-1 is paused\n');
   assert.is((await checks('apply', file)).output, 'backup is stored already\ndb is stored\n');
   assert.is((await checks('add', 'db', '127.0.0.1:2')).code, 1);
   assert.is((await checks('delete', 'db')).output, 'db is deleted\n');

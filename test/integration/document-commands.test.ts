@@ -52,10 +52,12 @@ const DOCUMENTS = {
   },
   'checks/shop': { ...CHECK, expect: { text: TEXT } },
   'checks/job': { heartbeat: '25h' },
+  'checks/nightly': { cron: '*/5 3 * * *', zone: 'Europe/Berlin', paused: true },
+  'status-pages/own': { title: 'Acme', checks: { 'Web shop': 'shop', Export: 'job' } },
   'dashboards/own': { description: TEXT, panels: [{ title: TEXT, query: 'up' }] },
   'silences/own': { hosts: ['*'], for: '1h' },
 };
-const COMMANDS = ['alerts', 'checks', 'dashboards'];
+const COMMANDS = ['alerts', 'checks', 'dashboards', 'status-pages'];
 const fileOf = (command: string): string => join(directory, `${command}.yml`);
 
 test.before(async () => {

@@ -197,7 +197,7 @@ async function keepViews({ call }: Client): Promise<void> {
 async function manageChecks({ call }: Client): Promise<void> {
   const params = { name: 'own' };
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}/?key=secret`;
-  const check: Required<Omit<Json<'NewCheck'>, 'heartbeat'>> = {
+  const check: Required<Omit<Json<'NewCheck'>, 'heartbeat' | 'cron' | 'zone' | 'grace' | 'paused'>> = {
     ...{ url, every: '1s', timeout: '5s', from: {}, expect: { status: 200 }, version: 0 },
     ...{ headers: { 'X-Key': 'secret' }, ca: '', insecure: true, method: 'POST', body: 'a=1' },
   };
@@ -207,9 +207,24 @@ async function manageChecks({ call }: Client): Promise<void> {
   await call('GET /api/v1/checks');
   await call('GET /api/v1/availability', { query: { over: 'month' } });
   await call('PUT /api/v1/checks/{name}', { params, body: { heartbeat: '1h' } });
-  await call('POST /api/v1/checks/{name}/ping', { params });
+  await call('PUT /api/v1/checks/{name}', { params, body: { cron: '@daily', zone: 'UTC', grace: '1h', paused: true } });
+  const { pingUrl } = await call('POST /api/v1/checks/{name}/ping-url', { params });
+  const ofPing = { params: { ...params, secret: pingUrl.slice(-32), result: '0' } };
+  for (const key of routeKeys) if (entryOf(key).answer === 'Ping') await call(key, ofPing as Call<RouteKey>);
   await call('DELETE /api/v1/checks/{name}', { params });
   assert.not.match(JSON.stringify(await broker.call('GET /api/v1/audit')), 'secret');
+}
+
+async function publishStatus({ server, call }: Client): Promise<void> {
+  const params = { name: server };
+  await call('PUT /api/v1/status-pages/{name}', { params, body: { title: 'Acme', checks: { Shop: 'shop' } } });
+  const { id } = await call('POST /api/v1/status-pages/{name}/notes', { params, body: { text: 'Slow' } });
+  await call('POST /api/v1/status-pages/{name}/notes/{id}/end', { params: { ...params, id } });
+  await call('GET /api/v1/status-pages/{name}', { params });
+  if (server === 'dashboard')
+    for (const end of ['', '/status.json', '/badge.svg'] as const) await call(`GET /status/{name}${end}`, { params });
+  await call('DELETE /api/v1/status-pages/{name}/notes/{id}', { params: { ...params, id } });
+  await call('DELETE /api/v1/status-pages/{name}', { params });
 }
 
 async function speakProtocols({ server, call, post, form }: Client): Promise<void> {
@@ -239,7 +254,16 @@ async function inspect({ call }: Client): Promise<void> {
 
 for (const client of [broker, dashboard]) {
   test(`a ${client.server} answers as the table says`, async () => {
-    for (const story of [readHosts, manageCluster, manageAlerts, manageChecks, keepViews, speakProtocols, inspect])
+    for (const story of [
+      readHosts,
+      manageCluster,
+      manageAlerts,
+      manageChecks,
+      publishStatus,
+      keepViews,
+      speakProtocols,
+      inspect,
+    ])
       await story(client);
   });
 }

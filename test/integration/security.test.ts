@@ -401,6 +401,37 @@ test('a dashboard passes on the samples, annotations and calls of an agent, but 
   for (const address of [broker, dashboard]) assert.equal(await statuses(own.token, address), [200, 403, 403]);
 });
 
+test('only admins see the secret URL of a job, which needs no token; a cookie never reports a job', async () => {
+  const path = '/api/v1/checks/nightly';
+  const operator = await create({ role: 'operator' });
+  const read = async (token: string, address: string, what = path) => JSON.stringify(await ask(token, address, what));
+  const statusOf = (url: string, method = 'GET', headers = {}) =>
+    new Promise((resolve, reject) => {
+      const options = { method, headers, ca: readFileSync(join(directory, 'ca.crt')) };
+      request(url, options, (response) => resolve(response.resume().statusCode))
+        .on('error', reject)
+        .end();
+    });
+  await ask(admin.token, dashboard, path, 'PUT', { cron: '0 3 * * *' });
+  for (const address of [broker, dashboard]) {
+    const [url = ''] = /https:[^"]+/.exec(await read(admin.token, address)) ?? [];
+    assert.match(url, `https://${address}/ping/nightly/`);
+    assert.equal([await statusOf(url), await statusOf(`${url}/3`, 'HEAD')], [200, 200]);
+    assert.match(await read(operator.token, address), 'exit code 3');
+    assert.is(await statusOf(url.replace('nightly', 'backup')), 404);
+    for (const method of ['GET', 'HEAD', 'POST'])
+      assert.is(
+        await statusOf(`https://${address}${path}/ping`, method, { Cookie: `vedette-session=${admin.token}` }),
+        401,
+      );
+    assert.is((await ask(operator.token, address, `${path}/ping-url`, 'POST', {})).status, 403);
+    await ask(admin.token, address, `${path}/ping-url`, 'POST', {});
+    assert.is(await statusOf(url), 404);
+    for (const what of [path, '/api/v1/checks', '/api/v1/audit'])
+      assert.not.match(await read(operator.token, address, what), '/ping/');
+  }
+});
+
 test('an agent gets the secrets of a check only for the labels that its token is bound to', async () => {
   const connection = ['--brokers', grpc, '--certs', directory, '--token', admin.token];
   const flags = ['--role', 'agent', '--hosts', 'web-*', '--label', 'region=eu-*', '--json'];

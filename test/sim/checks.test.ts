@@ -372,7 +372,64 @@ test("a job's last call outlives all brokers, and a late job is one alert", asyn
   await assert.rejects(ping('backup'), /there is no check "backup"/);
   assert.equal((await put('backup', { heartbeat: '1h' })).lastPingMs, null);
   await put('shop', SHOP);
-  await assert.rejects(ping('shop'), /only one with heartbeat takes calls/);
+  await assert.rejects(ping('shop'), /only one with heartbeat or cron takes calls/);
+});
+
+test('a job with a schedule is late after its grace time, and down from a failure until a success', async () => {
+  const { cluster, told, call, put, get, receive } = await started();
+  await receive('ops');
+  const { pingUrl = '', dueMs } = await put('backup', { cron: '1 13 * * *', zone: 'Europe/Berlin', grace: '10s' });
+  assert.equal(dueMs, NOW + 70_000);
+  await cluster.advance(80_000);
+  assert.deepEqual(told, [
+    'ops firing: Check backup is down: the job has never called, and was due within 10s of 2026-01-01 12:01 UTC',
+  ]);
+  const after = (end: string) => call(pingUrl + end).then(() => get('backup'));
+  assert.equal((await after('')).dueMs, NOW + DAY_MS + 70_000);
+  assert.equal((await after('/2')).reason, 'the job has failed with exit code 2 at 2026-01-01 12:01 UTC');
+  assert.deepEqual([(await after('/0')).state, (await after('/fail')).state], ['up', 'down']);
+  await assert.rejects(after('/start'), /it must be fail, or an exit code/);
+  assert.equal((await put('backup', { heartbeat: '1h' })).pingUrl, pingUrl);
+  await call('/api/v1/checks/backup', 'DELETE');
+  await cluster.advance(10);
+  await put('backup', { heartbeat: '1h' });
+  await assert.rejects(after(''), /no job has this URL/);
+});
+
+test('a paused check does not run and has no alert, and a resumed job has time for its next call', async () => {
+  const { cluster, told, service, put, agent, receive } = await started();
+  const { runs } = agent('a');
+  await receive('ops');
+  service.status = 502;
+  await put('shop', SHOP);
+  await put('backup', { heartbeat: '10s' });
+  await cluster.advance(20_000);
+  for (const name of ['shop', 'backup']) assert.equal((await put(name, { paused: true })).reason, 'paused');
+  await cluster.advance(5_000);
+  const before = runs.length;
+  await cluster.advance(15_000);
+  assert.deepEqual([runs.length, told.filter((text) => text.includes('ended')).length], [before, 2]);
+  assert.equal((await put('shop', { paused: false })).every, '2s');
+  assert.equal((await put('backup', { paused: false })).state, 'unknown');
+  await cluster.advance(25_000);
+  assert.equal(told.filter((text) => text.includes('firing')).length, 4);
+});
+
+test('a job of release 0.2.0 gets its secret URL with the new format, which schedules, pauses and failures need', async () => {
+  const { cluster, call, put, get } = await started(1, { holdsFormats: true });
+  async function restart(options = {}) {
+    for (const id of cluster.ids) cluster.crash(id);
+    for (const id of cluster.ids) cluster.start(id, options);
+    await cluster.until('the brokers are ready', allReady(cluster));
+    await cluster.advance(3_000);
+  }
+  await restart({ readsFormats: ['samples', 'alerts'] });
+  assert.equal((await put('backup', { heartbeat: '1h' })).pingUrl, undefined);
+  for (const body of [{ cron: '@daily' }, { paused: true }]) await assert.rejects(put('backup', body), /"cron" is off/);
+  await assert.rejects(call('/api/v1/checks/backup/ping/fail'), /"cron" is off/);
+  await restart();
+  await call((await get('backup')).pingUrl ?? '');
+  assert.equal((await get('backup')).state, 'up');
 });
 
 test('only the agents get the secrets of a check, and a change need not repeat them', async () => {

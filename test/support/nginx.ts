@@ -1,4 +1,4 @@
-// Runs nginx with the block of docs/proxy.md.
+// Runs nginx with a block of the docs.
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -7,16 +7,15 @@ import * as assert from 'uvu/assert';
 import { tempDirectory } from './temp.ts';
 import { until } from './until.ts';
 
-const DOCUMENTED = /```nginx\n(.*?)```/s.exec(readFileSync('docs/proxy.md', 'utf8'))?.[1] ?? '';
-
 export type Changes = readonly (readonly [from: string, to: string])[];
 
 /** The documented block with some texts replaced. Each must be in it. */
-export function documentedServer(changes: Changes): string {
+export function documentedServer(changes: Changes, file = 'docs/proxy.md'): string {
+  const documented = /```nginx\n(.*?)```/s.exec(readFileSync(file, 'utf8'))?.[1] ?? '';
   return changes.reduce((block, [from, to]) => {
-    assert.ok(block.includes(from), `the block in docs/proxy.md has no "${from}"`);
+    assert.ok(block.includes(from), `the block in ${file} has no "${from}"`);
     return block.replace(from, () => to);
-  }, DOCUMENTED);
+  }, documented);
 }
 
 /** Resolves when nginx listens on `port`. It ends with the test. */

@@ -44,9 +44,12 @@ test('every gRPC method that a broker serves has a rule', async () => {
 });
 
 const READERS = 'viewer admin dashboard operator';
+const pings = (path: string) => ['GET', 'POST'].flatMap((verb) => [`${verb} ${path}`, `${verb} ${path}/{result}`]);
 /** The callers of each route that is neither a GET for `READERS` nor a change for admins. */
 const EXCEPTIONS: Record<string, string[]> = {
   'nobody viewer agent admin dashboard operator': [
+    ...pings('/ping/{name}/{secret}'),
+    ...['', '/status.json', '/badge.svg'].map((end) => `GET /status/{name}${end}`),
     'GET /healthz',
     'GET /readyz',
     'POST /login',
@@ -77,9 +80,12 @@ const EXCEPTIONS: Record<string, string[]> = {
     'PUT /api/v1/dashboards/{name}',
     'DELETE /api/v1/dashboards/{name}',
     'DELETE /api/v1/annotations/{id}',
+    'POST /api/v1/status-pages/{name}/notes',
+    'POST /api/v1/status-pages/{name}/notes/{id}/end',
+    'DELETE /api/v1/status-pages/{name}/notes/{id}',
   ],
   'agent admin operator': ['POST /api/v1/annotations'],
-  'agent admin': ['POST /api/v1/checks/{name}/ping'],
+  'agent admin': pings('/api/v1/checks/{name}/ping'),
   'agent admin dashboard': ['POST /otlp/v1/metrics', 'POST /prometheus/api/v1/write'],
   admin: ['GET /api/v1/tokens'],
   dashboard: ['GET /api/v1/tokens/known', 'POST /api/v1/tokens/used', 'POST /api/v1/logins/redeem'],

@@ -22,13 +22,13 @@ export const TOKEN_HOST_LENGTH_MAX = 128;
 export const SESSION_COOKIE = 'vedette-session';
 
 /**
- * - `anyone`: no token is needed. Only for health checks and logging in.
+ * - `anyone`: no token is needed. The route says why.
  * - `any-token`: every role.
  * - `viewer`: reads. Operators and admins may do it, too.
  * - `operator`: acknowledges, silences, edits dashboards, and reads log lines and the audit log. Admins may do it, too.
  * - `annotate`: adds annotations. Agents, operators and admins may do it.
  * - `samples`: reports metrics. Agents and admins may do it, and dashboards for their callers.
- * - `agent`: runs checks, and reports jobs. Admins may do it, too.
+ * - `agent`: runs checks, and reports jobs. Admins may do it, too, but not with a cookie.
  * - `dashboard`: requests of dashboards to brokers.
  * - `broker`: requests between the brokers of a cluster.
  * - `join`: adds a broker. Admins may do it, and the new broker itself.

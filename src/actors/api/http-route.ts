@@ -17,6 +17,8 @@ export interface HttpRequest {
   readonly signal?: AbortSignal;
   /** The same for all requests on one connection. */
   readonly connection?: string;
+  /** The URL by which the caller has reached this server, with the base path. The caller chooses it, so show it to nobody else. */
+  readonly serverUrl?: string;
 }
 
 /** A response that needs more than a JSON body with status 200. Create it with `reply`. */

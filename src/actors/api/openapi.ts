@@ -84,7 +84,10 @@ function operationOf(key: RouteKey, server: Server): Node {
     operationId: operationIdOf(key),
     summary,
     description: access === 'anyone' ? 'Needs no token.' : `Needs a token with the role ${roles.join(' or ')}.`,
-    security: access === 'anyone' ? [] : [{ token: [] }, ...(server === 'dashboard' ? [{ cookie: [] }] : [])],
+    security:
+      access === 'anyone'
+        ? []
+        : [{ token: [] }, ...(server === 'dashboard' && access !== 'agent' ? [{ cookie: [] }] : [])],
     ...(parameters.length > 0 && { parameters }),
     ...(body !== null && { requestBody: { required: true, content: body } }),
     responses: {

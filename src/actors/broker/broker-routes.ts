@@ -20,6 +20,7 @@ import { commonRoutes } from '../api/common-routes.ts';
 import { hostRoutes } from '../queries/host-routes.ts';
 import { createLocalPool } from '../api/query-client.ts';
 import { queryRoutes } from '../promql/query-routes.ts';
+import { statusPageRoutes } from '../status-pages/status-page-routes.ts';
 import { route } from '../api/route.ts';
 
 export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector, metricsText: () => string): Route[] {
@@ -48,6 +49,7 @@ export function brokerRoutes(broker: Broker, clock: Clock, inspector: Inspector,
     ...groupRoutes(broker.admin),
     ...alertRoutes(broker.alerts, clock),
     ...checkRoutes(broker.checks),
+    ...statusPageRoutes(broker.documents, broker.checks),
     ...accessRoutes(broker.access, clock),
     ...hostRoutes(pool),
     ...queryRoutes(pool, clock),

@@ -79,6 +79,7 @@ export function createControlClients({
   stops.add(recordingRules);
   const checks = createChecks({
     ...documents,
+    newSecret: broker.newSecret,
     isLeading,
     leader,
     tokenHosts,

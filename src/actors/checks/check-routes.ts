@@ -1,14 +1,42 @@
 // Checks over HTTP (docs/checks.md).
 import { checkKind } from '../../core/checks/stored-check.ts';
 import { invalidArgument } from '../../core/errors.ts';
-import type { Route } from '../api/http-route.ts';
+import { changed, isReply, type Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
+import type { RouteKey } from '../api/table/routes.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import type { Checks } from './checks.ts';
+import { hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
+
+const PINGS = [
+  '/api/v1/checks/{name}/ping',
+  '/api/v1/checks/{name}/ping/{result}',
+  '/ping/{name}/{secret}',
+  '/ping/{name}/{secret}/{result}',
+] as const;
+
+function addPingUrls({ jobs }: Checks, plain: Route): Route {
+  if (!hasPingUrls(`${plain.method} ${plain.path}` as RouteKey)) return plain;
+  return {
+    ...plain,
+    async handle(request) {
+      const answer = await plain.handle(request);
+      if (seesPingUrls(request)) await jobs.prepareUrls();
+      const complete = (body: unknown) => withPingUrls(body, request, ({ name = '' }) => jobs.pingPath(name));
+      return isReply(answer) ? { ...answer, body: complete(answer.body) } : complete(answer);
+    },
+  };
+}
 
 export const checkRoutes = (checks: Checks): Route[] => [
-  ...documentRoutes(checkKind, checks),
-  route('POST /api/v1/checks/{name}/ping', ({ params }) => checks.ping(params.name)),
+  ...documentRoutes(checkKind, checks).map((plain) => addPingUrls(checks, plain)),
+  ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
+    route(key, ({ params }) => checks.jobs.ping(params)),
+  ),
+  route('POST /api/v1/checks/{name}/ping-url', async ({ params: { name }, serverUrl = '' }) => {
+    await checks.jobs.replaceUrl(name);
+    return changed({ name, pingUrl: serverUrl + checks.jobs.pingPath(name) }, `replaced the URL of the job ${name}`);
+  }),
   route('GET /api/v1/availability', ({ query, signal }) => {
     const over = query.get('over') || 'day';
     if (over === 'day' || over === 'month') return checks.availability(over, signal);

@@ -1,47 +1,51 @@
 // The checks of a broker (docs/checks.md): their documents, the calls of jobs, and their states.
+import { jobVerdict } from '../../core/checks/job.ts';
 import { shownCheck } from '../../core/checks/secrets.ts';
-import { checkKind, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
+import type { checkKind, StoredCheck } from '../../core/checks/stored-check.ts';
 import { addressWarnings } from '../../core/checks/target.ts';
-import { jobVerdict, undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
+import { undecided, type Verdict, waitingFor } from '../../core/checks/vote.ts';
 import { describeError, VedetteError } from '../../core/errors.ts';
 import { foreignLabelWarnings } from '../../core/foreign-patterns.ts';
-import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import type { QueryPool } from '../api/query-client.ts';
 import type { Json } from '../api/table/json.ts';
 import type { DocumentHandlers, Listed } from '../control/document-routes.ts';
-import { type DocumentPorts, missingDocument, openDocuments, openStore } from '../control/document-store.ts';
+import { type DocumentPorts, openDocuments } from '../control/document-store.ts';
 import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
+import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
 import { watchOutages } from './outages.ts';
+import { scheduledCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
 /** Promises reject only with a VedetteError. */
 export interface Checks
   extends Pick<Votes, 'syncChecks' | 'readVotes'>,
     Required<DocumentHandlers<StoredCheck, typeof checkKind.path>> {
-  /** Resolves when a quorum has the call. */
-  ping(name: string): Promise<Json<'Ping'>>;
+  readonly jobs: Jobs;
+  /** Those of these checks that exist, with their states. */
+  named(names: ReadonlySet<string>): Promise<Listed<Json<'Check'>[]>>;
   availability(over: keyof typeof RANGES, signal?: AbortSignal): Promise<Json<'Availability'>>;
-  /** The verdict about each check, for alerts and availability. All are unknown unless this broker leads. */
+  /** The verdict about each check that is not paused, for alerts and availability. All are unknown unless this broker leads. */
   verdicts(): ReadonlyMap<string, Verdict>;
   stop(): void;
 }
 
 export interface ChecksPorts
-  extends DocumentPorts,
+  extends JobsPorts,
     Omit<VotesPorts, 'checks' | keyof DocumentPorts>,
     Pick<RecordingPorts, 'samples'> {
   readonly pool: QueryPool;
 }
 
 const NEW = waitingFor('its agents');
+const PAUSED = undecided('paused');
 const EXCUSED = waitingFor('the next call of the job');
 
 export function createChecks(ports: ChecksPorts): Checks {
-  const { caughtUp, clock } = ports;
-  const documents = openDocuments(checkKind, ports);
+  const { clock } = ports;
+  const documents = openDocuments(scheduledCheckKind, ports);
   const checks = documents.all;
-  const pings = openStore(pingKind, ports);
+  const jobs = createJobs(ports, checks);
   const votes = createVotes({ ...ports, checks });
   const outages = watchOutages(clock, () => ports.isLeading() || ports.leader() !== null);
   const recording = recordVerdicts({ ...ports, verdicts });
@@ -50,35 +54,36 @@ export function createChecks(ports: ChecksPorts): Checks {
   const servicesIn = (some: readonly Named[]): string[] =>
     some.flatMap(([name, { check }]) => (check.kind === 'service' ? [name] : []));
 
-  function lastPingOf([name, { createdMs }]: Named): Millis | null {
-    const ping = pings.all().get(name);
-    return ping?.createdMs === createdMs ? ping.atMs : null;
-  }
-
   /** @param voted the verdict if it is the check of a service. */
   function verdictOf(named: Named, voted = NEW): Verdict {
-    const [, { check, createdMs }] = named;
-    return check.kind === 'job' ? jobVerdict(check.heartbeatMs, createdMs, lastPingOf(named), clock.now()) : voted;
+    const [name, stored] = named;
+    const { check } = stored;
+    if (check.paused) return PAUSED;
+    if (check.kind !== 'job') return voted;
+    return jobVerdict(check, jobs.lastCall(name, stored), jobs.deadlines(name, stored, check), clock.now());
   }
 
   function verdicts(): ReadonlyMap<string, Verdict> {
-    const all = [...checks()];
+    const all = [...checks()].filter(([, { check }]) => !check.paused);
     const voted = votes.own(servicesIn(all));
     const sinceOutageMs = outages.sinceLastMs();
     // A job may have called while the brokers could not answer, so it gets the time for one more call.
-    const isExcused = ({ check }: StoredCheck): boolean =>
-      check.kind === 'job' && sinceOutageMs < Math.min(check.heartbeatMs, limits.checks.excusedMaxMs);
+    const isExcused = (name: string, stored: StoredCheck): boolean =>
+      stored.check.kind === 'job' &&
+      jobs.lastCall(name, stored)?.failure === undefined &&
+      sinceOutageMs < Math.min(stored.check.withinMs, limits.checks.excusedMaxMs);
     return new Map(
       all.map((named) => {
         const [name, stored] = named;
         const verdict = voted === null ? NEW : verdictOf(named, voted.get(name));
-        return [name, verdict.state === 'down' && isExcused(stored) ? EXCUSED : verdict];
+        return [name, verdict.state === 'down' && isExcused(name, stored) ? EXCUSED : verdict];
       }),
     );
   }
 
   function answerOf(named: Named, voted?: Verdict): Json<'Check'> {
-    const [name, { check, version }] = named;
+    const [name, stored] = named;
+    const { check, version } = stored;
     const { awaited: _, ...verdict } = verdictOf(named, voted);
     const from = check.kind === 'service' && verdict.agents.length === 0 ? check.from : {};
     const warnings = [
@@ -90,7 +95,8 @@ export function createChecks(ports: ChecksPorts): Checks {
       version,
       ...shownCheck(check),
       ...verdict,
-      lastPingMs: lastPingOf(named),
+      lastPingMs: jobs.lastCall(name, stored)?.atMs ?? null,
+      ...(check.kind === 'job' && !check.paused && { dueMs: jobs.deadlines(name, stored, check).dueMs }),
       ...(warnings.length > 0 && { warnings }),
     };
   }
@@ -113,42 +119,23 @@ export function createChecks(ports: ChecksPorts): Checks {
   }
 
   return {
-    ...{ get, verdicts, syncChecks: votes.syncChecks, readVotes: votes.readVotes },
+    ...{ get, jobs, verdicts, syncChecks: votes.syncChecks, readVotes: votes.readVotes },
     completeness: documents.completeness,
     list: () => describe([...checks()]),
+    named: (names) => describe([...checks()].filter(([name]) => names.has(name))),
     async put(name, written, version) {
       const before = documents.versionOf(name);
       const saved = await documents.save(name, written, version);
+      // The URL of a job comes from this broker's copy of the check.
+      if (saved.value.check.kind === 'job') await documents.completeness();
       // A check that has not changed still has its votes.
       const same = saved.version === before ? await get(name) : undefined;
       return same ?? answerOf([name, { ...saved.value, version: saved.version }]);
     },
     async remove(name) {
       const removed = await documents.remove(name);
-      // If this fails, `createdMs` keeps a later check from inheriting the call.
-      if (pings.all().has(name)) await pings.remove(name).catch(() => {});
+      await jobs.forget(name);
       return removed;
-    },
-    async ping(name) {
-      await caughtUp();
-      const stored = checks().get(name);
-      if (stored === undefined) throw missingDocument(checkKind, name);
-      const { check, createdMs } = stored;
-      if (check.kind !== 'job')
-        throw new VedetteError(
-          'FAILED_PRECONDITION',
-          `the check ${name} has a url; only one with heartbeat takes calls`,
-          { field: 'name' },
-        );
-      const [atMs, lastMs] = [Math.floor(clock.now()), lastPingOf([name, stored])];
-      // Each call is an entry in the log, and a script may call in a loop.
-      if (lastMs !== null && Math.abs(atMs - lastMs) < Math.min(limits.checks.pingMs, check.heartbeatMs / 10))
-        return { name, atMs: lastMs };
-      await pings.write(name, { atMs, createdMs }, pings.versionOf(name)).catch((error: unknown) => {
-        // Another call was recorded at the same moment.
-        if (!(error instanceof VedetteError && error.code === 'ABORTED' && error.field === 'version')) throw error;
-      });
-      return { name, atMs };
     },
     availability: (over, signal) =>
       readAvailability(ports.pool, [...checks().keys()], RANGES[over], clock.now(), signal),

@@ -4,6 +4,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { asksForLogs } from '../api/caller.ts';
 import { type HttpReply, reply, type Route } from '../api/http-route.ts';
+import { hasPingUrls, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
@@ -76,16 +77,19 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
   const forwarded = routeKeys.filter((key) => entryOf(key).at === 'forwarded');
   return forwarded.map((key) => {
     const [method, path] = splitKey(key);
-    return relayRoute(key, ({ params, query, caller, body, signal }) =>
-      ask(
+    return relayRoute(key, async (request) => {
+      const { params, query, caller, body, signal } = request;
+      const wantsUrls = hasPingUrls(key) && seesPingUrls(request);
+      const answer = await ask(
         key,
         fillPath(path, params, entryOf(key).query === undefined ? {} : query),
         // For all that a viewer may not do, the brokers check the rights of the user, never those of the dashboard.
-        method === 'GET' && entryOf(key).access === 'viewer' && !asksForLogs(query, caller)
+        method === 'GET' && entryOf(key).access === 'viewer' && !asksForLogs(query, caller) && !wantsUrls
           ? undefined
           : { method, body, token: caller?.tokenText ?? null, signal },
-      ).then(reply),
-    );
+      );
+      return reply(hasPingUrls(key) ? { ...answer, body: withPingUrls(answer.body, request) } : answer);
+    });
   });
 }
 

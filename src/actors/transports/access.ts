@@ -117,6 +117,13 @@ function watchToken(
   return stop;
 }
 
+/** A job may report by GET, which any link or picture makes a browser send. So neither its cookie nor its address may admit it. */
+function withoutBrowser(call: Call): Call {
+  if (String(call.headers['sec-fetch-site']).endsWith('-site'))
+    throw denied('Sec-Fetch-Site', 'the page of another site cannot report a job');
+  return { ...call, headers: { ...call.headers, cookie: undefined } };
+}
+
 export function createGate(options: GateOptions): Gate {
   const { tokens, needsTokens, warn, noteUse, clock = createRealClock() } = options;
   let waiting = 0;
@@ -198,7 +205,7 @@ export function createGate(options: GateOptions): Gate {
     check,
     async admit(access, call) {
       if (access === 'anyone') return { ...NO_TOKEN, role: 'guest', name: `from ${call.remoteAddress}` };
-      const caller = await identify(call);
+      const caller = await identify(access === 'agent' ? withoutBrowser(call) : call);
       checkRole(caller, access);
       return caller;
     },

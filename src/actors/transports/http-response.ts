@@ -45,6 +45,7 @@ export function send(
     response.setHeader('Content-Length', bytes.length);
     response.end(request.method === 'HEAD' ? undefined : bytes);
   };
+  if (response.hasHeader('Content-Encoding')) return finish(plain);
   if (plain.length < COMPRESS_BYTES_MIN || !/\bgzip\b/.test(String(request.headers['accept-encoding'] ?? '')))
     return finish(plain);
   response.setHeader('Content-Encoding', 'gzip');

@@ -132,7 +132,18 @@ export async function startHttpServer({
     if (method !== 'GET') await gate.admit(access, callOf(request));
     const { headers, socket } = request;
     const connection = `${socket.remoteAddress}:${socket.remotePort}`;
-    const answered = answerTo({ params, query: url.searchParams, headers, caller, body, signal, connection });
+    const isHttps = certificates !== null || headers['x-forwarded-proto'] === 'https';
+    const serverUrl = `${isHttps ? 'https' : 'http'}://${headers.host}${basePath}`;
+    const answered = answerTo({
+      params,
+      query: url.searchParams,
+      headers,
+      caller,
+      body,
+      signal,
+      connection,
+      serverUrl,
+    });
     const answer = await (access === 'viewer' ? unlessRevoked(answered, gate, caller, left) : answered);
     if (isPrivileged(access) && method !== 'GET') {
       const { change = changeText(method, url.pathname, body) } = isReply(answer) ? answer : {};

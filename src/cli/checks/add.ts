@@ -11,6 +11,7 @@ import type { Flags, Values } from '../common/flags.ts';
 import { jsonLine, printable } from '../common/printable.ts';
 import { hint } from '../common/process.ts';
 import { readTextFile } from '../common/read-file.ts';
+import { dueText, howToCall } from './jobs.ts';
 
 const FLAGS: Flags = {
   name: { value: 'NAME', help: 'add: the name of the check; by default, the host of its URL' },
@@ -26,6 +27,9 @@ const FLAGS: Flags = {
   ca: { value: 'FILE', help: 'add: the authority to trust instead of the usual ones, as PEM' },
   insecure: { help: 'add: up even with an invalid certificate' },
   heartbeat: { value: 'DURATION', help: 'add: watch a job, which must call at least this often' },
+  cron: { value: 'SCHEDULE', help: 'add: watch a job that starts at these times, such as "0 3 * * *"' },
+  zone: { value: 'ZONE', help: 'add: the time zone of --cron; UTC by default' },
+  grace: { value: 'DURATION', help: 'add: the time that the job has after each start; 1h by default' },
 };
 
 /** VEDETTE_INSECURE and others mean something else to other commands. */
@@ -58,7 +62,9 @@ function fieldsOf(values: Values): Record<string, unknown> {
     absent: values.optional('absent'),
   };
   return {
-    ...Object.fromEntries(['every', 'timeout', 'heartbeat'].map((name) => [name, values.optional(name)])),
+    ...Object.fromEntries(
+      ['every', 'timeout', 'heartbeat', 'cron', 'zone', 'grace'].map((name) => [name, values.optional(name)]),
+    ),
     from: read('from', (text) => labelsFrom(text.split(/,(?=[^,=]+=)/), 'from')),
     expect: (expect.status ?? expect.text ?? expect.absent) === undefined ? undefined : expect,
     method: values.optional('method'),
@@ -70,7 +76,7 @@ function fieldsOf(values: Values): Record<string, unknown> {
 }
 
 export async function add(values: Values, words: readonly string[]): Promise<number> {
-  const isJob = values.optional('heartbeat') !== undefined;
+  const isJob = (values.optional('heartbeat') ?? values.optional('cron')) !== undefined;
   const all = [values.optional('name') ?? [], words].flat();
   if (words.length === 0 && !isJob)
     throw invalidArgument('words', 'vedette checks add takes a URL, such as example.com');
@@ -100,12 +106,9 @@ export async function add(values: Values, words: readonly string[]): Promise<num
   const name = given ?? nameFor(url ?? '', taken);
   const body = { ...written, version: 0 } as Body<'PUT /api/v1/checks/{name}'>;
   const check = await ask('PUT /api/v1/checks/{name}', { params: { name }, body });
-  const what = isJob ? `a job that calls within ${check.heartbeat}` : `${check.url}, every ${check.every}`;
+  const what = isJob ? `a job, ${dueText(check)}` : `${check.url}, every ${check.every}`;
   print(values.switch('json') ? jsonLine(check) : `${printable(`${name} is stored: ${what}`)}\n`);
   for (const warning of check.warnings ?? []) hint(`warning: ${warning}`);
-  if (isJob && !values.switch('json'))
-    hint(
-      `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  curl -fsS -m 30 --retry 3 -X POST http://DASHBOARD/api/v1/checks/${name}/ping`,
-    );
+  if (isJob && !values.switch('json')) hint(howToCall(check));
   return 0;
 }

@@ -4,17 +4,20 @@
 //     home: https://example.com
 //     shop: { url: https://shop.example.com/health, every: 10s, expect: { text: ok } }
 //     backup: { heartbeat: 25h }
-import { checkKind } from '../../core/checks/stored-check.ts';
+import { scheduledCheckKind } from '../../actors/checks/schedule.ts';
 import { isObject } from '../../core/is-object.ts';
 import { type EntryFormat, formatOf } from '../common/named-entries.ts';
 
 /** The reader of YAML returns every value as it is written, so `true` is a text. */
 function bodyOf(written: unknown): unknown {
   if (typeof written === 'string') return { url: written };
-  const insecure = isObject(written) ? written['insecure'] : undefined;
-  if (typeof insecure !== 'string' || !/^(?:true|false)$/i.test(insecure)) return written;
-  return { ...(written as object), insecure: insecure.toLowerCase() === 'true' };
+  if (!isObject(written)) return written;
+  const switches = ['insecure', 'paused'].flatMap((field) => {
+    const text = written[field];
+    return typeof text === 'string' && /^(?:true|false)$/i.test(text) ? [[field, /^t/i.test(text)]] : [];
+  });
+  return { ...written, ...Object.fromEntries(switches) };
 }
 
-const plain = formatOf(checkKind);
+const plain = formatOf(scheduledCheckKind);
 export const checkFormat: EntryFormat = { ...plain, parse: (name, written) => plain.parse(name, bodyOf(written)) };

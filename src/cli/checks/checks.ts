@@ -6,6 +6,7 @@ import { documentActions } from '../common/document-actions.ts';
 import type { Command } from '../common/flags.ts';
 import { add, addFlags } from './add.ts';
 import { checkFormat } from './check-files.ts';
+import { jobActions } from './jobs.ts';
 import { showChecks } from './list.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -13,9 +14,9 @@ export const checksCommand: Command = {
   name: 'checks',
   summary: SUMMARIES.checks,
   words:
-    'list | add [NAME] URL | add NAME --heartbeat DURATION | export [NAME…] | check FILE… | apply FILE… | delete NAME',
+    'list | add [NAME] URL | add NAME --heartbeat DURATION | add NAME --cron SCHEDULE | pause NAME | resume NAME | url NAME | replace-url NAME | export [NAME…] | check FILE… | apply FILE… | delete NAME',
   details:
     'A URL begins with http://, https://, tcp://, tls:// or dns://; example.com and db:5432 work, too. Agents run checks only with --run-checks.',
   flags: { brokers: brokersFlag, ...credentialFlags, ...addFlags, json: { help: 'print JSON, as the HTTP API does' } },
-  run: runAction('checks', { ...documentActions(checkFormat, { show: showChecks }), add }),
+  run: runAction('checks', { ...documentActions(checkFormat, { show: showChecks }), ...jobActions, add }),
 };

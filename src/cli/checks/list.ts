@@ -9,6 +9,7 @@ import { shorten } from '../common/figures-text.ts';
 import type { Style } from '../common/paint.ts';
 import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
+import { dueText } from './jobs.ts';
 
 const ORDER = ['down', 'unknown', 'up'];
 const URL_WIDTH = 48;
@@ -16,10 +17,11 @@ const URL_WIDTH = 48;
 const styleOf = ({ state, reason }: Json<'Check'>): Style =>
   state === 'down' ? 'red' : state === 'unknown' ? 'dim' : reason === '' ? 'green' : 'yellow';
 
-const targetText = ({ url, heartbeat, lastPingMs }: Json<'Check'>): string =>
-  heartbeat === undefined
-    ? shorten(url, URL_WIDTH)
-    : `job, due every ${heartbeat}${lastPingMs === null ? '' : `, called ${ageText(Date.now() - lastPingMs)} ago`}`;
+function targetText(check: Json<'Check'>): string {
+  const { url, lastPingMs } = check;
+  if (url !== '') return shorten(url, URL_WIDTH);
+  return `job, ${dueText(check)}${lastPingMs === null ? '' : `, called ${ageText(Date.now() - lastPingMs)} ago`}`;
+}
 
 function certificateText(endMs: number | null): string {
   if (endMs === null) return '–';

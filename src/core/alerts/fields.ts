@@ -3,7 +3,7 @@ import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
-import { durationOf } from '../units.ts';
+import { durationOf, durationText } from '../units.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -41,6 +41,15 @@ export function spanOf(json: Fields, field: string, preset: Millis): Millis {
   const ms = typeof value === 'string' ? durationOf(value) : value === 0 ? 0 : null;
   if (ms !== null) return ms;
   throw invalidArgument(field, `${field} is ${JSON.stringify(value)}; it must be a duration such as 30s, 2m or 6h`);
+}
+
+export function spanWithin(json: Fields, field: string, preset: Millis, least: Millis, most: Millis): Millis {
+  const ms = Math.round(spanOf(json, field, preset));
+  if (ms >= least && ms <= most) return ms;
+  throw invalidArgument(
+    field,
+    `${field} is ${JSON.stringify(json[field])}; it must be ${durationText(least)} to ${durationText(most)}`,
+  );
 }
 
 export function labelsOf(value: unknown, field = 'labels'): Record<string, string> {

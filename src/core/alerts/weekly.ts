@@ -66,9 +66,8 @@ function clockTime(value: unknown, field: 'from' | 'to'): string {
   );
 }
 
-function checkZone(zone: string): string {
-  if (zone === '')
-    throw invalidArgument('weekly.zone', 'weekly.zone is missing: name a time zone, such as Europe/Berlin or UTC');
+export function checkZone(zone: string, field = 'weekly.zone'): string {
+  if (zone === '') throw invalidArgument(field, `${field} is missing: name a time zone, such as Europe/Berlin or UTC`);
   try {
     formatOf(zone);
     return zone;
@@ -76,7 +75,7 @@ function checkZone(zone: string): string {
     const zones = Intl.supportedValuesOf('timeZone');
     const city = zones.find((each) => each.toLowerCase().endsWith(`/${zone.toLowerCase()}`));
     const hint = city === undefined ? didYouMean(zone, zones, 'write Europe/Berlin or UTC') : `; did you mean ${city}?`;
-    throw invalidArgument('weekly.zone', `weekly.zone ${JSON.stringify(zone)} is not a time zone${hint}`);
+    throw invalidArgument(field, `${field} ${JSON.stringify(zone)} is not a time zone${hint}`);
   }
 }
 
@@ -89,7 +88,7 @@ const formatOf = (timeZone: string): Intl.DateTimeFormat =>
   );
 
 /** The time by which the clocks in a zone are ahead of UTC. */
-function offsetAt(zone: string, at: Millis): Millis {
+export function offsetAt(zone: string, at: Millis): Millis {
   const [, sign, time = '00:00'] = /GMT(\D)(\d\d:\d\d)/.exec(formatOf(zone).format(at)) ?? [];
   return (sign === '+' ? 1 : -1) * sinceMidnight(time);
 }

@@ -1,16 +1,17 @@
 // Checks, as people write them and as the control group stores them (docs/checks.md).
 //
 //   { "url": "https://example.com/health", "every": "30s", "from": {"region": "eu"}, "expect": {"status": 200, "text": "ok"} }
-//   { "heartbeat": "25h" }                               a job, which calls us
+//   { "heartbeat": "25h" }                               a job, which calls us (job.ts)
 //
 // Invariant: no error repeats a URL, a body or the value of a header, because they may hold secrets.
-import { checkFields, labelsOf, spanOf, textOf } from '../alerts/fields.ts';
+import { checkFields, labelsOf, spanWithin, textOf } from '../alerts/fields.ts';
 import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { durationText } from '../units.ts';
 import { type Expect, expectOf } from './expect.ts';
+import { isJob, JOB_FIELDS, type JobCheck, jobJson, parseJob } from './job.ts';
 import { requestOf } from './request.ts';
 import { parseTarget } from './target.ts';
 
@@ -38,33 +39,29 @@ export interface ServiceCheck {
   readonly insecure: boolean;
 }
 
-export interface JobCheck {
-  readonly kind: 'job';
-  /** The longest time between two calls. */
-  readonly heartbeatMs: Millis;
-}
-
-export type Check = ServiceCheck | JobCheck;
+export type Check = (ServiceCheck | JobCheck) & { readonly paused?: true };
 
 const SERVICE_FIELDS = ['url', 'every', 'timeout', 'from', 'expect', 'method', 'body', 'headers', 'ca', 'insecure'];
-const { everyMaxMs, timeoutMaxMs, heartbeatMaxMs, lengthMax } = limits.checks;
+const { everyMaxMs, timeoutMaxMs, lengthMax } = limits.checks;
 
 /** @throws VedetteError INVALID_ARGUMENT naming the field. */
 export function parseCheck(written: unknown): Check {
-  const json = checkFields(written, [...SERVICE_FIELDS, 'heartbeat'], 'check');
+  const json = checkFields(written, [...SERVICE_FIELDS, ...JOB_FIELDS, 'paused'], 'check');
   const { length } = JSON.stringify(json);
   if (length > lengthMax)
     throw invalidArgument('body', `the check has ${length} characters; at most ${lengthMax} are allowed`);
-  if ((json['heartbeat'] ?? null) === null) return parseService(json);
-  const other = SERVICE_FIELDS.find((field) => (json[field] ?? '') !== '');
-  if (other !== undefined)
-    throw invalidArgument(other, `a check with heartbeat waits for the calls of a job: leave out ${other}`);
-  return { kind: 'job', heartbeatMs: spanWithin(json, 'heartbeat', 0, 1_000, heartbeatMaxMs) };
+  const paused = json['paused'] ?? false;
+  if (typeof paused !== 'boolean')
+    throw invalidArgument('paused', `paused is ${JSON.stringify(paused)}; it must be true or false`);
+  return { ...(isJob(json) ? parseJob(json, SERVICE_FIELDS) : parseService(json)), ...(paused && { paused }) };
 }
 
 function parseService(json: Fields): ServiceCheck {
   if (typeof json['url'] !== 'string' || json['url'].trim() === '')
-    throw invalidArgument('url', 'url is missing: write one such as https://example.com, or heartbeat for a job');
+    throw invalidArgument(
+      'url',
+      'url is missing: write one such as https://example.com, or heartbeat or cron for a job',
+    );
   const url = json['url'].trim();
   const { protocol } = parseTarget(url);
   const expect = expectOf(json['expect'] ?? {});
@@ -100,15 +97,6 @@ function parseService(json: Fields): ServiceCheck {
   };
 }
 
-function spanWithin(json: Fields, field: string, preset: Millis, least: Millis, most: Millis): Millis {
-  const ms = Math.round(spanOf(json, field, preset));
-  if (ms >= least && ms <= most) return ms;
-  throw invalidArgument(
-    field,
-    `${field} is ${JSON.stringify(json[field])}; it must be ${durationText(least)} to ${durationText(most)}`,
-  );
-}
-
 function fromOf(written: unknown): Texts {
   if (isObject(written) && Object.values(written).every((value) => typeof value !== 'object'))
     return labelsOf(written, 'from');
@@ -134,7 +122,7 @@ function headersOf(written: unknown): Texts {
 
 /** Returns the check in the form that `parseCheck` reads. */
 export function checkJson(check: Check) {
-  if (check.kind === 'job') return { url: '', heartbeat: durationText(check.heartbeatMs) };
+  if (check.kind === 'job') return { url: '', ...jobJson(check), ...(check.paused && { paused: true }) };
   const { url, everyMs, timeoutMs, from, expect, method, body, headers, ca, insecure } = check;
   const [status, ...more] = expect.status;
   return {
@@ -150,5 +138,6 @@ export function checkJson(check: Check) {
     ...(Object.keys(headers).length > 0 && { headers }),
     ...(ca !== '' && { ca }),
     ...(insecure && { insecure }),
+    ...(check.paused && { paused: true }),
   };
 }

@@ -116,7 +116,7 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
     const planned = new Map<string, Team>();
     for (const runner of all) runner.assigned = [];
     for (const [name, { check }] of checks) {
-      if (check.kind !== 'service') continue;
+      if (check.kind !== 'service' || check.paused) continue;
       const candidates = cached(byLabels, JSON.stringify(check.from), () => {
         const matches = matchStatedLabels(check.from, labelOf);
         return all.filter(({ labels }) => matches(labels));
@@ -148,7 +148,7 @@ export function createRoster(startedAt: Millis, tokens: TokenHosts): Roster {
     let room = definitionsLengthMax;
     return (assigned ?? []).flatMap((name) => {
       const { check, version } = checks.get(name) ?? {};
-      if (check?.kind !== 'service' || version === undefined) return [];
+      if (check?.kind !== 'service' || check.paused || version === undefined) return [];
       const isKnown = reports.get(name)?.version === version;
       // The plan may be older than the check, and its secrets must reach only the agents that it names.
       if (!isKnown && !matchStatedLabels(check.from, labelOf)(labels)) return [];

@@ -4,6 +4,7 @@ import { type Fields, HIDDEN, refuseChangedHidden } from '../control/document-ki
 import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { type Check, checkJson, type ServiceCheck } from './check.ts';
+import { isJob } from './job.ts';
 
 /** Any other word could be a secret, as the name of a topic is at ntfy. */
 const WELL_KNOWN =
@@ -31,10 +32,12 @@ export function shownCheck(check: Check) {
 
 /**
  * Completes a check that was written as `shownCheck` shows it, or without its URL, with the stored secrets. They never go to another server.
+ * With only `paused`, all other fields stay.
  * @throws VedetteError INVALID_ARGUMENT if a hidden part cannot be completed.
  */
 export function withSecrets(written: Fields, before: Check | undefined): Fields {
-  if ((written['heartbeat'] ?? null) !== null) return written;
+  if (before !== undefined && Object.keys(written).join() === 'paused') return { ...checkJson(before), ...written };
+  if (isJob(written)) return written;
   const old = before?.kind === 'service' ? before : undefined;
   const keepsUrl = old !== undefined && (written['url'] === undefined || written['url'] === shownUrl(old.url));
   const url = keepsUrl ? old.url : written['url'];

@@ -7,33 +7,52 @@ import { isObject } from '../is-object.ts';
 import { limits } from '../limits.ts';
 import { checkLogin } from '../url-login.ts';
 import { type Check, checkJson, parseCheck } from './check.ts';
+import type { JobCall } from './job.ts';
 import { shownCheck, withSecrets, withStandIns } from './secrets.ts';
 
 export interface StoredCheck {
   readonly check: Check;
   readonly version: number;
   readonly createdMs: Millis;
+  /** The time at which a job was last resumed, or got another schedule. */
+  readonly sinceMs?: Millis | undefined;
 }
 
-export interface Ping {
-  readonly atMs: Millis;
+export interface Ping extends JobCall {
   /** That of its check. A later check with the same name does not inherit the call. */
   readonly createdMs: Millis;
 }
 
-const storedJson = ({ check, createdMs }: Omit<StoredCheck, 'version'>) => ({ ...checkJson(check), createdMs });
+const storedJson = ({ check, createdMs, sinceMs }: Omit<StoredCheck, 'version'>) => ({
+  ...checkJson(check),
+  createdMs,
+  sinceMs,
+});
 
 /** @throws VedetteError INVALID_ARGUMENT */
 function parseStoredCheck(document: unknown, version: number): StoredCheck {
-  const { createdMs, ...written } = (isObject(document) ? document : {}) as Record<string, unknown>;
+  const { createdMs, sinceMs, ...written } = (isObject(document) ? document : {}) as Record<string, unknown>;
   if (typeof createdMs !== 'number') throw invalidArgument('createdMs', 'createdMs is missing');
-  return { check: parseCheck(written), version, createdMs };
+  return { check: parseCheck(written), version, createdMs, ...(typeof sinceMs === 'number' && { sinceMs }) };
+}
+
+function sinceOf(check: Check, before: StoredCheck | undefined, now: Millis): Millis | undefined {
+  if (check.kind !== 'job' || before?.check.kind !== 'job') return undefined;
+  const isResumed = before.check.paused === true && !check.paused;
+  const isMoved = JSON.stringify(check.schedule) !== JSON.stringify(before.check.schedule);
+  return isResumed || isMoved ? Math.floor(now) : before.sinceMs;
+}
+
+function jobFormats(check: Check): Format[] {
+  if (check.paused) return [{ feature: 'cron', field: 'paused' }];
+  return check.kind === 'job' && check.schedule !== null ? [{ feature: 'cron', field: 'cron' }] : [];
 }
 
 /** @throws VedetteError INVALID_ARGUMENT */
 function parsePing(document: unknown): Ping {
-  const { atMs, createdMs } = (isObject(document) ? document : {}) as Record<string, unknown>;
-  if (typeof atMs === 'number' && typeof createdMs === 'number') return { atMs, createdMs };
+  const { atMs, createdMs, failure } = (isObject(document) ? document : {}) as Record<string, unknown>;
+  if (typeof atMs === 'number' && typeof createdMs === 'number')
+    return { atMs, createdMs, ...(typeof failure === 'string' && { failure }) };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
 
@@ -54,7 +73,17 @@ export const checkKind = documentKind({
   name: 'check',
   plural: 'checks',
   path: '/api/v1/checks',
-  onlyAnswered: ['state', 'reason', 'agents', 'durationMs', 'certificateEndMs', 'renewal', 'lastPingMs'],
+  onlyAnswered: [
+    'state',
+    'reason',
+    'agents',
+    'durationMs',
+    'certificateEndMs',
+    'renewal',
+    'lastPingMs',
+    'dueMs',
+    'pingUrl',
+  ],
   read: (_, stored, version) => parseStoredCheck(stored, version),
   parse(name, written, { now, before }): StoredCheck {
     checkName(name);
@@ -63,10 +92,14 @@ export const checkKind = documentKind({
     if (url && url !== urlBefore) checkLogin(url, 'url');
     const createdMs = before?.check.kind === check.kind ? before.createdMs : Math.floor(now);
     // The defaults make the document longer than it was written, and it must stay readable.
-    return parseStoredCheck(storedJson({ check, createdMs }), 0);
+    return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [{ feature: 'alerts', field: 'name', what: 'a check' }, ...probeFormats(check)],
+  formats: ({ check }) => [
+    { feature: 'alerts', field: 'name', what: 'a check' },
+    ...probeFormats(check),
+    ...jobFormats(check),
+  ],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,
@@ -74,4 +107,9 @@ export const checkKind = documentKind({
   secrets: { restore: (written, before) => withSecrets(written, before?.check), standIn: withStandIns },
 });
 
-export const pingKind: StoredKind<Ping> = { name: 'ping', read: (_, stored) => parsePing(stored) };
+export const pingKind: StoredKind<Ping> = {
+  name: 'ping',
+  read: (_, stored) => parsePing(stored),
+  formats: ({ failure }) =>
+    failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a job' }],
+};

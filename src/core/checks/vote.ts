@@ -1,9 +1,8 @@
-// Decides the state of a check: that of a service by the votes of its agents, and that of a job by its last call.
+// Decides the state of a service by the votes of its agents.
 //
 // Invariant: a vote that is still awaited never changes a verdict. Until it cannot, the state is unknown. So the agent that reports first
 // does not decide alone.
 import type { Millis } from '../ids.ts';
-import { durationText } from '../units.ts';
 import type { ProbeResult } from './probe.ts';
 import { mostUrgent, type Renewal } from './renewal.ts';
 
@@ -74,19 +73,7 @@ function reasonsOf(votes: readonly Vote[]): string {
 
 const placed = ({ hostId, zone, reason }: Vote): string => `${hostId}${zone === '' ? '' : ` (${zone})`}: ${reason}`;
 
-/** A job that has never called is late, too, once its check is older than `heartbeatMs`. */
-export function jobVerdict(heartbeatMs: Millis, createdMs: Millis, lastPingMs: Millis | null, now: Millis): Verdict {
-  const within = durationText(heartbeatMs);
-  if (now - (lastPingMs ?? createdMs) <= heartbeatMs)
-    return lastPingMs === null ? waitingFor('the first call of the job') : { ...undecided(''), state: 'up' };
-  const reason =
-    lastPingMs === null
-      ? `the job has never called, and was due within ${within}`
-      : `the job is late: no call within ${within}, the last was at ${minuteText(lastPingMs)}`;
-  return { ...undecided(reason), state: 'down' };
-}
-
-const minuteText = (ms: Millis): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+export const minuteText = (ms: Millis): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 
 /** Completes `The certificate of shop …`. It has the date, because the text of an alert stays as it was when it fired. */
 export function expiryText(endMs: Millis, now: Millis): string {

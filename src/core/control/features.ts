@@ -17,6 +17,8 @@ import { VedetteError } from '../errors.ts';
  * `built-in-alerts`: the alerts of the other built-in rules that release 0.2.0 lacks, such as `oom-kill`. It would end them.
  * `people`: the role `operator`, tokens that expire, logins, the authors of silences, and a longer audit log. Release 0.2.0 would never end a token.
  * `probes`: checks with `method`, `body`, `expect.absent`, a range of statuses, `smtp://`, `imap://` or `ping://`. Release 0.2.0 would ignore them.
+ * `cron`: paused checks; and the schedules, failures and secret URLs of jobs. Release 0.2.0 would ignore such a check, and take a failure for a success.
+ * `status-pages`: status pages and their notes. A broker of release 0.2.0 would tell a dashboard that there are none.
  */
 export const FEATURES = [
   'samples',
@@ -34,6 +36,8 @@ export const FEATURES = [
   'built-in-alerts',
   'people',
   'probes',
+  'cron',
+  'status-pages',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 

@@ -10,7 +10,7 @@ export const checks = {
   everyMaxMs: 24 * 60 * 60 * 1000,
   /** The longest `timeout`. */
   timeoutMaxMs: 60_000,
-  /** The longest `heartbeat`. */
+  /** The longest `heartbeat` or `grace`. */
   heartbeatMaxMs: 400 * 24 * 60 * 60 * 1000,
   /** Characters in the reason of a failure. The rest is cut. */
   reasonMax: 200,
@@ -66,11 +66,13 @@ export const checks = {
   queueMs: 1_000,
   /** The same while earlier samples wait there. */
   queueBehindMs: 15_000,
-  /** The shortest time between two recorded calls of a job, or a tenth of its `heartbeat` if that is less. */
+  /** The shortest time between two recorded calls of a job, or a tenth of its `heartbeat` or `grace` if that is less. */
   pingMs: 1_000,
+  /** A call that comes this much before a start by `cron` counts for that start, because the job's clock may be ahead. */
+  earlyCallMs: 2_000,
   /** A time without a leader of the control group is an outage if it is longer than this. */
   outageMs: 5_000,
-  /** After an outage, no job alerts for the time of its `heartbeat`, but at most for this time. */
+  /** After an outage, no job alerts for the time of its `heartbeat` or `grace`, but at most for this time. */
   excusedMaxMs: 10 * 60 * 1000,
   /** The characters of the checks in one answer to an agent. It gets the other checks with its next calls. */
   definitionsLengthMax: 1 * MIB,

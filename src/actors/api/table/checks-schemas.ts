@@ -30,9 +30,13 @@ const definition = z
     headers: labels.describe('Answers show each value as `…`. Send that to keep the value.'),
     ca: text.describe('The certificates to trust instead of the usual ones, as PEM.'),
     insecure: z.boolean().describe('True if the service is up even with an invalid certificate.'),
-    heartbeat: duration.describe(
-      'Makes it the check of a job, which must call `ping` within this time. It has no other fields.',
-    ),
+    heartbeat: duration.describe('Makes it the check of a job, which must call `ping` within this time.'),
+    cron: text.describe('Makes it the check of a job that starts at these times, such as `0 3 * * *`.'),
+    zone: text.describe('The time zone of `cron`; UTC by default.'),
+    grace: duration.describe('The time that the job has for its call after each start; 1h by default.'),
+    paused: z
+      .boolean()
+      .describe('A paused check is `unknown`, and has no alerts. Send only this field to keep all others.'),
   })
   .partial();
 
@@ -60,6 +64,8 @@ const Check = z.object({
   certificateEndMs: time.nullable().describe('The earliest expiry that its agents see.'),
   renewal,
   lastPingMs: time.nullable().describe('The last call of a job.'),
+  dueMs: time.exactOptional().describe('A job is late after this time.'),
+  pingUrl: text.exactOptional().describe('The secret URL of a job, at the server that was asked. Only admins get it.'),
   warnings: z
     .array(text)
     .exactOptional()
@@ -100,5 +106,6 @@ export const checkSchemas = {
   }),
   CheckList: z.object({ checks: z.array(Check), ...completeness }),
   Ping: z.object({ name: text, atMs: time }),
+  PingUrl: z.object({ name: text, pingUrl: text }),
   Availability,
 };

@@ -5,6 +5,25 @@ import type { Entries } from './entry.ts';
 const read = { at: 'forwarded', access: 'viewer' } as const;
 const ofCheck = { params: { name: 'The name of the check.' } } as const;
 
+const ping = {
+  summary: 'Records that a job has finished.',
+  at: 'forwarded',
+  access: 'agent',
+  whyOpen: "A job reports like an agent, and must not need an admin's token.",
+  ...ofCheck,
+  bodyKind: 'ignored',
+  answer: 'Ping',
+} as const;
+const secretPing = {
+  ...ping,
+  access: 'anyone',
+  whyOpen: 'The secret in the path admits the calls of one job.',
+  params: { ...ping.params, secret: 'The last part of the `pingUrl` of the job.' },
+} as const;
+const result = '`fail`, or an exit code. Only 0 is a success.';
+const pingResult = { ...ping, params: { ...ping.params, result } } as const;
+const secretPingResult = { ...secretPing, params: { ...secretPing.params, result } } as const;
+
 export const checks = {
   ...documentEntries(
     '/api/v1/checks/{name}',
@@ -12,14 +31,21 @@ export const checks = {
     { list: 'CheckList', one: 'Check', body: 'NewCheck', saved: 'Check' },
     { list: ' with their states' },
   ),
-  'POST /api/v1/checks/{name}/ping': {
-    summary: 'Records that a job has finished.',
+  'GET /api/v1/checks/{name}/ping': ping,
+  'POST /api/v1/checks/{name}/ping': ping,
+  'GET /api/v1/checks/{name}/ping/{result}': pingResult,
+  'POST /api/v1/checks/{name}/ping/{result}': pingResult,
+  'GET /ping/{name}/{secret}': secretPing,
+  'POST /ping/{name}/{secret}': secretPing,
+  'GET /ping/{name}/{secret}/{result}': secretPingResult,
+  'POST /ping/{name}/{secret}/{result}': secretPingResult,
+  'POST /api/v1/checks/{name}/ping-url': {
+    summary: 'Replaces the secret URL of a job. The old one stops working.',
     at: 'forwarded',
-    access: 'agent',
-    whyOpen: "A job reports like an agent, and must not need an admin's token.",
+    access: 'admin',
     ...ofCheck,
     bodyKind: 'ignored',
-    answer: 'Ping',
+    answer: 'PingUrl',
   },
   'GET /api/v1/availability': {
     summary: 'Returns the share of the time in which each check was up, by the vote of its agents.',

@@ -17,15 +17,29 @@ import { hosts } from './hosts.ts';
 import { machines } from './machines.ts';
 import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
+import { statusPages } from './status-pages.ts';
 
 /** The names become the tags of the OpenAPI document. */
-export const features = { hosts, cluster, alerts, checks, dashboards, access, protocols, machines, faults, processes };
+export const features = {
+  hosts,
+  cluster,
+  alerts,
+  checks,
+  statusPages,
+  dashboards,
+  access,
+  protocols,
+  machines,
+  faults,
+  processes,
+};
 
 const table = {
   ...hosts,
   ...cluster,
   ...alerts,
   ...checks,
+  ...statusPages,
   ...dashboards,
   ...access,
   ...protocols,

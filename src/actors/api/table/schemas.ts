@@ -10,6 +10,7 @@ import { hostSchemas } from './hosts-schemas.ts';
 import { machineSchemas } from './machines-schemas.ts';
 import { processSchemas } from './processes-schemas.ts';
 import { protocolSchemas } from './protocols-schemas.ts';
+import { statusPageSchemas } from './status-pages-schemas.ts';
 
 export const schemas = {
   Failure,
@@ -17,6 +18,7 @@ export const schemas = {
   ...clusterSchemas,
   ...alertSchemas,
   ...checkSchemas,
+  ...statusPageSchemas,
   ...accessSchemas,
   ...dashboardSchemas,
   ...protocolSchemas,

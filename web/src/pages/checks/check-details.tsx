@@ -1,12 +1,12 @@
 // What an opened check shows: for a service, the result of each agent and charts; for a job, the command that it must run.
 import { Index, lazy, onMount, Show } from 'solid-js';
-import { dashboardUrl, hostPath, link } from '../../frame/address.ts';
-import { CopyCommand } from '../../parts/copy-command.tsx';
+import { hostPath, link } from '../../frame/address.ts';
 import { labelsText } from '../../parts/form-dialog.tsx';
 import { duration, spanText } from '../../parts/format.ts';
-import { may, ownToken } from '../../store/session.ts';
+import { may } from '../../store/session.ts';
 import { CertificateLeft, now, StateMark, timeText } from './check-row.tsx';
 import type { Check } from './checks-data.ts';
+import { JobCommand, jobText } from './job.tsx';
 
 const CheckCharts = lazy(async () => ({ default: (await import('./check-charts.tsx')).CheckCharts }));
 
@@ -81,43 +81,33 @@ function Agents(props: { agents: Check['agents'] }) {
   );
 }
 
-function JobCommand(props: { name: string }) {
-  const login = () => (ownToken() === null ? '' : ' -H "Authorization: Bearer $VEDETTE_TOKEN"');
-  return (
-    <div>
-      <CopyCommand
-        text={`curl -fsS -m 30 --retry 3 -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`}
-      />
-      <Show when={ownToken() !== null}>
-        <p class="muted small">
-          A token of the role <b>agent</b> is enough. If the dashboard has a certificate of the cluster's own authority,
-          add <code>--cacert ca.crt</code>.
-        </p>
-      </Show>
-    </div>
-  );
-}
-
-export function CheckDetails(props: { check: Check; onEdit: () => void; onDelete: () => void }) {
+export function CheckDetails(props: {
+  check: Check;
+  onEdit: () => void;
+  onDelete: () => void;
+  onPause: () => void;
+  onReplaceUrl: () => void;
+}) {
   let place!: HTMLDivElement;
   onMount(() => place.parentElement?.scrollIntoView({ block: 'nearest' }));
-  const isJob = () => props.check.heartbeat !== undefined;
+  const isJob = () => props.check.url === '';
   return (
     <div class="check-details" ref={place}>
       <div class="check-settings">
-        <p class="muted">
-          {isJob() ? 'Let the job run this command each time that it has succeeded.' : settingsText(props.check)}
-        </p>
+        <p class="muted">{isJob() ? jobText(props.check) : settingsText(props.check)}</p>
         <Show when={may('admin')}>
           <button type="button" onClick={() => props.onEdit()}>
             Edit
+          </button>
+          <button type="button" onClick={() => props.onPause()}>
+            {props.check.paused ? 'Resume' : 'Pause'}
           </button>
           <button type="button" onClick={() => props.onDelete()}>
             Delete
           </button>
         </Show>
       </div>
-      <Show when={!isJob()} fallback={<JobCommand name={props.check.name} />}>
+      <Show when={!isJob()} fallback={<JobCommand check={props.check} onReplace={props.onReplaceUrl} />}>
         <Show when={props.check.agents.length > 0}>
           <Agents agents={props.check.agents} />
         </Show>

@@ -4,6 +4,7 @@ import { createStore } from 'solid-js/store';
 import { type Json, request } from '../../parts/api.ts';
 import { Field, FormDialog, labelsIn, labelsText, namesIn } from '../../parts/form-dialog.tsx';
 import type { Check } from './checks-data.ts';
+import { createJobForm } from './job.tsx';
 import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
 
 /** It has a version if the check exists. */
@@ -45,9 +46,10 @@ export function CheckDialog(props: {
   onClose: () => void;
 }) {
   const { version = 0, from = {}, expect = {}, headers = {}, ...start } = props.start;
-  const isJob = start.heartbeat !== undefined;
+  const isJob = (start.heartbeat ?? start.cron) !== undefined;
+  const job = createJobForm(start);
   const first = {
-    ...{ name: start.name, url: start.url ?? '', heartbeat: start.heartbeat ?? '', ca: start.ca ?? '' },
+    ...{ name: start.name, url: start.url ?? '', ca: start.ca ?? '' },
     ...{ every: start.every ?? '', timeout: start.timeout ?? '', from: labelsText(from) },
     ...{ status: [expect.status ?? []].flat().join(', '), text: expect.text ?? '' },
     ...{ absent: expect.absent ?? '', method: start.method ?? '', body: start.body ?? '' },
@@ -82,7 +84,7 @@ export function CheckDialog(props: {
     const name = form.name.trim() || usualName();
     if (version === 0 && props.taken.includes(name))
       throw new Error(`There is already a check ${name}. Choose another name.`);
-    const body = { version, ...(isJob ? { heartbeat: form.heartbeat.trim() } : service()) };
+    const body = { version, ...(isJob ? job.body() : service()), ...(start.paused && { paused: true }) };
     const { warnings = [] } = await request('PUT /api/v1/checks/{name}', { params: { name }, body });
     props.onSaved(name);
     return warnings;
@@ -102,14 +104,8 @@ export function CheckDialog(props: {
       onClose={props.onClose}
     >
       <Show when={isJob}>
-        <div class="pair">
-          <Name />
-          <Field label="Longest time between two calls" hint="25h" required {...bound('heartbeat')} />
-        </div>
-        <p class="muted small">
-          The job calls a URL when it has finished. An alert fires if the call is late, so leave some room: 25h for a
-          daily job.
-        </p>
+        <Name />
+        <job.Fields />
       </Show>
       <Show when={!isJob}>
         <Field label="URL" hint="https://example.com/health" required {...bound('url')} />

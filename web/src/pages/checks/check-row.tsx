@@ -7,7 +7,7 @@ import { serverNow } from '../../stream/connection.ts';
 import type { Availability, Check } from './checks-data.ts';
 
 /** The worst first. */
-export const GROUPS = ['down', 'partly failing', 'unknown', 'up'] as const;
+export const GROUPS = ['down', 'partly failing', 'unknown', 'up', 'paused'] as const;
 type Group = (typeof GROUPS)[number];
 
 const LOOKS: Readonly<Record<Group, readonly [mark: string, tone: string]>> = {
@@ -15,6 +15,7 @@ const LOOKS: Readonly<Record<Group, readonly [mark: string, tone: string]>> = {
   'partly failing': ['stale', 'warn'],
   unknown: ['unknown', ''],
   up: ['online', ''],
+  paused: ['unknown', ''],
 };
 const DAY_MS = 86_400_000;
 /** As in the built-in rule `certificate-expires`. */
@@ -22,8 +23,8 @@ const SOON_MS = 14 * DAY_MS;
 /** A step with less is red, and not amber. */
 const BAD_SHARE = 0.95;
 
-export const groupOf = ({ state, agents }: Check): Group =>
-  state === 'up' && agents.some((agent) => agent.state === 'down') ? 'partly failing' : state;
+export const groupOf = ({ state, agents, paused }: Check): Group =>
+  paused ? 'paused' : state === 'up' && agents.some((agent) => agent.state === 'down') ? 'partly failing' : state;
 
 export const StateMark = (props: { group: Group }) => (
   <span class="mark" data-state={LOOKS[props.group][0]} role="img" aria-label={props.group} title={props.group} />
@@ -96,8 +97,9 @@ export function CheckRow(props: {
 }) {
   const group = () => groupOf(props.check);
   function jobText(): string {
-    const { heartbeat = '', lastPingMs } = props.check;
+    const { heartbeat = '', cron, zone, grace = '', lastPingMs } = props.check;
     const last = lastPingMs === null ? '' : `, last call ${duration(now() - lastPingMs)} ago`;
+    if (cron !== undefined) return `job, due within ${spanText(grace)} of “${cron}” (${zone})${last}`;
     return `job, due every ${spanText(heartbeat)}${last}`;
   }
   return (
@@ -110,9 +112,11 @@ export function CheckRow(props: {
         <p class="muted small">{props.check.url || jobText()}</p>
         <Show when={group() !== 'up'}>
           <p class="small" data-tone={LOOKS[group()][1]}>
-            <b>{props.check.state}</b>
-            {props.check.state === 'up' ? ', but ' : ': '}
-            {props.check.reason}
+            <Show when={!props.check.paused} fallback={<b>paused</b>}>
+              <b>{props.check.state}</b>
+              {props.check.state === 'up' ? ', but ' : ': '}
+              {props.check.reason}
+            </Show>
           </p>
         </Show>
       </div>

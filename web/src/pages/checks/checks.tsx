@@ -11,6 +11,7 @@ import { CheckDetails } from './check-details.tsx';
 import { CheckDialog, type Draft } from './check-dialog.tsx';
 import { CheckRow, groupOf, GROUPS } from './check-row.tsx';
 import { type Check, type ChecksData, createChecksData } from './checks-data.ts';
+import { StatusPages } from './status-pages/status-pages.tsx';
 import './checks.css';
 import { completeUrl, nameFor } from '../../../../src/core/checks/guess.ts';
 
@@ -90,10 +91,29 @@ function AddForm(props: { data: ChecksData; onMore: (draft: Draft) => void }) {
   );
 }
 
+function createChanges(data: ChecksData) {
+  const [problem, setProblem] = createSignal('');
+  function follow(change: Promise<unknown>): void {
+    setProblem('');
+    void change.catch((error: unknown) => setProblem(messageOf(error))).then(data.load);
+  }
+  return {
+    problem,
+    remove: ({ name }: Check) =>
+      confirm(`Delete the check ${name}?`) &&
+      follow(request('DELETE /api/v1/checks/{name}', { params: { name } }).then(() => show(null))),
+    pause: ({ name, paused }: Check) =>
+      follow(request('PUT /api/v1/checks/{name}', { params: { name }, body: { paused: !paused } })),
+    replaceUrl: ({ name }: Check) =>
+      confirm(`Replace the URL of ${name}? The old one stops working.`) &&
+      follow(request('POST /api/v1/checks/{name}/ping-url', { params: { name } })),
+  };
+}
+
 export function Checks() {
   const data = createChecksData();
   const [draft, setDraft] = createSignal<Draft | null>(null);
-  const [problem, setProblem] = createSignal('');
+  const { problem, remove, pause, replaceUrl } = createChanges(data);
   const rankOf = (check: Check) => GROUPS.indexOf(groupOf(check));
   const checks = createMemo(() =>
     data.checks().toSorted((a, b) => rankOf(a) - rankOf(b) || a.name.localeCompare(b.name, 'en', { numeric: true })),
@@ -116,16 +136,6 @@ export function Checks() {
       const total = checks().filter((check) => groupOf(check) === group).length;
       return total === 0 ? [] : [`${total} ${group}`];
     }).join(', ');
-
-  async function remove(name: string): Promise<void> {
-    if (!confirm(`Delete the check ${name}?`)) return;
-    setProblem('');
-    await request('DELETE /api/v1/checks/{name}', { params: { name } }).then(
-      () => show(null),
-      (error: unknown) => setProblem(messageOf(error)),
-    );
-    await data.load();
-  }
 
   return (
     <>
@@ -196,7 +206,9 @@ export function Checks() {
                     check={check}
                     // A copy, because the page keeps reloading the check.
                     onEdit={() => setDraft({ ...check })}
-                    onDelete={() => void remove(check.name)}
+                    onDelete={() => remove(check)}
+                    onPause={() => pause(check)}
+                    onReplaceUrl={() => replaceUrl(check)}
                   />
                 </Show>
               </section>
@@ -205,6 +217,7 @@ export function Checks() {
           <list.More />
         </div>
       </Show>
+      <StatusPages checks={data.names()} />
       <Show when={draft()} keyed>
         {(start) => (
           <CheckDialog

@@ -1,0 +1,127 @@
+// The calls of jobs, and their secret URLs (docs/jobs.md).
+//
+// The secret of a job is a keyed hash of its name and its time of creation. All jobs share one key, so a job needs no write to get its URL.
+// To replace a URL, the job gets a key of its own.
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import { cached } from '../../core/cached.ts';
+import { type Deadlines, deadlinesOf, failureOf, type JobCheck } from '../../core/checks/job.ts';
+import { checkKind, type Ping, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
+import type { StoredKind } from '../../core/control/document-kind.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { isObject } from '../../core/is-object.ts';
+import { limits } from '../../core/limits.ts';
+import { withTimeout } from '../../streams/with-timeout.ts';
+import type { Json } from '../api/table/json.ts';
+import { type DocumentPorts, missingDocument, openStore } from '../control/document-store.ts';
+import { nextStart } from './schedule.ts';
+
+/** Promises reject only with a VedetteError. */
+export interface Jobs {
+  /** Resolves when a quorum has the call. Without `secret`, the caller must have been admitted. */
+  ping(call: { readonly name: string; readonly secret?: string; readonly result?: string }): Promise<Json<'Ping'>>;
+  lastCall(name: string, stored: StoredCheck): Ping | undefined;
+  deadlines(name: string, stored: StoredCheck, job: JobCheck): Deadlines;
+  /** Creates the shared key if a job needs it. If that fails, jobs have no URL until the next time. */
+  prepareUrls(): Promise<void>;
+  pingPath(name: string): string | undefined;
+  replaceUrl(name: string): Promise<void>;
+  /** It never rejects, because `createdMs` keeps a later job from inheriting a call or a URL. */
+  forget(name: string): Promise<void>;
+}
+
+export interface JobsPorts extends DocumentPorts {
+  readonly newSecret: () => string;
+}
+
+const keyKind: StoredKind<{ readonly key: string }> = {
+  name: 'ping-key',
+  read(_, stored) {
+    if (isObject(stored) && typeof stored['key'] === 'string') return { key: stored['key'] };
+    throw invalidArgument('key', 'key is missing');
+  },
+  formats: () => [{ feature: 'cron', field: 'pingUrl' }],
+};
+
+/** No check can have this name. */
+const SHARED = '*';
+const ATTEMPTS = 3;
+
+export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, StoredCheck>): Jobs {
+  const { caughtUp, clock, newSecret } = ports;
+  const [pings, keys] = [openStore(pingKind, ports), openStore(keyKind, ports)];
+  const known = new WeakMap<StoredCheck, WeakMap<object, Deadlines>>();
+
+  function lastCall(name: string, { createdMs }: StoredCheck): Ping | undefined {
+    const ping = pings.all().get(name);
+    return ping?.createdMs === createdMs ? ping : undefined;
+  }
+
+  function secretOf(name: string): string | undefined {
+    const [stored, found] = [checks().get(name), keys.all().get(name) ?? keys.all().get(SHARED)];
+    if (stored?.check.kind !== 'job' || found === undefined) return undefined;
+    return createHmac('sha256', found.key).update(`${name} ${stored.createdMs}`).digest('hex').slice(0, 32);
+  }
+
+  /** The error does not tell whether the job exists. */
+  function checkSecret(name: string, secret: string): void {
+    const [given, right] = [Buffer.from(secret), Buffer.from(secretOf(name) ?? '')];
+    if (right.length > 0 && given.length === right.length && timingSafeEqual(given, right)) return;
+    throw new VedetteError('NOT_FOUND', 'no job has this URL; it may have been replaced', { field: 'secret' });
+  }
+
+  function jobNamed(name: string): readonly [StoredCheck, JobCheck] {
+    const stored = checks().get(name);
+    if (stored === undefined) throw missingDocument(checkKind, name);
+    if (stored.check.kind === 'job') return [stored, stored.check];
+    const message = `the check ${name} has a url; only one with heartbeat or cron takes calls`;
+    throw new VedetteError('FAILED_PRECONDITION', message, { field: 'name' });
+  }
+
+  return {
+    lastCall,
+    deadlines(name, stored, job) {
+      const last = lastCall(name, stored);
+      const byCall = cached(known, stored, () => new WeakMap<object, Deadlines>());
+      return cached(byCall, last ?? job, () => deadlinesOf(job, stored.sinceMs ?? stored.createdMs, last, nextStart));
+    },
+    async ping({ name, secret, result }) {
+      const [atMs, failure] = [Math.floor(clock.now()), failureOf(result)];
+      for (let attempt = 1; ; attempt++) {
+        await caughtUp();
+        if (secret !== undefined) checkSecret(name, secret);
+        const [stored, { withinMs }] = jobNamed(name);
+        const last = lastCall(name, stored);
+        // Each call is an entry in the log, and a script may call in a loop.
+        const isSoon =
+          attempt > 1 || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, withinMs / 10);
+        if (last !== undefined && last.failure === failure && isSoon) return { name, atMs: last.atMs };
+        try {
+          const ping = { atMs, createdMs: stored.createdMs, ...(failure !== undefined && { failure }) };
+          await pings.write(name, ping, pings.versionOf(name));
+          return { name, atMs };
+        } catch (error) {
+          // Another call was recorded at the same moment, perhaps with another result.
+          if (attempt === ATTEMPTS || !(error instanceof VedetteError && error.field === 'version')) throw error;
+        }
+      }
+    },
+    async prepareUrls() {
+      if (keys.all().has(SHARED) || ![...checks().values()].some(({ check }) => check.kind === 'job')) return;
+      const written = keys.write(SHARED, { key: newSecret() }, 0).finally(caughtUp);
+      await withTimeout(clock, limits.control.attemptMs, 'the key is not stored', written).catch(() => {});
+    },
+    pingPath(name) {
+      const secret = secretOf(name);
+      return secret && `/ping/${name}/${secret}`;
+    },
+    async replaceUrl(name) {
+      await caughtUp();
+      jobNamed(name);
+      await keys.write(name, { key: newSecret() });
+      await caughtUp();
+    },
+    async forget(name) {
+      for (const store of [pings, keys]) if (store.all().has(name)) await store.remove(name).catch(() => {});
+    },
+  };
+}

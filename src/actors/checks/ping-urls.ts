@@ -1,0 +1,28 @@
+// Decides who sees the secret URL of a job. Each server that an answer passes does so again, and puts in its own address.
+import { isObject } from '../../core/is-object.ts';
+import { localCaller, mayCall } from '../api/caller.ts';
+import type { HttpRequest } from '../api/http-route.ts';
+import { entryOf, type RouteKey } from '../api/table/routes.ts';
+
+interface Named {
+  readonly name?: string;
+  readonly pingUrl?: string;
+}
+
+export const hasPingUrls = (key: RouteKey): boolean =>
+  ['Check', 'CheckList', 'PingUrl'].includes(entryOf(key).answer ?? '');
+
+export const seesPingUrls = ({ caller = localCaller }: HttpRequest): boolean => mayCall(caller.role, 'admin');
+
+const pathIn = ({ pingUrl }: Named): string | undefined => pingUrl?.replace(/^https?:\/\/[^/]*/, '');
+
+/** @param body a check, a list of checks, or an error. @param pathOf by default, the path in a broker's answer. */
+export function withPingUrls(body: unknown, request: HttpRequest, pathOf = pathIn): unknown {
+  function complete(check: Named): Named {
+    const { pingUrl: _, ...rest } = check;
+    const path = seesPingUrls(request) ? pathOf(check) : undefined;
+    return path === undefined ? rest : { ...rest, pingUrl: (request.serverUrl ?? '') + path };
+  }
+  if (!isObject(body)) return body;
+  return Array.isArray(body['checks']) ? { ...body, checks: body['checks'].map(complete) } : complete(body);
+}

@@ -1,0 +1,99 @@
+// The days and outages of one check, from the samples of checks/availability.ts. All steps are whole minutes, so the rollups answer
+// after the samples have expired. Only today and days with a failure are read minute by minute.
+import type { Millis } from '../../core/ids.ts';
+import { NO_HOST } from '../../core/instances.ts';
+import { limits } from '../../core/limits.ts';
+import { vedette } from '../../core/proto.ts';
+import { DAY_MS, MINUTE_MS } from '../../core/units.ts';
+import type { QueryPool } from '../api/query-client.ts';
+import { toTimestamp } from '../queries/timestamps.ts';
+
+/** Numbers of samples. */
+export interface Tally {
+  readonly known: number;
+  readonly down: number;
+}
+
+interface Outage {
+  readonly startMs: Millis;
+  readonly endMs: Millis;
+  readonly downMs: Millis;
+}
+
+export interface CheckHistory {
+  /** By their starts. `outages` is missing until the minutes of a day are read. */
+  readonly days: ReadonlyMap<Millis, Tally & { readonly outages?: readonly Outage[] }>;
+  /** Oldest first. It has more than a page shows if some are left out. */
+  readonly outages: readonly Outage[];
+  readonly readMs: Millis;
+  readonly pastReadMs: Millis;
+  readonly complete: boolean;
+}
+
+const { outageGapMs, outagesMax, busy } = limits.statusPages;
+
+const dayOf = (ms: Millis): Millis => ms - (ms % DAY_MS);
+export const firstDay = (now: Millis): Millis => dayOf(now) - (limits.statusPages.days - 1) * DAY_MS;
+
+export const sumOf = (tallies: readonly Tally[]): Tally =>
+  tallies.reduce((a, b) => ({ known: a.known + b.known, down: a.down + b.down }), { known: 0, down: 0 });
+
+function joined(outages: readonly Outage[]): Outage[] {
+  const all: Outage[] = [];
+  for (const next of outages) {
+    const last = all.at(-1);
+    if (last === undefined || next.startMs - last.endMs >= outageGapMs) all.push(next);
+    else all[all.length - 1] = { ...last, endMs: next.endMs, downMs: last.downMs + next.downMs };
+  }
+  return all;
+}
+
+/** @param before saves queries, and fills the gaps of an incomplete answer. @throws VedetteError */
+export async function readHistory(
+  pool: QueryPool,
+  check: string,
+  now: Millis,
+  before?: CheckHistory,
+): Promise<CheckHistory> {
+  let complete = true;
+
+  async function read(fromMs: Millis, toMs: Millis, stepMs: Millis): Promise<(Tally & { startMs: Millis })[]> {
+    const request = {
+      ...{ metric: 'check.available', function: 'avg', hostIds: [NO_HOST], labelFilters: { check }, stepMs },
+      ...{ startTime: toTimestamp(fromMs), endTime: toTimestamp(toMs), consistency: vedette.v1.Consistency.EVENTUAL },
+    };
+    const answer = await pool.call(
+      (client, deadlineMs) => client.aggregate(request, { deadlineMs }),
+      limits.history.timeoutFactor,
+      { hedges: false },
+    );
+    complete &&= answer.complete;
+    const { timestampsMs, values, counts } = answer.series[0] ?? {};
+    return (timestampsMs ?? []).flatMap((startMs, at) => {
+      const known = counts?.[at] ?? 0;
+      return known > 0 && startMs < toMs ? { startMs, known, down: Math.round(known * (1 - (values?.[at] ?? 0))) } : [];
+    });
+  }
+
+  const [first, today] = [firstDay(now), dayOf(now)];
+  const days = new Map([...(before?.days ?? [])].filter(([day]) => day >= first));
+  const isPastFresh = before?.complete === true && before.pastReadMs >= Math.max(today, now - busy.pastMs);
+  if (!isPastFresh)
+    for (const { startMs, ...tally } of await read(first, today, DAY_MS))
+      if (tally.known > (days.get(startMs)?.known ?? 0)) days.set(startMs, tally);
+
+  let outages: Outage[] = [];
+  for (let day = today; day >= first && outages.length <= outagesMax; day -= DAY_MS) {
+    const old = days.get(day);
+    if (day === today || (old !== undefined && old.down > 0 && old.outages === undefined)) {
+      const minutes = await read(day, day + DAY_MS, MINUTE_MS);
+      const failed = minutes.flatMap(({ startMs, known, down }) =>
+        down === 0 ? [] : { startMs, endMs: startMs + MINUTE_MS, downMs: Math.round((MINUTE_MS * down) / known) },
+      );
+      const tally = sumOf(minutes);
+      if (tally.known >= (old?.known ?? 0)) days.set(day, { ...tally, outages: joined(failed) });
+    }
+    outages = joined([...(days.get(day)?.outages ?? []), ...outages]);
+  }
+  return { days, outages, complete, readMs: now, pastReadMs: isPastFresh ? before.pastReadMs : now };
+}

@@ -1,0 +1,74 @@
+// The routes of a dashboard that everybody may open. Each answer is drawn and compressed once, and then sent to all visitors.
+import { gzipSync } from 'node:zlib';
+import { cached } from '../../core/cached.ts';
+import { VedetteError } from '../../core/errors.ts';
+import type { Millis } from '../../core/ids.ts';
+import { limits } from '../../core/limits.ts';
+import { statusPageKind } from '../../core/status-pages/status-page.ts';
+import { reply, type Route } from '../api/http-route.ts';
+import { relayRoute } from '../api/route.ts';
+import type { RouteKey } from '../api/table/routes.ts';
+import { drawBadge, drawMessage, drawPage } from './draw-page.ts';
+import { type PublicStatus, publicStatus } from './public-status.ts';
+import { type Copy, createStatusCache, type StatusPorts } from './status-cache.ts';
+
+export interface PublicPages {
+  readonly routes: readonly Route[];
+  /** Wraps a route of the dashboard, so that a change of a page through it shows at once. */
+  watch(route: Route): Route;
+  stop(): void;
+}
+
+const HTML = 'text/html; charset=utf-8';
+const HEADERS = {
+  'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'; img-src data:",
+  'X-Content-Type-Options': 'nosniff',
+  'Access-Control-Allow-Origin': '*',
+  Vary: 'Accept-Encoding',
+};
+
+export function createPublicPages(ports: StatusPorts): PublicPages {
+  const cache = createStatusCache(ports);
+
+  function serve(
+    key: RouteKey,
+    contentType: string,
+    draw: (status: PublicStatus, name: string, now: Millis) => string,
+  ): Route {
+    const drawn = new WeakMap<Copy, Map<string, { atMs: Millis; plain: Buffer; zipped: Buffer }>>();
+    return relayRoute(key, async ({ params: { name = '' }, headers }) => {
+      const copy = await cache.visit(name);
+      const { statesMs } = limits.statusPages.busy;
+      // The cause would name brokers.
+      if (copy === null)
+        throw new VedetteError('UNAVAILABLE', 'the status is not available now', { retryAfterMs: statesMs });
+      const page = copy.pages.get(name);
+      if (page === undefined) throw new VedetteError('NOT_FOUND', 'there is no such status page');
+      const [now, answers] = [ports.clock.now(), cached(drawn, copy, () => new Map())];
+      if (Math.abs(now - (answers.get(name)?.atMs ?? now)) > statesMs) answers.delete(name);
+      const { plain, zipped } = cached(answers, name, () => {
+        const text = draw(publicStatus(page, copy.histories, copy.updatedMs, now), name, now);
+        return { atMs: now, plain: Buffer.from(text), zipped: gzipSync(text) };
+      });
+      return /\bgzip\b/.test(String(headers['accept-encoding']))
+        ? reply({ status: 200, contentType, body: zipped, headers: { ...HEADERS, 'Content-Encoding': 'gzip' } })
+        : reply({ status: 200, contentType, body: plain, headers: HEADERS });
+    });
+  }
+
+  return {
+    routes: [
+      {
+        ...serve('GET /status/{name}', HTML, drawPage),
+        describeError: (message) => ({ body: drawMessage(message), contentType: HTML }),
+      },
+      serve('GET /status/{name}/status.json', 'application/json; charset=utf-8', (status) => JSON.stringify(status)),
+      serve('GET /status/{name}/badge.svg', 'image/svg+xml', drawBadge),
+    ],
+    watch: (route) =>
+      route.method === 'GET' || !route.path.startsWith(statusPageKind.path)
+        ? route
+        : { ...route, handle: (request) => Promise.resolve(route.handle(request)).finally(cache.expire) },
+    stop: cache.stop,
+  };
+}

@@ -1,0 +1,50 @@
+// `vedette checks pause`, `resume`, `url` and `replace-url`, and the texts about jobs.
+import type { Json } from '../../actors/api/table/json.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
+import { print } from '../alerts/output.ts';
+import { type AskBrokers, findBrokers } from '../common/ask-brokers.ts';
+import type { Values } from '../common/flags.ts';
+import { jsonLine, printable } from '../common/printable.ts';
+
+export const dueText = ({ heartbeat, cron, zone, grace }: Json<'Check'>): string =>
+  cron === undefined ? `due every ${heartbeat}` : `due within ${grace} of "${cron}" (${zone})`;
+
+export const howToCall = ({ name, pingUrl }: Json<'Check'>): string =>
+  pingUrl === undefined
+    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  curl -fsS -m 30 --retry 3 -X POST http://DASHBOARD/api/v1/checks/${name}/ping`
+    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  curl -fsS -m 30 --retry 3 -o /dev/null ${pingUrl}/$?`;
+
+/** Returns the answer for --json, and the line for people. */
+type Act = (ask: AskBrokers, check: Json<'Check'>) => Promise<readonly [object, string]>;
+
+const withCheck =
+  (act: Act) =>
+  async (values: Values, [name, extra]: readonly string[]): Promise<number> => {
+    // The error must not repeat a URL, which may have a password.
+    if (name === undefined || extra !== undefined || !/^\w[\w.-]*$/.test(name))
+      throw invalidArgument('words', `vedette checks ${values.words[0]} takes the name of one check`);
+    const ask = await findBrokers(values);
+    const [answer, line] = await act(ask, await ask('GET /api/v1/checks/{name}', { params: { name } }));
+    print(values.switch('json') ? jsonLine(answer) : `${printable(line)}\n`);
+    return 0;
+  };
+
+const setPaused = (paused: boolean) =>
+  withCheck(async (ask, { name }) => [
+    await ask('PUT /api/v1/checks/{name}', { params: { name }, body: { paused } }),
+    `${name} is ${paused ? 'paused' : 'resumed'}`,
+  ]);
+
+export const jobActions = {
+  pause: setPaused(true),
+  resume: setPaused(false),
+  url: withCheck(async (_, { name, url, pingUrl }) => {
+    if (pingUrl !== undefined) return [{ name, pingUrl }, pingUrl];
+    const why = url === '' ? 'only admins see it, and it needs the format "cron"' : 'it is no job';
+    throw new VedetteError('FAILED_PRECONDITION', `${name} shows no secret URL: ${why}`);
+  }),
+  'replace-url': withCheck(async (ask, { name }) => {
+    const answer = await ask('POST /api/v1/checks/{name}/ping-url', { params: { name } });
+    return [answer, answer.pingUrl];
+  }),
+};

@@ -1,0 +1,131 @@
+// `vedette status-pages`: public status pages and their notes.
+import type { Json } from '../actors/api/table/json.ts';
+import { checkName } from '../core/alerts/rule.ts';
+import { invalidArgument, VedetteError } from '../core/errors.ts';
+import { statusPageKind } from '../core/status-pages/status-page.ts';
+import { shortList } from '../core/units.ts';
+import { print, timeText } from './alerts/output.ts';
+import { brokersFlag } from './cluster/ask-cluster.ts';
+import { runAction } from './common/actions.ts';
+import { findBrokers } from './common/ask-brokers.ts';
+import { credentialFlags } from './common/connect.ts';
+import { documentActions } from './common/document-actions.ts';
+import type { Command, Values } from './common/flags.ts';
+import { type EntryFormat, formatOf } from './common/named-entries.ts';
+import { jsonLine, printable } from './common/printable.ts';
+import { warnAbout } from './common/stored-documents.ts';
+import { cell, table } from './common/table.ts';
+import { parseTime } from './common/time-range.ts';
+import { SUMMARIES } from './summaries.ts';
+
+type Words = readonly string[];
+
+const plain = formatOf(statusPageKind);
+/** With its name, a page never equals the stored one. So the brokers compare them, and notice a new order of the checks. */
+const format: EntryFormat = {
+  ...plain,
+  parse: (name, written) => ({ name, ...(plain.parse(name, written) as object) }),
+};
+
+const usage = (words: string) => invalidArgument('words', `write vedette status-pages ${words}`);
+
+function done(values: Values, answer: object, line: string): number {
+  print(values.switch('json') ? jsonLine(answer) : `${printable(line)}\n`);
+  return 0;
+}
+
+function show(pages: readonly Json<'StatusPage'>[]): void {
+  if (pages.length === 0)
+    return void print('Nothing is public. Add a page with: vedette status-pages add acme "Web shop=shop"\n');
+  const draw = (heads: string[], rows: string[][]) =>
+    table(
+      heads,
+      rows.map((row) => row.map((text) => cell(text))),
+    );
+  print(
+    draw(
+      ['name', 'path', 'title', 'shows'],
+      pages.map(({ name, title, checks }) => [name, `/status/${name}`, title, shortList(Object.keys(checks), 5)]),
+    ),
+  );
+  const notes = pages.flatMap(({ name, notes }) =>
+    notes.map(({ id, kind, startMs, endMs, text }) => [
+      name,
+      id,
+      kind,
+      timeText(startMs),
+      endMs === null ? '–' : timeText(endMs),
+      text,
+    ]),
+  );
+  if (notes.length > 0) print(`\n${draw(['page', 'note', 'kind', 'start', 'end', 'text'], notes)}`);
+  for (const { name, warnings } of pages) warnAbout(name, warnings);
+}
+
+async function add(values: Values, [name, ...pairs]: Words): Promise<number> {
+  if (name === undefined || pairs.length === 0 || !pairs.every((pair) => pair.includes('=')))
+    throw usage('add NAME "PUBLIC NAME=CHECK"…');
+  const checks = Object.fromEntries(pairs.map((pair) => pair.split(/\s*=\s*(?=[^=]*$)/) as [string, string]));
+  if (Object.keys(checks).length < pairs.length)
+    throw invalidArgument('words', 'two checks have the same public name; rename one');
+  const [ask, body] = [await findBrokers(values), { title: values.optional('title') ?? name, checks, version: 0 }];
+  if ((await ask('GET /api/v1/status-pages'))['status-pages'].some((page) => page.name === name))
+    throw new VedetteError('ALREADY_EXISTS', `there is already a status page ${name}; change it with export and apply`);
+  const page = await ask('PUT /api/v1/status-pages/{name}', { params: { name: checkName(name) }, body });
+  warnAbout(name, page.warnings);
+  return done(values, page, `${name} is public, at /status/${name} on the dashboard`);
+}
+
+async function note(values: Values, [name, text, extra]: Words): Promise<number> {
+  if (name === undefined || text === undefined || extra !== undefined) throw usage('note NAME "TEXT"');
+  const [start, end] = [values.optional('start'), values.optional('end')];
+  const body: Json<'NewStatusNote'> = {
+    text,
+    kind: values.switch('maintenance') ? 'maintenance' : 'incident',
+    ...(start !== undefined && { start: parseTime(start, 'start') }),
+    ...(end !== undefined && { end: parseTime(end, 'end') }),
+  };
+  const ask = await findBrokers(values);
+  const saved = await ask('POST /api/v1/status-pages/{name}/notes', { params: { name: checkName(name) }, body });
+  return done(values, saved, `the note ${saved.id} is public`);
+}
+
+const changeNote =
+  (outcome: 'ended' | 'deleted') =>
+  async (values: Values, [name, id = '', extra]: Words): Promise<number> => {
+    if (name === undefined || !/^\d+$/.test(id) || extra !== undefined) throw usage(`${values.words[0]} NAME ID`);
+    const key =
+      outcome === 'ended'
+        ? 'POST /api/v1/status-pages/{name}/notes/{id}/end'
+        : 'DELETE /api/v1/status-pages/{name}/notes/{id}';
+    const ask = await findBrokers(values);
+    return done(values, await ask(key, { params: { name: checkName(name), id } }), `the note ${id} is ${outcome}`);
+  };
+
+export const statusPagesCommand: Command = {
+  name: 'status-pages',
+  summary: SUMMARIES['status-pages'],
+  words:
+    'list | add NAME PUBLIC=CHECK… | note NAME TEXT | end-note NAME ID | delete-note NAME ID | export [NAME…] | check FILE… | apply FILE… | delete NAME',
+  details: 'Everybody who reaches the dashboard can open a page, at /status/NAME.',
+  flags: {
+    brokers: brokersFlag,
+    ...credentialFlags,
+    title: { value: 'TEXT', help: 'add: the title of the page; by default its name' },
+    maintenance: { help: 'note: it is about planned work, and not about an incident' },
+    start: {
+      value: 'TIME',
+      variable: 'VEDETTE_NOTE_START',
+      help: 'note: such as -10m or 2026-01-31T12:00Z; by default now',
+    },
+    end: { value: 'TIME', variable: 'VEDETTE_NOTE_END', help: 'note: such as +2h; by default it lasts until end-note' },
+    json: { help: 'print JSON, as the HTTP API does' },
+  },
+  run: runAction('status-pages', {
+    ...documentActions(format, { show }),
+    add,
+    note,
+    'end-note': changeNote('ended'),
+    'delete-note': changeNote('deleted'),
+  }),
+};

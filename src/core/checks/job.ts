@@ -1,0 +1,107 @@
+// The check of a job (docs/jobs.md): its fields, and its state after its last call.
+import { spanWithin, textOf } from '../alerts/fields.ts';
+import { checkZone } from '../alerts/weekly.ts';
+import type { Fields } from '../control/document-kind.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { limits } from '../limits.ts';
+import { durationText, HOUR_MS } from '../units.ts';
+import { minuteText, undecided, type Verdict, waitingFor } from './vote.ts';
+
+/** actors/checks/schedule.ts checks and reads `cron`, because it loads a library for that. */
+export interface Schedule {
+  readonly cron: string;
+  readonly zone: string;
+}
+
+export interface JobCheck {
+  readonly kind: 'job';
+  readonly schedule: Schedule | null;
+  /** The time that the job has for a call: after a start by its schedule, or else after its last call. */
+  readonly withinMs: Millis;
+}
+
+export interface JobCall {
+  readonly atMs: Millis;
+  /** The reason; missing after a success. */
+  readonly failure?: string;
+}
+
+export const JOB_FIELDS = ['heartbeat', 'cron', 'zone', 'grace'];
+const { heartbeatMaxMs, earlyCallMs } = limits.checks;
+
+const firstIn = (json: Fields): string | undefined => JOB_FIELDS.find((field) => (json[field] ?? null) !== null);
+
+export const isJob = (json: Fields): boolean => firstIn(json) !== undefined;
+
+/** @param others the fields that a job must not have. @throws VedetteError INVALID_ARGUMENT */
+export function parseJob(json: Fields, others: readonly string[]): JobCheck {
+  const first = firstIn(json) ?? '';
+  if (first !== 'heartbeat' && first !== 'cron')
+    throw invalidArgument(
+      first,
+      `${first} is for a job with cron, such as "0 3 * * *": add cron, or leave out ${first}`,
+    );
+  const refused = first === 'cron' ? others : [...others, ...JOB_FIELDS.slice(1)];
+  const other = refused.find((field) => (json[field] ?? '') !== '');
+  if (other !== undefined)
+    throw invalidArgument(other, `a check with ${first} waits for the calls of a job: leave out ${other}`);
+  if (first === 'heartbeat')
+    return { kind: 'job', schedule: null, withinMs: spanWithin(json, 'heartbeat', 0, 1_000, heartbeatMaxMs) };
+  const cron = textOf(json, 'cron').trim().replaceAll(/\s+/g, ' ');
+  const zone = checkZone(textOf(json, 'zone', 'UTC').trim(), 'zone');
+  return { kind: 'job', schedule: { cron, zone }, withinMs: spanWithin(json, 'grace', HOUR_MS, 1_000, heartbeatMaxMs) };
+}
+
+export const jobJson = ({ schedule, withinMs }: JobCheck) =>
+  schedule === null ? { heartbeat: durationText(withinMs) } : { ...schedule, grace: durationText(withinMs) };
+
+/** Reads the last part of the path of a call. @throws VedetteError INVALID_ARGUMENT */
+export function failureOf(result = '0'): string | undefined {
+  if (result === 'fail') return 'the job has reported a failure';
+  // Exit codes of Windows have 32 bits, and PowerShell prints them with a sign.
+  if (!/^-?\d{1,10}$/.test(result))
+    throw invalidArgument(
+      'result',
+      `result is ${JSON.stringify(result)}; it must be fail, or an exit code such as 0 or 1`,
+    );
+  return Number(result) === 0 ? undefined : `the job has failed with exit code ${Number(result)}`;
+}
+
+/** The times after which a job is late. */
+export interface Deadlines {
+  /** By its last call; -Infinity without one. */
+  readonly ofCallMs: Millis;
+  /** No earlier than the first. A job owes no call for the time before it was watched. */
+  readonly dueMs: Millis;
+}
+
+/** @param sinceMs the time at which the job was created, was resumed, or got its schedule. */
+export function deadlinesOf(
+  { schedule, withinMs }: JobCheck,
+  sinceMs: Millis,
+  last: JobCall | undefined,
+  nextStart: (schedule: Schedule, after: Millis) => Millis,
+): Deadlines {
+  const after = (ms: Millis) => (schedule === null ? ms : nextStart(schedule, ms + earlyCallMs)) + withinMs;
+  const ofCallMs = last === undefined ? Number.NEGATIVE_INFINITY : after(last.atMs);
+  return { ofCallMs, dueMs: last !== undefined && last.atMs >= sinceMs ? ofCallMs : after(sinceMs) };
+}
+
+export function jobVerdict(
+  job: JobCheck,
+  last: JobCall | undefined,
+  { ofCallMs, dueMs }: Deadlines,
+  now: Millis,
+): Verdict {
+  const down = (reason: string): Verdict => ({ ...undecided(reason), state: 'down' });
+  if (last?.failure !== undefined) return down(`${last.failure} at ${minuteText(last.atMs)}`);
+  if (now <= ofCallMs) return { ...undecided(''), state: 'up' };
+  if (now <= dueMs) return waitingFor(`the ${last === undefined ? 'first' : 'next'} call of the job`);
+  const within = durationText(job.withinMs) + (job.schedule === null ? '' : ` of ${minuteText(dueMs - job.withinMs)}`);
+  return down(
+    last === undefined
+      ? `the job has never called, and was due within ${within}`
+      : `the job is late: no call within ${within}, the last was at ${minuteText(last.atMs)}`,
+  );
+}

@@ -1,0 +1,73 @@
+// The documents of a status page (docs/status-page.md). Its notes are a document of their own, because operators write them, and files do not have them.
+import { checkFields, textOf } from '../alerts/fields.ts';
+import { checkName } from '../alerts/rule.ts';
+import { documentKind, type Format, type StoredKind } from '../control/document-kind.ts';
+import { invalidArgument } from '../errors.ts';
+import type { Millis } from '../ids.ts';
+import { isObject } from '../is-object.ts';
+import { limits } from '../limits.ts';
+
+export interface StatusPage {
+  readonly title: string;
+  /** The names of the checks by their public names. */
+  readonly checks: Readonly<Record<string, string>>;
+}
+
+export interface Note {
+  readonly id: string;
+  readonly kind: 'incident' | 'maintenance';
+  readonly text: string;
+  readonly startMs: Millis;
+  readonly endMs: Millis | null;
+}
+
+const { checksMax, nameLengthMax } = limits.statusPages;
+const formats = (): Format[] => [{ feature: 'status-pages', field: 'name', what: 'a status page' }];
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function checkText(text: string, max: number, field: string, what = field): string {
+  if (text.trim() !== '' && text.length <= max) return text;
+  throw invalidArgument(
+    field,
+    `${what} ${text.length > max ? `has ${text.length} characters` : 'is empty'}; write 1 to ${max} characters`,
+  );
+}
+
+function parsePage(name: string, written: unknown): StatusPage {
+  const json = checkFields(written, ['title', 'checks'], 'status page');
+  const title = checkText(textOf(json, 'title', checkName(name)), nameLengthMax, 'title');
+  const given = isObject(json['checks']) ? json['checks'] : {};
+  const names = Object.keys(given);
+  if (names.length === 0 || names.length > checksMax)
+    throw invalidArgument(
+      'checks',
+      `checks must have 1 to ${checksMax} public names, each with its check, such as {"Web shop": "shop"}`,
+    );
+  const checks = names.map((shown) => [
+    checkText(shown, nameLengthMax, 'checks', 'a public name'),
+    checkName(textOf(given, shown), `checks.${shown}`),
+  ]);
+  return { title, checks: Object.fromEntries(checks) };
+}
+
+export const statusPageKind = documentKind({
+  name: 'status page',
+  plural: 'status-pages',
+  path: '/api/v1/status-pages',
+  onlyAnswered: ['states', 'notes'],
+  read: parsePage,
+  parse: parsePage,
+  shown: (page) => page,
+  quota: limits.statusPages,
+  keepsVersion: true,
+  formats,
+});
+
+export const notesKind: StoredKind<readonly Note[]> = {
+  name: 'status notes',
+  read(_, stored) {
+    if (Array.isArray(stored)) return stored as Note[];
+    throw invalidArgument('notes', 'the notes are no list');
+  },
+  formats,
+};

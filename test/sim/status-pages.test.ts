@@ -1,0 +1,140 @@
+// level: full
+// A status page as its visitors see it: a whole broker with a history, on virtual time.
+import { strict as assert } from 'node:assert';
+import SnappyJS from 'snappyjs';
+import { suite } from 'uvu';
+import { createWorld } from '../../scenarios/engine/world/create-world.ts';
+import type { HttpReply, Route } from '../../src/actors/api/http-route.ts';
+import type { Json } from '../../src/actors/api/table/json.ts';
+import { createPublicPages } from '../../src/actors/status-pages/public-routes.ts';
+import type { BrokerId } from '../../src/core/ids.ts';
+import { prometheus } from '../../src/core/proto.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../src/core/units.ts';
+import { allReady, answerOf } from '../support/scenes.ts';
+
+const test = suite('status pages');
+const TODAY = Date.UTC(2026, 5, 1);
+const PAGE = { title: 'Acme <i>', checks: { 'Export & more': 'inner-job' } };
+
+async function started(change = {}) {
+  const world = createWorld({
+    brokers: 1,
+    shards: 1,
+    replicas: 1,
+    seed: 1,
+    history: true,
+    heartbeatMs: 500,
+    startMs: TODAY + 12 * HOUR_MS,
+  });
+  const id = world.ids[0] as BrokerId;
+  world.start(id, change);
+  await world.until('it is ready', allReady(world));
+  await world.advance(3_000);
+  async function call(method: Route['method'], path: string, body?: object) {
+    const answer = await answerOf(world, path, world.fetchJson(`http-${id}:1`, `/api/v1/${path}`, { method, body }));
+    assert.equal(answer.status, 200, JSON.stringify(answer.body));
+    return answer.body as Record<string, unknown>;
+  }
+  const asked: unknown[] = [];
+  const counted = <T>(answer: T) => asked[asked.push(answer) - 1] as T;
+  const { routes } = createPublicPages({
+    ask: (_, path) => counted(world.fetchJson(`http-${id}:1`, path)),
+    pool: { call: (ask) => counted(ask(world.client(`mem-${id}:1`), 5_000)) },
+    clock: world.clock,
+    warn() {},
+  });
+  async function open(end = '', name = 'acme') {
+    const request = { params: { name }, query: new URLSearchParams(), headers: {}, body: undefined };
+    const route = routes.find(({ path }) => path === `/status/{name}${end}`) as Route;
+    return String(((await route.handle(request)) as HttpReply).body);
+  }
+  const visit = (end = '') => answerOf(world, 'the page', open(end));
+  const json = async () => JSON.parse(await visit('/status.json')) as Json<'PublicStatus'>;
+  await call('PUT', 'checks/inner-job', { heartbeat: '1h' });
+  await call('POST', 'checks/inner-job/ping');
+  return { world, id, call, asked, open, visit, json };
+}
+
+test('a page shows days and outages, leaves days without data empty, and has no inner name or reason', async () => {
+  const { world, id, call, visit, json } = await started();
+  const midnight = TODAY - 3 * DAY_MS;
+  const samples = Array.from({ length: 720 }, (_, at) => ({
+    timestamp: midnight - HOUR_MS + at * 10_000,
+    value: Number(at < 270 || at >= 540),
+  }));
+  const labels = Object.entries({ __name__: 'check_available', check: 'inner-job' }).map(([name, value]) => ({
+    name,
+    value,
+  }));
+  const body = SnappyJS.compress(prometheus.WriteRequest.encode({ timeseries: [{ labels, samples }] }).finish());
+  await answerOf(
+    world,
+    'the import',
+    world.broker(id).service.write({ body }, { forwarded: false, remoteAddress: '', isImport: true }),
+  );
+  await assert.rejects(visit(), /no such status page/);
+  await call('PUT', 'status-pages/acme', PAGE);
+  await call('POST', 'checks/inner-job/ping/7');
+  await world.advance(30_000);
+  const { state, checks, outages } = await json();
+  assert.deepEqual(
+    checks[0]?.days.slice(0, -1).map(({ up }) => up),
+    [...Array(85).fill(null), 0.75, 0.5, null, null],
+  );
+  assert.deepEqual([state, outages.length, outages[0]?.endMs], ['down', 2, null]);
+  assert.deepEqual(outages[1], {
+    name: 'Export & more',
+    startMs: midnight - 15 * MINUTE_MS,
+    endMs: midnight + 30 * MINUTE_MS,
+    downMs: 45 * MINUTE_MS,
+  });
+  assert.match(await visit(), /Export &#38; more was down for 45 min/);
+  for (const end of ['', '/status.json', '/badge.svg'])
+    assert.doesNotMatch(await visit(end), /inner-job|exit code|Acme <i><|<script/);
+});
+
+test('visitors and unknown names cost the brokers nothing, and without them the page says how old it is', async () => {
+  const { world, id, call, asked, open, visit, json } = await started();
+  await call('PUT', 'status-pages/acme', PAGE);
+  const crowd = () =>
+    answerOf(
+      world,
+      'all',
+      Promise.allSettled(Array.from({ length: 1_000 }, (_, at) => open('', at % 2 ? 'acme' : `n${at}`))),
+    );
+  await crowd();
+  await crowd();
+  assert.equal(asked.length, 3);
+  assert.match(await visit(), /All systems operational/);
+  world.crash(id);
+  await world.advance(5 * MINUTE_MS);
+  assert.match(await visit(), /out of date.*Updated 5 min ago.*Was operational/s);
+  assert.match(await visit('/badge.svg'), /unknown/);
+  world.start(id);
+  await world.advance(20_000);
+  assert.equal((await json()).state, 'up');
+});
+
+test('a note outlasts a change of its page, moves to the history when it ends, and goes with the page', async () => {
+  const { world, call, visit } = await started();
+  const later = () => world.advance(11_000).then(() => visit());
+  await call('PUT', 'status-pages/acme', PAGE);
+  const { id } = await call('POST', 'status-pages/acme/notes', { text: 'Payments fail' });
+  await assert.rejects(call('POST', 'status-pages/acme/notes', { text: 'a', end: '-1h' }), /after the start/);
+  await call('PUT', 'status-pages/acme', { ...PAGE, title: 'Acme' });
+  assert.match(await later(), /open incident.*Payments fail.*History/s);
+  await call('POST', `status-pages/acme/notes/${id}/end`);
+  assert.match(await later(), /All systems operational.*History.*Payments fail/s);
+  await call('DELETE', 'status-pages/acme');
+  await assert.rejects(later(), /no such status page/);
+  const { notes, warnings } = await call('PUT', 'status-pages/acme', { checks: { Shop: 'typo' } });
+  assert.deepEqual([notes, warnings], [[], ['there is no check typo, so the page shows it as unknown']]);
+  assert.match(await later(), /is unknown/);
+});
+
+test('a page waits for its format', async () => {
+  const { call } = await started({ readsFormats: ['samples', 'alerts'] });
+  await assert.rejects(call('PUT', 'status-pages/acme', PAGE), /status-pages\W+is off/);
+});
+
+test.run();

@@ -1,0 +1,121 @@
+// The dialogs for a status page and for a note.
+import { For, Show } from 'solid-js';
+import { createStore } from 'solid-js/store';
+import { type Json, request } from '../../../parts/api.ts';
+import { Field, FormDialog } from '../../../parts/form-dialog.tsx';
+
+/** The version of a new page is 0. */
+export type PageDraft = Pick<Json<'StatusPage'>, 'name' | 'title' | 'checks' | 'version'>;
+
+export function PageDialog(props: {
+  start: PageDraft;
+  checks: readonly string[];
+  taken: readonly string[];
+  onClose: () => void;
+}) {
+  const { name, title, checks, version } = props.start;
+  const rows = [
+    ...Object.entries(checks).map(([shown, check]) => ({ check, shown })),
+    ...props.checks.filter((check) => !Object.values(checks).includes(check)).map((check) => ({ check, shown: '' })),
+  ];
+  const [form, setForm] = createStore({ name, title, rows });
+
+  async function save(): Promise<readonly string[]> {
+    const params = { name: form.name.trim() };
+    const chosen = form.rows
+      .map(({ shown, check }) => [shown.trim(), check] as const)
+      .filter(([shown]) => shown !== '');
+    if (version === 0 && props.taken.includes(params.name))
+      throw new Error(`There is already a status page ${params.name}. Choose another name.`);
+    if (chosen.length === 0) throw new Error('Give at least one check a public name.');
+    if (new Map(chosen).size < chosen.length) throw new Error('Two checks have the same public name. Rename one.');
+    const body = { version, title: form.title.trim(), checks: Object.fromEntries(chosen) };
+    return (await request('PUT /api/v1/status-pages/{name}', { params, body })).warnings;
+  }
+
+  return (
+    <FormDialog title={name || 'New status page'} action="Publish" save={save} onClose={props.onClose}>
+      <div class="pair">
+        <Field
+          label="Title"
+          hint="Acme status"
+          required
+          value={form.title}
+          onInput={(text) => setForm('title', text)}
+        />
+        <Show when={version === 0}>
+          <Field
+            label="Name, as in /status/NAME"
+            hint="acme"
+            required
+            value={form.name}
+            onInput={(text) => setForm('name', text)}
+          />
+        </Show>
+      </div>
+      <h3>Public names</h3>
+      <p class="muted small">
+        The page shows the checks that you name here. Everybody who reaches the dashboard can open it.
+      </p>
+      <div class="pair">
+        <For each={form.rows}>
+          {(row, at) => (
+            <Field
+              label={row.check}
+              hint="not shown"
+              value={row.shown}
+              onInput={(text) => setForm('rows', at(), 'shown', text)}
+            />
+          )}
+        </For>
+      </div>
+    </FormDialog>
+  );
+}
+
+export function NoteDialog(props: { name: string; onClose: () => void }) {
+  const [form, setForm] = createStore({ text: '', start: '', end: '', isPlanned: false });
+
+  async function save(): Promise<readonly string[]> {
+    const body: Json<'NewStatusNote'> = {
+      text: form.text,
+      kind: form.isPlanned ? 'maintenance' : 'incident',
+      ...(form.start !== '' && { start: Date.parse(form.start) }),
+      ...(form.end !== '' && { end: Date.parse(form.end) }),
+    };
+    await request('POST /api/v1/status-pages/{name}/notes', { params: { name: props.name }, body });
+    return [];
+  }
+
+  return (
+    <FormDialog title={`Note on ${props.name}`} action="Publish" save={save} onClose={props.onClose}>
+      <label>
+        <span>Text for everybody</span>
+        <textarea
+          class="check-lines"
+          rows={4}
+          required
+          onInput={(event) => setForm('text', event.currentTarget.value)}
+        />
+      </label>
+      <label>
+        <input type="checkbox" onChange={(event) => setForm('isPlanned', event.currentTarget.checked)} /> Planned work,
+        and not an incident
+      </label>
+      <div class="pair">
+        <Field
+          label="Start, in your time; or now"
+          type="datetime-local"
+          value={form.start}
+          onInput={(text) => setForm('start', text)}
+        />
+        <Field
+          label="End, if it is known"
+          type="datetime-local"
+          value={form.end}
+          onInput={(text) => setForm('end', text)}
+        />
+      </div>
+    </FormDialog>
+  );
+}
