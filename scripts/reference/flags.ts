@@ -41,3 +41,11 @@ export async function flagsPage(): Promise<string> {
     ...commands.flatMap((command) => section(command, commands)),
   ]);
 }
+
+/** The Helm chart refuses other flags than these. */
+export async function chartFlags(): Promise<string> {
+  const lists = (await loadDeclarations())
+    .filter(({ name }) => ['agent', 'broker', 'dashboard'].includes(name))
+    .map(({ name, flags }) => `${name}: [${[...Object.keys(flags), 'config'].join(', ')}]\n`);
+  return `# npm run reference writes this file.\n${lists.join('')}`;
+}

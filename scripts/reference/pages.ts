@@ -1,5 +1,5 @@
-// The pages of docs/reference, by their path.
-import { flagsPage } from './flags.ts';
+// The pages of docs/reference, and the chart's list of flags, by their path.
+import { chartFlags, flagsPage } from './flags.ts';
 import { limitsPage } from './limits.ts';
 import { metricsPage } from './metrics.ts';
 
@@ -7,4 +7,5 @@ export const referencePages = async (): Promise<Readonly<Record<string, string>>
   'docs/reference/flags.md': await flagsPage(),
   'docs/reference/limits.md': limitsPage(),
   'docs/reference/metrics.md': metricsPage(),
+  'deploy/helm/vedette/files/flags.yaml': await chartFlags(),
 });

@@ -61,9 +61,9 @@ export function parseDate(text: string): Millis {
   return exists ? Date.parse(text) : Number.NaN;
 }
 
-/** `512M`, `10 GiB`, `4096`; powers of 1024. Null if the text is not a size. */
+/** `512M`, `10 GiB`, Kubernetes's `512Mi`, `4096`; powers of 1024. Null if the text is not a size. */
 export function sizeOf(text: string): number | null {
-  const match = /^(\d+(?:\.\d+)?)\s*([BKMGT]?)(?:i?B)?$/.exec(text.trim());
+  const match = /^(\d+(?:\.\d+)?)\s*([BKMGT]?)(?:i?B|(?<=[KMGT])i)?$/.exec(text.trim());
   const unit = SIZES[match?.[2] ?? '-'];
   return match === null || unit === undefined ? null : Math.floor(Number(match[1]) * unit);
 }

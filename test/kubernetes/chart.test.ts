@@ -239,6 +239,15 @@ test('the next upgrade replaces a deleted certificate and a revoked token, and k
   assert.ok(renewed.verify(new X509Certificate(dashboard['ca.crt'] ?? '').publicKey));
 });
 
+test('the token of a deleted secret no longer works', async () => {
+  const old = await main.secret('vedette-admin');
+  await main.kubectl('delete', 'secret', 'vedette-admin');
+  await main.deploy();
+  await main.runSetup();
+  await runWith(await main.secret('vedette-admin'), 'tokens', 'list');
+  await assert.rejects(runWith(old, 'tokens', 'list'), /revoked/);
+});
+
 test('rule files are applied, and the rules of a removed file are deleted', async () => {
   const admin = await main.secret('vedette-admin');
   const fileOf = (alert: string) => ({ groups: [{ name: 'shop', rules: [{ alert, expr: 'up == 0' }] }] });
@@ -347,6 +356,12 @@ test('a wrong value is refused with its name', async () => {
     [{ ingress: { enabled: true } }, /ingress.enabled needs ingress.host/],
     [{ scrape: { configs: [{ name: 'shop' }] } }, /job_name/],
     [{ existingSecrets: { broker: 'mine' } }, /give both, or none/],
+    [{ agent: { flags: { intervall: '5s' } } }, /agent.flags.intervall is no flag.* interval,/],
+    [{ broker: { flags: { retension: '5d' } } }, /broker.flags.retension is no flag/],
+    [{ scrape: { interval: '0s' } }, /scrape.interval/],
+    [{ scrape: { configs: [{ job_name: 'kubernetes-pods' }] } }, /set scrape.annotatedPods to false/],
+    [{ scrape: { configs: [{ job_name: 'a' }, { job_name: 'a' }] } }, /two jobs named a/],
+    [{ scrape: { configs: [{ job_name: 'a', kubernetes_sd_configs: [{ role: 'pods' }] }] } }, /the role pods/],
   ];
   for (const [values, message] of wrong)
     await assert.rejects(cluster.helm('template', CHART, '-f', valuesFile(values)), message);

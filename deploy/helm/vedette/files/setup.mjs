@@ -99,6 +99,8 @@ async function makeTokens() {
     if (secrets[role] === undefined) continue;
     const stored = await readSecret(secrets[role]);
     if (stored.token && tokens.some(({ id }) => id === stored.id)) continue;
+    // The volumes outlive the secrets, and so would the token of an earlier installation.
+    for (const old of tokens) if (old.name === secrets[role] && old.role === role) vedette('tokens', 'revoke', old.id);
     const { id, token } = JSON.parse(vedette('tokens', 'create', '--role', role, '--name', secrets[role], '--json'));
     await writeSecret(secrets[role], { id, token });
   }

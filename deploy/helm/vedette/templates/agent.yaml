@@ -64,6 +64,8 @@ kind: DaemonSet
 metadata: {{- include "vedette.metadata" $agent | nindent 2 }}
 spec:
   selector: { matchLabels: {{ include "vedette.labels" $agent }} }
+  # An agent that crashes at its start must stop the upgrade before it reaches all nodes.
+  minReadySeconds: 10
   # Two agents on a node would share a queue and a name.
   updateStrategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 10% } }
   template:

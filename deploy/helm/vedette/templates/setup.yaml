@@ -41,11 +41,11 @@ data:
   setup.mjs: | {{- .Files.Get "files/setup.mjs" | trim | nindent 4 }}
 ---
 # This job cannot be a hook: it waits for the brokers, and the agents wait for it, so `--wait` would never get to it. A job cannot be changed, so each
-# revision has a new one.
+# revision has a new one. Its hash has the characters of a Deployment's, so that all are one workload in Top.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-setup-{{ list .Release.Revision .Chart.Version .Values | toJson | sha256sum | trunc 8 }}
+  name: {{ $name }}-setup-{{ regexReplaceAll "[^4-9bcdf]" (list .Release.Revision .Chart.Version .Values | toJson | sha256sum) "" | trunc 8 }}
   namespace: {{ quote .Release.Namespace }}
   labels: {{ include "vedette.labels" $setup }}
 spec:

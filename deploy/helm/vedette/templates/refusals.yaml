@@ -1,0 +1,24 @@
+{{- /* Helm does not notice an agent that crashes or scrapes nothing, so these mistakes are refused before a pod changes. */}}
+{{- range $part, $known := .Files.Get "files/flags.yaml" | fromYaml }}
+{{- range $name, $_ := (get $.Values $part).flags }}
+{{- if not (has $name $known) }}
+{{- fail (printf "%s.flags.%s is no flag of vedette %s; it has %s" $part $name $part (join ", " $known)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $switches := dict "kubernetes-nodes" "kubelet" "kubernetes-nodes-cadvisor" "cadvisor" "kubernetes-pods" "annotatedPods" }}
+{{- $roles := list "node" "pod" "service" "endpoints" "endpointslice" "ingress" }}
+{{- $seen := list }}
+{{- range .Values.scrape.configs }}
+{{- $job := toString .job_name }}
+{{- if get $.Values.scrape (get $switches $job) }}
+{{- fail (printf "scrape.configs: the chart has a job %s, too; rename yours, or set scrape.%s to false" $job (get $switches $job)) }}
+{{- end }}
+{{- if has $job $seen }}{{ fail (printf "scrape.configs has two jobs named %s; rename one" $job) }}{{ end }}
+{{- $seen = append $seen $job }}
+{{- range .kubernetes_sd_configs }}
+{{- if not (has .role $roles) }}
+{{- fail (printf "scrape.configs: the job %s has the role %v; it must be one of %s" $job .role (join ", " $roles)) }}
+{{- end }}
+{{- end }}
+{{- end }}
