@@ -13,6 +13,7 @@ const ships = [
   'scenarios/engine/scenario-main.ts',
   'web/src/main.tsx',
   'web/src/inspect.tsx',
+  'web/src/login.ts',
 ];
 
 export default ({ production = false }) => ({

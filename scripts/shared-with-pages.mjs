@@ -22,5 +22,6 @@ export const SHARED_WITH_PAGES = [
   'src/core/programs/program.ts',
   'src/core/prometheus/names.ts',
   'src/core/rounding.ts',
+  'src/core/sign-on/roles.ts',
   'src/core/work.ts',
 ];

@@ -27,7 +27,7 @@ const ACTORS = [
   ...['redis', 'history', 'compute', 'reader', 'queries', 'explain', 'subscriptions'],
   ...['protocols', 'promql', 'targets', 'checks', 'alerts', 'mcp'],
   ...['dashboards', 'annotations', 'status-pages'],
-  ...['broker', 'dashboard', 'transports'],
+  ...['broker', 'dashboard', 'sign-on', 'transports'],
 ];
 /** These folders get their data from the reader, and do not know where it is kept. */
 const QUERY_FOLDERS = ['src/actors/queries/', 'src/actors/explain/', 'src/actors/promql/', 'src/actors/alerts/'];
@@ -87,6 +87,7 @@ const PROMISES = /\bnew Promise\b|\bPromise\.|\basync\b|\bawait\b/;
 const ADDRESS_FILES = [
   'web/src/frame/address.ts',
   'web/src/frame/base-path.ts',
+  'web/src/login.ts',
   'web/src/parts/api.ts',
   'web/src/stream/',
 ];

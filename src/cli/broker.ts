@@ -8,6 +8,7 @@ import { reportOwnRows } from '../actors/broker/own-rows.ts';
 import { openSchemaTable } from '../actors/agent/schema-table.ts';
 import { openQueue } from '../actors/stores/queue.ts';
 import type { Route } from '../actors/api/http-route.ts';
+import { signOnRoutes } from '../actors/sign-on/sign-on-routes.ts';
 import { brokerRoutes } from '../actors/broker/broker-routes.ts';
 import { crc32c, nativeReduce } from '../actors/stores/native-functions.ts';
 import { checkRaftOptions } from '../actors/raft/options.ts';
@@ -293,6 +294,12 @@ async function runBroker(values: Values): Promise<number> {
   const metrics = () => prometheusText(broker, figures());
   const routes = withOpenApi('broker', programVersion(), [
     ...brokerRoutes(broker, clock, inspector, metrics),
+    ...signOnRoutes({
+      documents: broker.documents,
+      access: broker.access,
+      loadOpenId,
+      hasCertificates: certificates !== null,
+    }),
     ...(faults?.routes ?? []),
     versionRoute(clock),
   ]);
@@ -333,3 +340,5 @@ async function runBroker(values: Values): Promise<number> {
 /** The route from which `vedette doctor` reads the version and the clock of this broker. */
 const versionRoute = (clock: Clock): Route =>
   route('GET /api/v1/version', () => ({ version: programVersion(), nowMs: clock.now() }));
+
+const loadOpenId = async () => (await import('../actors/transports/sign-on/openid.ts')).openId;

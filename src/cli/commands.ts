@@ -32,6 +32,7 @@ const COMMANDS: Readonly<Record<CommandName, (firstWord?: string) => Promise<Com
   prometheus: async (word) => (await import('./prometheus/prometheus.ts')).prometheusCommand(word),
   certs: async () => (await import('./access/certs.ts')).certsCommand,
   tokens: async () => (await import('./access/tokens.ts')).tokensCommand,
+  'sign-on': async () => (await import('./access/sign-on.ts')).signOnCommand,
   audit: async () => (await import('./access/audit.ts')).auditCommand,
   machines: async () => (await import('./machines.ts')).machinesCommand,
   inspect: async () => (await import('./inspect.ts')).inspectCommand,

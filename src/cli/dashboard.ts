@@ -13,10 +13,14 @@ import { mcpRoute } from '../actors/mcp/mcp-route.ts';
 import { protocolRoutes } from '../actors/protocols/protocol-routes.ts';
 import { createSampleForwarder } from '../actors/dashboard/sample-forwarder.ts';
 import { createPublicPages } from '../actors/status-pages/public-routes.ts';
+import { browserRoutes } from '../actors/sign-on/browser-routes.ts';
+import { createSignOnClient } from '../actors/sign-on/sign-on-client.ts';
+import { createProxyGate } from '../actors/transports/sign-on/proxy-gate.ts';
 import { openProgramArchives } from '../actors/stores/program-archive.ts';
 import { packageRoot } from '../actors/stores/package-root.ts';
 import { createGate } from '../actors/transports/access.ts';
 import { parseBasePath } from '../actors/transports/base-path.ts';
+import type { Credentials } from '../actors/transports/credentials.ts';
 import { webTransportRoute } from '../actors/transports/webtransport-route.ts';
 import { createMonitorClients } from '../actors/transports/grpc/grpc-client.ts';
 import { startHttpServer } from '../actors/transports/http-server.ts';
@@ -30,6 +34,7 @@ import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../c
 import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
 import { createRealClock } from '../streams/real-clock.ts';
+import { loginProxyFlags, loginProxyOf } from './access/login-proxy.ts';
 import { checkExposure, insecureFlag, isLocal } from './common/check-exposure.ts';
 import { isFromOtherAuthority, warnOfMissingNames } from './common/check-names.ts';
 import { checkFree } from './common/check-free.ts';
@@ -73,6 +78,7 @@ export const dashboardCommand: Command = {
     listen: { value: 'ADDR', default: '127.0.0.1:8080', help: 'address for browsers' },
     'public-host': publicHostFlag,
     'base-path': basePathFlag,
+    ...loginProxyFlags,
     quic: quicFlag,
     check: checkFlag,
     'log-format': logFormatFlag,
@@ -116,11 +122,8 @@ async function runDashboard(values: Values): Promise<number> {
   const quicPort = parseQuicPort(values.text('quic'));
   const credentials = credentialsOf(values, 'dashboard');
   const { certificates } = credentials;
-  if (certificates !== null && isFromOtherAuthority(certificates) && credentials.token === null)
-    throw invalidArgument(
-      'token',
-      'dashboard.crt was not signed by ca.crt, so the brokers do not know it. Set VEDETTE_TOKEN to a token with the role dashboard',
-    );
+  checkIdentity(credentials);
+  const loginProxy = loginProxyOf(values, certificates !== null);
   if (values.switch('check')) return 0;
   await checkFree(address, 'listen');
   const clock = createRealClock();
@@ -163,6 +166,7 @@ async function runDashboard(values: Values): Promise<number> {
   const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, isBrokerLocal, clock, warn });
   const askBrokers = createAskBrokers(dashboard.pool, clock, fetchJson);
   const logins = createBrokerLogins(askBrokers, tokens, clock);
+  const brokers = createSignOnClient({ pool: dashboard.pool, fetchJson, tokens, clock });
   const gate = createGate({ tokens, noteUse: logins.noteUse, clock, needsTokens: certificates !== null, warn });
   const login = loginRoutes({ check: gate.check, logins, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({
@@ -183,6 +187,7 @@ async function runDashboard(values: Values): Promise<number> {
     mcpRoute({ routes: dashboard.routes, version: programVersion(), clock }),
     webTransportRoute(sessions),
     ...login,
+    ...browserRoutes({ brokers, isEncrypted: certificates !== null, basePath, warn }),
   ];
   const http = await startHttpServer({
     address,
@@ -191,7 +196,7 @@ async function runDashboard(values: Values): Promise<number> {
     files,
     publicHosts,
     certificates,
-    gate,
+    gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, warn }),
   });
   const sockets = startWsServer(http, STREAM_PATH, gate);
   const subscription = merge(sockets.connections, sessions.connections).subscribe(connections);
@@ -213,4 +218,12 @@ function resume(pid: number): void {
   } catch {
     // The process has already exited.
   }
+}
+
+function checkIdentity({ certificates, token }: Credentials): void {
+  if (certificates !== null && isFromOtherAuthority(certificates) && token === null)
+    throw invalidArgument(
+      'token',
+      'dashboard.crt was not signed by ca.crt, so the brokers do not know it. Set VEDETTE_TOKEN to a token with the role dashboard',
+    );
 }

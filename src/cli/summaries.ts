@@ -23,6 +23,7 @@ export const SUMMARIES = {
   annotate: 'add a line of text, such as a deploy, to the charts of some hosts',
   annotations: 'list and delete the lines of text that charts show',
   prometheus: 'move from Prometheus: check its configuration, import its data, compare both systems',
+  'sign-on': 'let people log in by OpenID Connect, or by the headers of a proxy',
   certs: 'create the certificates that encrypt connections',
   tokens: 'create, list and revoke the tokens that identify people, agents and programs',
   audit: 'list who changed what, and who logged in',

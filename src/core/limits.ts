@@ -18,6 +18,7 @@ import { agent, fleet, frames, ingest, pacing, rowQueue, schemas, shard, tick } 
 import { scrape } from './limits/scrape.ts';
 import { figures, jobs, series } from './limits/series.ts';
 import { services } from './limits/services.ts';
+import { signOn } from './limits/sign-on.ts';
 import { targets } from './limits/targets.ts';
 import { KIB, MIB } from './limits/units.ts';
 
@@ -102,6 +103,7 @@ export const limits = {
     /** The changes in the audit log, and apart from them its logins and logouts. All replicas must agree, so a change needs a new format. */
     audit: { changes: 2_000, logins: 1_000 },
   },
+  signOn,
   control: {
     /** The number of documents (alert rules, silences, receivers, tokens and so on) in a cluster, and the size of each. */
     documents: { max: 20_000, lengthMax: 128 * KIB },

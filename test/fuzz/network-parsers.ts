@@ -25,6 +25,8 @@ import { createDecoder } from '../../src/client/decode.ts';
 import { createRepeats } from '../../src/client/repeats.ts';
 import { samplesOf } from '../../src/client/rows.ts';
 import { failureOf } from '../../src/core/alerts/messages/answers.ts';
+import { providerKind } from '../../src/core/sign-on/provider.ts';
+import { proxyLoginKind } from '../../src/core/sign-on/proxy-login.ts';
 import { parseReceiver } from '../../src/core/alerts/receiver.ts';
 import { parseRule } from '../../src/core/alerts/rule.ts';
 import { parseSilence } from '../../src/core/alerts/silence.ts';
@@ -463,6 +465,17 @@ export const networkParsers: readonly Parser[] = [
       },
     ],
     parseReceiver,
+  ),
+  ofValues(
+    'providers for single sign-on',
+    [
+      { scopes: ['a b'], clientAuth: 'post', expires: '1h' },
+      { groupsClaim: 'a.b', proxy: 'http://u:p@proxy:3128' },
+    ].map((more) => ({ issuer: 'https://a/b', clientId: 'c', clientSecret: 'd', roles: { e: 'admin' }, ...more })),
+    (provider) => providerKind.shown(providerKind.read('', provider, 1)),
+  ),
+  ofValues('logins by a proxy', [{ roles: { '*': 'viewer' }, maxRole: 'admin' }], (settings) =>
+    proxyLoginKind.read('', settings, 1),
   ),
   ofValues(
     'silences',

@@ -14,14 +14,20 @@ import { entryOf, isServedBy, type RouteKey, routeKeys, splitKey } from '../../s
 import { schemas } from '../../src/actors/api/table/schemas.ts';
 import { GRAFANA_DASHBOARD } from '../support/grafana-dashboards.ts';
 import { type ClusterProcess, startCluster } from '../support/cluster-process.ts';
+import { CLIENT, startScriptedProvider } from '../support/openid-providers.ts';
 import { until } from '../support/until.ts';
 
 const test = suite('the table of routes');
 
 const HOST = 'web-1';
 const METRIC = 'system.memory.utilization';
-/** These routes have tests of their own: a WebSocket, and two that pack the whole program. */
-const NOT_CALLED: readonly RouteKey[] = ['GET /api/v1/stream', 'GET /api/v1/install', 'GET /download/{processor}'];
+/** These routes have tests of their own: a WebSocket, two that pack the whole program, and one that needs certificates. */
+const NOT_CALLED: readonly RouteKey[] = [
+  'GET /api/v1/stream',
+  'GET /api/v1/install',
+  'GET /download/{processor}',
+  'POST /api/v1/login/headers',
+];
 
 type Texts = Readonly<Record<string, string>>;
 
@@ -284,6 +290,29 @@ test('the routes for members, faults and logging in answer as the table says', a
     await call('GET /api/v1/cluster/status');
     await call('GET /api/v1/cluster/links');
     await call('DELETE /api/v1/cluster/nodes/{id}', { params: { id: `new-${server}` } });
+  }
+});
+
+test('the routes for single sign-on answer as the table says', async () => {
+  const provider = await startScriptedProvider();
+  provider.script = { idToken: { groups: ['ops'] } };
+  const body: Required<Json<'NewProvider'>> = {
+    ...{ issuer: provider.issuer, ...CLIENT, roles: { ops: 'viewer' }, groupsClaim: 'groups', scopes: ['a'] },
+    ...{ clientAuth: 'post', expires: '1h', ca: '', proxy: 'none', version: 0 },
+  };
+  const redirectUri = `${cluster.url}/login/done`;
+  for (const { call } of [broker, dashboard]) {
+    await call('PUT /api/v1/login/provider', { body });
+    await call('GET /api/v1/login/provider');
+    const { url, state, verifier } = await broker.call('POST /api/v1/login/start', { body: { redirectUri } });
+    const query = `state=${state}&code=${new URL(url).searchParams.get('nonce')}`;
+    await broker.call('POST /api/v1/login/done', { body: { redirectUri, verifier, query } });
+    assert.equal(await call('DELETE /api/v1/login/provider'), { endedLogins: 1 });
+    await call('PUT /api/v1/login/proxy', { body: { roles: body.roles, maxRole: 'viewer', version: 0 } });
+    await call('GET /api/v1/login/proxy');
+    const posing = broker.call('POST /api/v1/login/headers', { body: { user: 'a', groups: ['ops'] } });
+    assert.match(await posing.then(() => '', String), 'without certificates');
+    await call('DELETE /api/v1/login/proxy');
   }
 });
 

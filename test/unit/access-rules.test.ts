@@ -55,6 +55,9 @@ const EXCEPTIONS: Record<string, string[]> = {
     'POST /login',
     'POST /login-link',
     'POST /logout',
+    'GET /login/options',
+    'GET /login/start',
+    'GET /login/done',
   ],
   'viewer agent admin dashboard operator': [
     'GET /api/v1/openapi.json',
@@ -87,8 +90,16 @@ const EXCEPTIONS: Record<string, string[]> = {
   'agent admin operator': ['POST /api/v1/annotations'],
   'agent admin': pings('/api/v1/checks/{name}/ping'),
   'agent admin dashboard': ['POST /otlp/v1/metrics', 'POST /prometheus/api/v1/write'],
-  admin: ['GET /api/v1/tokens'],
-  dashboard: ['GET /api/v1/tokens/known', 'POST /api/v1/tokens/used', 'POST /api/v1/logins/redeem'],
+  admin: ['GET /api/v1/tokens', 'GET /api/v1/login/provider', 'GET /api/v1/login/proxy'],
+  dashboard: [
+    'GET /api/v1/tokens/known',
+    'POST /api/v1/tokens/used',
+    'POST /api/v1/logins/redeem',
+    'GET /api/v1/login/options',
+    'POST /api/v1/login/start',
+    'POST /api/v1/login/done',
+    'POST /api/v1/login/headers',
+  ],
 };
 
 /** Serves every route of the table with the same handler, and has a token of each role. */

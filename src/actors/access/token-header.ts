@@ -18,7 +18,12 @@ export const tokenIn = (headers: Headers): string | undefined =>
  * The value of Set-Cookie for a browser that logs in. A null token logs the browser out. With a base path, the browser does not send the
  * token to other paths of the same host.
  */
-export function sessionCookie(token: string | null, isEncrypted: boolean, basePath: string): string {
+export function sessionCookie(
+  token: string | null,
+  isEncrypted: boolean,
+  basePath: string,
+  sameSite: 'Strict' | 'Lax' = 'Strict',
+): string {
   const life = token === null ? 0 : LIFETIME_S;
-  return `${SESSION_COOKIE}=${token ?? ''}; Path=${basePath || '/'}; Max-Age=${life}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`;
+  return `${SESSION_COOKIE}=${token ?? ''}; Path=${basePath || '/'}; Max-Age=${life}; HttpOnly; SameSite=${sameSite}${isEncrypted ? '; Secure' : ''}`;
 }

@@ -4,9 +4,7 @@ import { invalidArgument, VedetteError } from '../../core/errors.ts';
 export const TOKEN_ROLES = ['viewer', 'agent', 'admin', 'dashboard', 'operator'] as const;
 export type Role = (typeof TOKEN_ROLES)[number];
 
-/** Each may do all that the one before it may do. */
-export const PERSON_ROLES = ['viewer', 'operator', 'admin'] as const;
-export type PersonRole = (typeof PERSON_ROLES)[number];
+export { PERSON_ROLES, type PersonRole } from '../../core/sign-on/roles.ts';
 
 /** Identifies a person. A name does not, because people can change theirs. */
 export interface Person {

@@ -25,7 +25,7 @@ export interface HttpRequest {
 export interface HttpReply<Body = unknown> {
   readonly status: number;
   readonly contentType?: string;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | readonly string[]>>;
   /** Strings, bytes and streams are sent unchanged, other values as JSON. */
   readonly body: Body;
   /** What the request changed, for the audit log; null for nothing. By default, the method, path and body describe it. */

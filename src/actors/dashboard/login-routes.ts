@@ -22,15 +22,15 @@ const CODE_LENGTH_MAX = 200;
 /** Browsers treat the loopback as if it were encrypted. */
 const PLAIN_ORIGIN = /^http:\/\/(?!(?:(?:.+\.)?localhost|127\.[\d.]+|\[::1\])(?::\d+)?$)/;
 
-export function loginRoutes({ check, logins, isEncrypted, basePath = '' }: LoginPorts): Route[] {
-  const goTo = (place: string, cookie?: string): Reply =>
-    reply({
-      status: SEE_OTHER,
-      contentType: 'text/plain',
-      headers: { Location: place, ...(cookie === undefined ? {} : { 'Set-Cookie': cookie }) },
-      body: '',
-    });
+export const goTo = (place: string, cookie?: string | readonly string[]): Reply =>
+  reply({
+    status: SEE_OTHER,
+    contentType: 'text/plain',
+    headers: { Location: place, ...(cookie === undefined ? {} : { 'Set-Cookie': cookie }) },
+    body: '',
+  });
 
+export function loginRoutes({ check, logins, isEncrypted, basePath = '' }: LoginPorts): Route[] {
   return [
     route('POST /login', async ({ body, query, headers, caller = localCaller }) => {
       const written = body instanceof URLSearchParams ? (body.get('token') ?? '').trim() : '';
@@ -77,7 +77,7 @@ const OWN_ORIGIN = 'http://own.invalid';
  * Returns the path if it stays on this dashboard, and its first page otherwise. `//evil.example` would lead elsewhere, and can be disguised: browsers
  * take `\` for `/`, ignore tabs, and remove dots. So the path is parsed as a browser would parse it.
  */
-function ownPath(written: string | null, basePath: string): string {
+export function ownPath(written: string | null, basePath: string): string {
   const home = `${basePath}/`;
   if (written === null || !URL.canParse(written, OWN_ORIGIN)) return home;
   const { origin, pathname, search } = new URL(written, OWN_ORIGIN);

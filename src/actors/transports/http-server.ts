@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { assert } from '../../core/assert.ts';
 import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
+import { problemOf } from '../../core/sign-on/roles.ts';
 import { jsonBytes } from '../../core/text-output.ts';
 import { splitAddress } from '../../core/units.ts';
 import { callerLeft } from '../../streams/run-work.ts';
@@ -221,6 +222,8 @@ const wantsPage = ({ headers }: IncomingMessage): boolean => /\btext\/html\b/.te
 
 /** The URL fragment with which the login page explains why a browser that had logged in must do so again. */
 function loginProblem({ headers }: IncomingMessage, error: unknown): string {
+  const ofProxy = problemOf(error);
+  if (ofProxy !== null) return `#${ofProxy}`;
   return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
 }
 

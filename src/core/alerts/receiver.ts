@@ -159,7 +159,7 @@ function parseLogLines(value: unknown): Pick<Receiver, 'logLines'> {
   throw invalidArgument('logLines', `logLines is ${JSON.stringify(value)}; it must be true or false, without quotes`);
 }
 
-function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'ca'> {
+export function parseConnection(proxy: string, ca: string): Pick<Receiver, 'proxy' | 'ca'> {
   if (proxy !== '' && proxy !== NO_PROXY && !isProxyUrl(proxy))
     throw invalidArgument(
       'proxy',

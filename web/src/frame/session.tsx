@@ -8,7 +8,9 @@ export function SessionInfo() {
     <Show when={ownToken()}>
       {(token) => (
         <form class="session" method="post" action={link('/logout')}>
-          <span class="own-name">{token().name}</span>
+          <span class="own-name" title={token().name}>
+            {token().name?.replace(/ <.*>$/, '')}
+          </span>
           <span title={`Token ${token().id}`}>{token().role}</span>
           <button type="submit" class="plain">
             Log out

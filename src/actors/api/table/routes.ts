@@ -18,6 +18,7 @@ import { machines } from './machines.ts';
 import { processes } from './processes.ts';
 import { protocols } from './protocols.ts';
 import { statusPages } from './status-pages.ts';
+import { signOn } from './sign-on.ts';
 
 /** The names become the tags of the OpenAPI document. */
 export const features = {
@@ -28,6 +29,7 @@ export const features = {
   statusPages,
   dashboards,
   access,
+  signOn,
   protocols,
   machines,
   faults,
@@ -42,6 +44,7 @@ const table = {
   ...statusPages,
   ...dashboards,
   ...access,
+  ...signOn,
   ...protocols,
   ...machines,
   ...faults,

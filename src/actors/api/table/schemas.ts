@@ -11,6 +11,7 @@ import { machineSchemas } from './machines-schemas.ts';
 import { processSchemas } from './processes-schemas.ts';
 import { protocolSchemas } from './protocols-schemas.ts';
 import { statusPageSchemas } from './status-pages-schemas.ts';
+import { signOnSchemas } from './sign-on-schemas.ts';
 
 export const schemas = {
   Failure,
@@ -20,6 +21,7 @@ export const schemas = {
   ...checkSchemas,
   ...statusPageSchemas,
   ...accessSchemas,
+  ...signOnSchemas,
   ...dashboardSchemas,
   ...protocolSchemas,
   ...machineSchemas,

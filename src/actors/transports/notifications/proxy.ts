@@ -1,4 +1,4 @@
-// Chooses the proxy for a receiver: its field `proxy`, or the usual variables of the environment.
+// Chooses the proxy for a receiver, or for the provider of single sign-on: its field `proxy`, or the usual variables of the environment.
 import { BlockList, isIP } from 'node:net';
 import { NO_PROXY, type Receiver } from '../../../core/alerts/receiver.ts';
 import { isLoopback } from '../loopback.ts';
@@ -23,7 +23,7 @@ function isExempt(entry: string, url: URL): boolean {
 
 /** Returns '' for a direct connection. As in Go, the environment never applies to this host. Nor does it to e-mail. */
 export function proxyFor(
-  { kind, url: text, proxy }: Receiver,
+  { kind, url: text, proxy }: Pick<Receiver, 'url' | 'proxy'> & Partial<Pick<Receiver, 'kind'>>,
   env: Readonly<Record<string, string | undefined>>,
 ): string {
   if (proxy !== undefined) return proxy === NO_PROXY ? '' : proxy;

@@ -5,6 +5,7 @@ import { query, setQuery } from '../../frame/address.ts';
 import { Segmented } from '../../parts/segmented.tsx';
 import { may, ownToken } from '../../store/session.ts';
 import { Audit } from './audit.tsx';
+import { Provider } from './provider.tsx';
 import './settings.css';
 import { TokenList } from './token-list.tsx';
 
@@ -18,6 +19,7 @@ interface Tab {
 const TABS: readonly Tab[] = [
   { id: 'logins', label: 'Logins', needs: 'admin', view: () => <TokenList kind="login" /> },
   { id: 'tokens', label: 'Tokens', needs: 'admin', view: () => <TokenList kind="token" /> },
+  { id: 'provider', label: 'Single sign-on', needs: 'admin', view: Provider },
   { id: 'audit', label: 'Audit log', needs: 'operator', view: Audit },
 ];
 

@@ -1,0 +1,105 @@
+// The login by a proxy's headers. The dashboard gets a login for each person whom the proxy names, and adds it to their requests.
+//
+// 1. Headers count only on a connection from a listed address. X-Forwarded-For plays no part.
+// 2. The browser never gets the login. So it cannot use it past the proxy, or after somebody else has logged in there.
+// 3. A valid token of the caller's own counts first, so an admin can still log in with one.
+import { BlockList, isIP } from 'node:net';
+import { cached } from '../../../core/cached.ts';
+import { describeError, invalidArgument } from '../../../core/errors.ts';
+import { limits } from '../../../core/limits.ts';
+import { bearerIn, tokenIn } from '../../access/token-header.ts';
+import { findToken, hasExpired, type Tokens } from '../../access/tokens.ts';
+import { SESSION_COOKIE } from '../../api/caller.ts';
+import type { Json } from '../../api/table/json.ts';
+import type { SignOnClient } from '../../sign-on/sign-on-client.ts';
+import type { Call, Gate } from '../access.ts';
+
+export interface LoginProxy {
+  readonly addresses: BlockList;
+  /** In lower case. */
+  readonly userHeader: string;
+  readonly groupsHeader: string | undefined;
+}
+
+const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export function parseNetworks(text: string, flag: string): BlockList {
+  const list = new BlockList();
+  for (const entry of text.split(',')) {
+    const [, address = '', bits] = /^([^/]+)(?:\/([1-9]\d*))?$/.exec(entry.trim()) ?? [];
+    const bitsMax = isIP(address) === 6 ? 128 : 32;
+    if (isIP(address) === 0 || Number(bits) > bitsMax)
+      throw invalidArgument(
+        flag,
+        `--${flag} has ${JSON.stringify(entry)}; write the IP address or the network of the proxy, such as 127.0.0.1 or 10.0.5.0/24`,
+      );
+    list.addSubnet(address, Number(bits ?? bitsMax), familyOf(address));
+  }
+  return list;
+}
+
+export interface ProxyGatePorts {
+  readonly gate: Gate;
+  readonly tokens: Tokens;
+  readonly brokers: SignOnClient;
+  readonly warn: (message: string) => void;
+}
+
+export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, warn }: ProxyGatePorts): Gate {
+  const logins = new Map<string, Promise<string>>();
+
+  function isValid(text = ''): boolean {
+    const token = findToken(tokens, text);
+    return token !== null && !hasExpired(token, Date.now());
+  }
+
+  function personOf({ headers, remoteAddress = '' }: Call): Json<'ProxyUser'> | null {
+    // Node.js reads headers as Latin-1, and proxies send UTF-8.
+    const textOf = (name = '') => {
+      const sent = String(headers[name] ?? '');
+      const decoded = Buffer.from(sent, 'latin1').toString();
+      return decoded.includes('\uFFFD') ? sent : decoded;
+    };
+    const user = textOf(proxy.userHeader);
+    if (user === '' || bearerIn(headers)?.startsWith('vedette_') === true) return null;
+    if (isValid(tokenIn({ cookie: headers['cookie'] }))) return null;
+    if (!proxy.addresses.check(remoteAddress, familyOf(remoteAddress))) {
+      warn(`ignored the header ${proxy.userHeader} from ${remoteAddress}, which is not in --login-proxy`);
+      return null;
+    }
+    const groups = textOf(proxy.groupsHeader)
+      .split(/[,|]/)
+      .map((group) => group.trim());
+    return { user, groups: groups.filter((group) => group !== '').sort() };
+  }
+
+  async function issue(key: string, person: Json<'ProxyUser'>): Promise<string> {
+    try {
+      return await brokers.logIn('headers', person);
+    } catch (error) {
+      logins.delete(key);
+      warn(`the login by a proxy failed: ${describeError(error)}`);
+      throw error;
+    }
+  }
+
+  async function loginOf(person: Json<'ProxyUser'>): Promise<string> {
+    const key = JSON.stringify(person);
+    const kept = logins.get(key);
+    if (kept !== undefined && !isValid(await kept) && logins.get(key) === kept) logins.delete(key);
+    if (logins.size > limits.signOn.proxyUsersMax) logins.delete(logins.keys().next().value ?? '');
+    return cached(logins, key, () => issue(key, person));
+  }
+
+  return {
+    ...gate,
+    async admit(access, call) {
+      const person = access === 'anyone' ? null : personOf(call);
+      if (person === null) return gate.admit(access, call);
+      // Some proxies pass on a bearer token of their own. The login is a cookie, because other sites can cause such a request, too.
+      const login = { authorization: undefined, cookie: `${SESSION_COOKIE}=${await loginOf(person)}` };
+      return gate.admit(access, { ...call, headers: { ...call.headers, ...login } });
+    },
+  };
+}

@@ -1,0 +1,29 @@
+// The document that lets dashboards log in the people whom a proxy names. A broker cannot check what a dashboard says about a person, so
+// `maxRole` is what a stolen key of a dashboard is worth.
+import { checkFields } from '../alerts/fields.ts';
+import { documentKind } from '../control/document-kind.ts';
+import { parseRole, parseRoles, type PersonRole, type Roles } from './roles.ts';
+
+export interface ProxyLogin {
+  readonly roles: Roles;
+  readonly maxRole: PersonRole;
+}
+
+/** The issuer of these logins. That of a provider is a URL. */
+export const PROXY_ISSUER = 'proxy';
+
+function parseProxyLogin(_: string, written: unknown): ProxyLogin {
+  const json = checkFields(written, ['roles', 'maxRole'], 'login by a proxy');
+  return { roles: parseRoles(json['roles']), maxRole: parseRole(json['maxRole'] ?? 'operator', 'maxRole') };
+}
+
+export const proxyLoginKind = documentKind({
+  name: 'login-proxy',
+  noun: 'login by a proxy',
+  plural: 'proxies',
+  path: '/api/v1/login/proxy',
+  read: parseProxyLogin,
+  parse: parseProxyLogin,
+  shown: (settings: ProxyLogin) => settings,
+  formats: () => [{ feature: 'people', field: 'roles', what: 'a login by a proxy' }],
+});
