@@ -1,11 +1,12 @@
 // level: full
 // watchdog: 120s
-// The documentation names only files and headings that exist, and its reference is up to date.
+// The documentation names only files, headings, commands and flags that exist. Its guides are short, and its reference is up to date.
 import { strict as assert } from 'node:assert';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'uvu';
 import { referencePages } from '../../scripts/reference/pages.ts';
+import { mistakesInExamples } from '../support/doc-examples.ts';
 
 const FOLDERS = [
   'bench',
@@ -38,24 +39,92 @@ const anchorsOf = (page: string): string[] =>
       .replaceAll(' ', '-'),
   );
 
+const linksIn = (page: string, text: string): string[] =>
+  [...text.matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)].map(([, path = '']) => join(dirname(page), path));
+
 for (const page of pages) {
-  test(page, () => {
+  test(page, async () => {
     const text = readFileSync(page, 'utf8');
-    const links = [...text.matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)].map(([, path = '']) => join(dirname(page), path));
     const paths = [...text.matchAll(/`([\w./-]+\.(?:tsx?|mjs|cc|proto))`/g)].map(([, path = '']) => path);
     const isThere = (path: string) => files.some((file) => file === path || file.endsWith(`/${path}`));
-    const roots = [...ROOT_PAGES, ...FOLDERS];
     const missing = [
-      ...links.filter((path) => !isThere(path) && !roots.includes(path)),
+      ...linksIn(page, text).filter((path) => !existsSync(path)),
       ...paths.filter((path) => !isThere(path) && !EXAMPLES.includes(basename(path))),
     ];
     const anchors = [...text.matchAll(/\]\(([^)#:]*)#([^)]+)\)/g)]
       .map(([, path = '', anchor = '']) => [path === '' ? page : join(dirname(page), path), anchor] as const)
       .filter(([path, anchor]) => path.endsWith('.md') && !anchorsOf(path).includes(anchor))
       .map(([path, anchor]) => `${path}#${anchor}`);
-    assert.deepEqual([...missing, ...anchors], []);
+    assert.deepEqual([...missing, ...anchors, ...(await mistakesInExamples(text))], []);
   });
 }
+
+test('a wrong command or flag in an example is found', async () => {
+  const page = [
+    'vedette works in prose. Run `vedette host`, `vedette cluster\nstate` or `npm run pack`.',
+    '```sh',
+    'tar xzf a.tar.gz && sudo vedette/bin/vedette install agent --interval 5s \\',
+    '  --shards 4 # --comment',
+    'vedette alerts silence db-1 --why "a --text" | head --lines 1',
+    '```',
+    '',
+    '    npm start -- --host=3',
+  ];
+  assert.deepEqual((await mistakesInExamples(page.join('\n'))).toSorted(), [
+    'npm run pack',
+    'vedette cluster state',
+    'vedette host',
+    'vedette install agent --shards',
+    'vedette up --host',
+  ]);
+});
+
+const INDEX = 'docs/README.md';
+const index = readFileSync(INDEX, 'utf8');
+
+test('the index leads to every page of the manual', () => {
+  const listed = [INDEX, ...linksIn(INDEX, index)];
+  const unlisted = pages.filter((page) => /^docs\/(reference\/)?[^/]+$/.test(page) && !listed.includes(page));
+  assert.deepEqual(unlisted, []);
+});
+
+test('each guide has under 1,000 words', () => {
+  const guides = linksIn(INDEX, index.split(/^## /m).find((section) => section.startsWith('By task')) ?? '');
+  assert.ok(guides.includes('docs/install.md'));
+  // The bars of a table are no words.
+  const wordsOf = (page: string) => readFileSync(page, 'utf8').match(/\S*\w\S*/g)?.length ?? 0;
+  const long = guides.filter((page) => wordsOf(page) >= 1000).map((page) => `${page}: ${wordsOf(page)} words`);
+  assert.deepEqual(long, []);
+});
+
+/** The conditions of a benchmark may name the release that was measured. */
+const ABOUT_RELEASES = ['CHANGELOG.md', 'CONTRIBUTING.md', 'docs/compatibility.md', 'docs/benchmarks.md'];
+
+test('the manual leaves older releases to compatibility.md', () => {
+  const releases = readdirSync('test/compatibility').filter((name) => /^\d/.test(name));
+  assert.ok(releases.includes('0.1.0'));
+  const image = `vedette:${JSON.parse(readFileSync('package.json', 'utf8')).version}`;
+  const numbersIn = (page: string) =>
+    readFileSync(page, 'utf8')
+      .replaceAll(image, '')
+      .match(/\d+(\.\d+)+/g) ?? [];
+  const mentions = pages
+    .filter((page) => !ABOUT_RELEASES.includes(page))
+    .flatMap((page) =>
+      numbersIn(page)
+        .filter((number) => releases.includes(number))
+        .map((release) => `${page}: ${release}`),
+    );
+  assert.deepEqual(mentions, []);
+});
+
+test('the pages that the program names exist', () => {
+  const missing = files
+    .filter((path) => /^(src|web\/src|proto|deploy)\/.*\.(tsx?|proto|yaml|txt)$/.test(path))
+    .flatMap((path) => readFileSync(path, 'utf8').match(/(?<!\/)docs\/[\w/-]+\.md/g) ?? [])
+    .filter((page) => !pages.includes(page));
+  assert.deepEqual(missing, []);
+});
 
 test('the reference has the flags, metrics and limits of the program', async () => {
   const pages = Object.entries(await referencePages());
