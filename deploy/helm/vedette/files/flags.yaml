@@ -1,4 +1,4 @@
 # npm run reference writes this file.
 broker: [id, grpc, http, advertise, advertise-http, certs, insecure, public-host, data, peers, join, shards, replicas, zone, memory, heartbeat, election-min, election-max, retention, retention-rollups, retention-bytes, hold-formats, storage, remote-write, remote-write-ca, remote-write-proxy, remote-write-cert, remote-write-key, remote-write-token-file, remote-write-header, log-format, check, allow-faults, config]
 agent: [brokers, certs, token, token-file, http, insecure, check, log-format, host-id, label, interval, programs, host-root, kubernetes-node, services, service, journal, scrape, scrape-ca, scrape-proxy, scrape-cert, scrape-key, scrape-token-file, scrape-header, scrape-config, scrape-config-may-fail, scrape-group, prometheus-version, textfile, scrape-interval, run-checks, data, config]
-dashboard: [brokers, certs, token, token-file, insecure, listen, public-host, base-path, quic, check, log-format, config]
+dashboard: [brokers, certs, token, token-file, insecure, listen, public-host, base-path, login-proxy, login-user-header, login-groups-header, quic, check, log-format, config]
