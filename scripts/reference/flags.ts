@@ -46,6 +46,6 @@ export async function flagsPage(): Promise<string> {
 export async function chartFlags(): Promise<string> {
   const lists = (await loadDeclarations())
     .filter(({ name }) => ['agent', 'broker', 'dashboard'].includes(name))
-    .map(({ name, flags }) => `${name}: [${[...Object.keys(flags), 'config'].join(', ')}]\n`);
+    .map(({ name, flags }) => `${[`${name}:`, ...Object.keys(flags), 'config'].join('\n  - ')}\n`);
   return `# npm run reference writes this file.\n${lists.join('')}`;
 }

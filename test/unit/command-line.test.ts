@@ -228,6 +228,7 @@ test('durations, sizes, addresses and counts are parsed, and errors name the fla
   assert.is(parseCount('12', 'x', 1, 20), 12);
   for (const bad of ['5', '1 parsec', '-1s', '', '1h30', '1m1m', '30m1h'])
     assert.throws(() => parseDuration(bad, 'interval'), usage(/--interval/));
+  assert.is(parseSize('512Mi', 'x'), parseSize('512M', 'x'));
   for (const bad of ['12Q', 'M', '-5']) assert.throws(() => parseSize(bad, 'memory'), usage(/--memory/));
   for (const bad of ['host', 'host:99999', ':80', 'a b:1'])
     assert.throws(() => parseAddress(bad, 'grpc'), usage(/--grpc/));
