@@ -19,6 +19,7 @@ import {
   startRaw,
   startSecureSite,
   startSite,
+  startTalking,
   type Zone,
 } from '../support/probe-servers.ts';
 import { tempDirectory } from '../support/temp.ts';
@@ -112,6 +113,28 @@ test('a stream is up once the status and the text have arrived', async () => {
     'forbidden text found',
     'expected text not found within 3s',
   ]);
+});
+
+test('a page that hangs after its headers or breaks off late is down, but a stream of events may be silent', async () => {
+  async function serving(type: string, chunks: string, expect = {}, idleMs = 0) {
+    const at = await startTalking((socket) => {
+      socket.setTimeout(idleMs, () => socket.end());
+      socket.once('data', () =>
+        socket.write(`HTTP/1.1 200 OK\r\nContent-Type: ${type}\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}`),
+      );
+    });
+    return verdict(`http://127.0.0.1:${at}`, { expect, timeout: idleMs === 0 ? '3s' : '30s' });
+  }
+  const [start, hung] = ['6\r\n<html>\r\n', 'no complete answer within 3s'];
+  const reasons = await Promise.all([
+    serving('text/html; charset=utf-8', ''),
+    serving('application/health+json', '', { absent: 'error' }),
+    serving('text/html', start, {}, 2_000),
+    serving('text/html', start),
+    serving('text/html', '0\r\n\r\n'),
+    serving('text/event-stream', ''),
+  ]);
+  assert.deepEqual(reasons, [hung, hung, 'connection closed by the server', 'up', 'up', 'up']);
 });
 
 test('a forbidden text is found after the expected one, and in DNS', async () => {

@@ -9,13 +9,18 @@ import type { Run } from './run.ts';
 import { createSearch } from './text-search.ts';
 
 const { bodyBytesMax, streamMs } = limits.checks;
+/** HTML, JSON and XML. They often come without a length, but are seldom streams. */
+const PAGE_TYPE = /^[^;]*[/+](?:html|json|xml)\s*(?:[;,]|$)/i;
 
 export async function judgeBody(run: Run, response: IncomingMessage, expect: Expect): Promise<void> {
   const { 'content-length': length, 'content-encoding': encoding = '' } = response.headers;
   const texts = [expect.text, expect.absent].filter((text) => text !== '');
   if (texts.length > 0 && /zstd/i.test(encoding))
     throw new Down('body is compressed with zstd, which cannot be searched');
-  const search = createSearch(texts, response.headersDistinct['content-type']?.join() ?? '');
+  const type = response.headersDistinct['content-type']?.join() ?? '';
+  const search = createSearch(texts, type);
+  // Servers send the head of a page before they build it, so the status alone says little.
+  const awaitsEnd = expect.text === '' && PAGE_TYPE.test(type);
   // Some radios and cameras state a huge length.
   const mayBeEndless = length === undefined || Number(length) > bodyBytesMax;
   let [bytes, problem] = [0, ''];
@@ -34,10 +39,10 @@ export async function judgeBody(run: Run, response: IncomingMessage, expect: Exp
     bytes += piece.length;
     problem = textProblem(expect, (text) => found.has(text));
     if (found.has(expect.absent)) throw new Down(problem);
-    if (!mayBeEndless) return;
+    if (!mayBeEndless || (awaitsEnd && bytes === 0)) return;
     run.missing = problem;
     // A forbidden text may come late, so its search takes all the time that there is.
-    if (problem === '' && expect.absent === '') run.endWithin(streamMs);
+    if (problem === '' && expect.absent === '' && !awaitsEnd) run.endWithin(streamMs);
   }
 
   take(Buffer.alloc(0));
