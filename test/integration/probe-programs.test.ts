@@ -46,6 +46,7 @@ test('an agent that cannot ping says so', async () => {
   for (const [script, expected] of [
     [null, /lacks the program ping/],
     ['echo "ping: socket: Operation not permitted" >&2; exit 2', /may not ping/],
+    ['echo "ping: sendmsg: Operation not permitted" >&2; exec /bin/sleep 60', /may not ping/],
     ['echo "ping: permission denied (are you root?)" >&2; exit 1', /may not ping/],
     ['echo "ping: unknown option" >&2; exit 1', /cannot ping: ping: unknown option/],
   ] as const) {

@@ -9,13 +9,14 @@ import { CannotRun, Down } from './reasons.ts';
 import type { Run } from './run.ts';
 
 const NO_REPLY = 'no reply to ping';
+const FORBIDDEN = /not permitted|permission denied/i;
 const { packets, packetsApartMs } = limits.checks;
 
 /** The exit codes differ between the kinds of ping, so their words decide. */
 function failureOf({ code, stdout = '', stderr = '' }: { code?: unknown; stdout?: string; stderr?: string }): Error {
   const output = stdout + stderr;
   if (code === 'ENOENT') return new CannotRun('the agent cannot ping: its host lacks the program ping');
-  if (code === 'EPERM' || code === 'EACCES' || /not permitted|permission denied/i.test(stderr))
+  if (code === 'EPERM' || code === 'EACCES' || FORBIDDEN.test(stderr))
     return new CannotRun('the agent may not ping: it lacks CAP_NET_RAW, or its host forbids it');
   if (/network is (?:unreachable|down)|cannot assign|family not supported/i.test(output))
     return new Down('network unreachable');
@@ -24,10 +25,17 @@ function failureOf({ code, stdout = '', stderr = '' }: { code?: unknown; stdout?
   return new CannotRun(`the agent cannot ping: ${stderr.trim().split('\n')[0] || `ping failed with ${String(code)}`}`);
 }
 
+function sendPacket(address: string, signal: AbortSignal): Promise<{ readonly stdout: string }> {
+  const env = { PATH: process.env['PATH'], LC_ALL: 'C' };
+  const sent = promisify(execFile)('ping', ['-n', '-c', '1', address], { signal, env });
+  // If the host's firewall refuses the packet, ping says so, but still waits for a reply until the run has timed out.
+  sent.child.stderr?.on('data', (text: string) => FORBIDDEN.test(text) && sent.child.kill());
+  return sent;
+}
+
 export async function probePing(run: Run, network: Network, host: string, timeoutMs: Millis): Promise<void> {
   const addresses = await findAddresses(run, network, host);
   const { signal } = run;
-  const options = { signal, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
   const apartMs = Math.min(packetsApartMs, timeoutMs / (packets + 1));
   run.enter('wait');
   run.missing = NO_REPLY;
@@ -35,7 +43,7 @@ export async function probePing(run: Run, network: Network, host: string, timeou
     const failures: Error[] = [];
     for (let at = 0; at < packets; at++)
       delay(at * apartMs, addresses[at % addresses.length] ?? '', { signal })
-        .then((address) => promisify(execFile)('ping', ['-n', '-c', '1', address], options))
+        .then((address) => sendPacket(address, signal))
         .then(
           (reply) => resolve(reply.stdout),
           (error: object) => {
