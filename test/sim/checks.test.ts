@@ -11,6 +11,8 @@ import type { World, WorldOptions } from '../../scenarios/engine/world/world.ts'
 import type { Json } from '../../src/actors/api/table/json.ts';
 import { startCheckRunner } from '../../src/actors/checks/runner.ts';
 import { createRuns } from '../../src/actors/checks/runs.ts';
+import type { BrokerPool } from '../../src/actors/dashboard/broker-pool.ts';
+import { clusterRoutes } from '../../src/actors/dashboard/cluster-routes.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import type { ProbeInput } from '../../src/core/checks/probe.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
@@ -394,6 +396,19 @@ test('a job with a schedule is late after its grace time, and down from a failur
   await cluster.advance(10);
   await put('backup', { heartbeat: '1h' });
   await assert.rejects(after(''), /no job has this URL/);
+});
+
+test('during an outage, the URL of a job tells a stranger nothing about the brokers', async () => {
+  const { cluster, call } = await started(3);
+  const pool = { brokers: cluster.ids.map((id) => ({ id, httpAddress: `http-${id}:1` })) } as unknown as BrokerPool;
+  const route = clusterRoutes(pool, cluster.clock, cluster.fetchJson).find(({ path }) => path.startsWith('/ping/'));
+  const request = { params: { name: 'a', secret: 'b' }, query: new URLSearchParams(), headers: {}, body: undefined };
+  const refusal = { message: 'the call cannot be recorded now: try again' };
+  for (const id of cluster.ids) cluster.crash(id);
+  await assert.rejects(answerOf(cluster, 'the call', Promise.resolve(route?.handle(request))), refusal);
+  cluster.start(cluster.ids[0] as BrokerId);
+  await cluster.advance(3_000);
+  await assert.rejects(call('/ping/a/b'), refusal);
 });
 
 test('a paused check does not run and has no alert, and a resumed job has time for its next call', async () => {

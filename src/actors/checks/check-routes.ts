@@ -6,7 +6,7 @@ import { route } from '../api/route.ts';
 import type { RouteKey } from '../api/table/routes.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import type { Checks } from './checks.ts';
-import { hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
+import { errorForCaller, hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
 
 const PINGS = [
   '/api/v1/checks/{name}/ping',
@@ -31,7 +31,11 @@ function addPingUrls({ jobs }: Checks, plain: Route): Route {
 export const checkRoutes = (checks: Checks): Route[] => [
   ...documentRoutes(checkKind, checks).map((plain) => addPingUrls(checks, plain)),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
-    route(key, ({ params }) => checks.jobs.ping(params)),
+    route(key, ({ params }) =>
+      checks.jobs.ping(params).catch((error: unknown) => {
+        throw errorForCaller(key, error);
+      }),
+    ),
   ),
   route('POST /api/v1/checks/{name}/ping-url', async ({ params: { name }, serverUrl = '' }) => {
     await checks.jobs.replaceUrl(name);

@@ -1,4 +1,5 @@
 // Decides who sees the secret URL of a job. Each server that an answer passes does so again, and puts in its own address.
+import { unavailable, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
 import type { HttpRequest } from '../api/http-route.ts';
@@ -13,6 +14,12 @@ export const hasPingUrls = (key: RouteKey): boolean =>
   ['Check', 'CheckList', 'PingUrl'].includes(entryOf(key).answer ?? '');
 
 export const seesPingUrls = ({ caller = localCaller }: HttpRequest): boolean => mayCall(caller.role, 'admin');
+
+/** Everybody can call `/ping/`, and the error of an outage names brokers and their addresses. */
+export function errorForCaller(key: RouteKey, error: unknown): unknown {
+  const isOutage = error instanceof VedetteError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
+  return isOutage && key.includes(' /ping/') ? unavailable('the call cannot be recorded now: try again') : error;
+}
 
 const pathIn = ({ pingUrl }: Named): string | undefined => pingUrl?.replace(/^https?:\/\/[^/]*/, '');
 

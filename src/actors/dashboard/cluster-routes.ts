@@ -4,7 +4,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { asksForLogs } from '../api/caller.ts';
 import { type HttpReply, reply, type Route } from '../api/http-route.ts';
-import { hasPingUrls, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
+import { errorForCaller, hasPingUrls, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
@@ -87,7 +87,9 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
         method === 'GET' && entryOf(key).access === 'viewer' && !asksForLogs(query, caller) && !wantsUrls
           ? undefined
           : { method, body, token: caller?.tokenText ?? null, signal },
-      );
+      ).catch((error: unknown) => {
+        throw errorForCaller(key, error);
+      });
       return reply(hasPingUrls(key) ? { ...answer, body: withPingUrls(answer.body, request) } : answer);
     });
   });
