@@ -239,7 +239,7 @@ test('an admin publishes a status page with a note, and its own proxy exposes no
   ];
   const own = await startNginx([documentedServer(changes, 'docs/status-page.md')], port);
   const visitor = await browser.newPage({ ignoreHTTPSErrors: true, javaScriptEnabled: false });
-  for (const url of [`https://localhost:${port}/`, `${urlOf('documented')}/status/acme`]) {
+  for (const url of [`https://localhost:${port}/`, `${urlOf('documented')}/status/acme/`]) {
     await visitor.goto(url);
     assert.match(await visitor.innerText('main'), '<b>Slow</b>');
     await visitor.getByRole('link', { name: 'JSON' }).click();

@@ -132,6 +132,19 @@ test('a note outlasts a change of its page, moves to the history when it ends, a
   assert.match(await later(), /is unknown/);
 });
 
+test('a short outage does not end in the future, and the headline tells of maintenance', async () => {
+  const { world, call, visit, json } = await started();
+  await call('POST', 'checks/inner-job/ping/fail');
+  await world.advance(25_000);
+  await call('POST', 'checks/inner-job/ping');
+  await call('PUT', 'status-pages/acme', PAGE);
+  await call('POST', 'status-pages/acme/notes', { kind: 'maintenance', text: 'New disks' });
+  await world.advance(5_000);
+  const { outages } = await json();
+  assert.ok((outages[0]?.endMs ?? Number.POSITIVE_INFINITY) <= world.clock.now(), JSON.stringify(outages));
+  assert.match(await visit(), /Under maintenance.*was down for a minute or less/s);
+});
+
 test('a page waits for its format', async () => {
   const { call } = await started({ readsFormats: ['samples', 'alerts'] });
   await assert.rejects(call('PUT', 'status-pages/acme', PAGE), /status-pages\W+is off/);

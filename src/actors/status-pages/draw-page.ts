@@ -29,7 +29,9 @@ function spanText({ startMs, endMs }: Pick<Note, 'startMs' | 'endMs'>): string {
   return `${timeText(startMs)} – ${dayText(startMs) === dayText(endMs) ? clockText(endMs) : timeText(endMs)} UTC`;
 }
 
+/** The history has whole minutes. */
 function lengthText(ms: Millis): string {
+  if (ms <= MINUTE_MS) return 'a minute or less';
   const minutes = Math.round(ms / MINUTE_MS);
   return ms < HOUR_MS || ms > 2 * DAY_MS ? ageText(ms) : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
 }
@@ -92,19 +94,22 @@ function drawHistory({ outages, moreOutages, notes, complete }: PublicStatus, no
 export function drawPage(status: PublicStatus, name: string, now: Millis): string {
   const { stale, updatedMs } = status;
   const current = status.notes.filter((note) => !isOver(note, now));
+  const hasBegun = (wanted: Note['kind']) => current.some(({ kind, startMs }) => kind === wanted && startMs <= now);
   // People may know of an incident that no check sees.
-  const isReported =
-    status.state === 'up' && current.some(({ kind, startMs }) => kind === 'incident' && startMs <= now);
+  const isReported = status.state === 'up' && hasBegun('incident');
   const state = isReported ? 'partial' : status.state;
-  const headline = stale
-    ? 'This page is out of date'
-    : isReported
-      ? 'There is an open incident'
-      : LOOKS[state].headline;
+  function headline(): string {
+    if (stale) return 'This page is out of date';
+    if (isReported) return 'There is an open incident';
+    if (state === 'down' || state === 'partial') return LOOKS[state].headline;
+    if (hasBegun('maintenance')) return 'Under maintenance';
+    const hasPaused = status.checks.some((check) => check.state === 'paused');
+    return state === 'up' && hasPaused ? 'All monitored systems operational' : LOOKS[state].headline;
+  }
   return frame(
     status.title,
     state,
-    `<header class="${state}">${iconOf(state)}<div><h2>${headline}</h2>
+    `<header class="${state}">${iconOf(state)}<div><h2>${headline()}</h2>
 <p class="small">Updated ${stale ? `${ageText(now - updatedMs)} ago, on ` : ''}${timeText(updatedMs)} UTC</p></div></header>
 <ul class="notes">${current.map((note) => drawNote(note, now)).join('')}</ul>
 <ul class="checks">${status.checks.map((check) => drawCheck(check, status)).join('')}</ul>

@@ -42,7 +42,10 @@ export function publicStatus(
     ({ name, state, history }) =>
       history?.outages.map((outage) => {
         const lasts = state === 'down' && history.readMs - outage.endMs < outageGapMs;
-        return { name, ...outage, endMs: lasts ? null : outage.endMs };
+        // The history has whole minutes, and its last one is not over.
+        const endMs = Math.min(outage.endMs, history.readMs);
+        const downMs = Math.min(outage.downMs, endMs - outage.startMs);
+        return { name, ...outage, downMs, endMs: lasts ? null : endMs };
       }) ?? [],
   );
   const stale = now - updatedMs > staleMs;

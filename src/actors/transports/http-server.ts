@@ -94,6 +94,9 @@ export async function startHttpServer({
         sendError(request, response, error, route.describeError),
       );
     }
+    // People type the address of a status page.
+    if (method === 'GET' && /^\/status\/[\w.-]+\/$/.test(url.pathname))
+      return void response.writeHead(302, { Location: basePath + url.pathname.slice(0, -1) }).end();
     if (files !== undefined && method === 'GET' && !url.pathname.startsWith('/api/')) {
       if (!files.isOpen(url.pathname) && (await askToLogIn(url, request, response))) return;
       if (files.serve(url.pathname, request, response)) return;

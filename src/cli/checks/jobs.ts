@@ -1,4 +1,5 @@
 // `vedette checks pause`, `resume`, `url` and `replace-url`, and the texts about jobs.
+import { JOB_CURL } from '../../core/checks/job-command.ts';
 import type { Json } from '../../actors/api/table/json.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import { print } from '../alerts/output.ts';
@@ -11,8 +12,8 @@ export const dueText = ({ heartbeat, cron, zone, grace }: Json<'Check'>): string
 
 export const howToCall = ({ name, pingUrl }: Json<'Check'>): string =>
   pingUrl === undefined
-    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  curl -fsS -m 30 --retry 3 -X POST http://DASHBOARD/api/v1/checks/${name}/ping`
-    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  curl -fsS -m 30 --retry 3 -o /dev/null ${pingUrl}/$?`;
+    ? `Let the job run this when it has succeeded, with the address of your dashboard, and with an agent's token if the cluster has tokens:\n  ${JOB_CURL} -X POST http://DASHBOARD/api/v1/checks/${name}/ping`
+    : `Run this right after the job. The URL is a secret. It names one broker; with the address of your dashboard, it reaches any:\n  ${JOB_CURL} -o /dev/null ${pingUrl}/$?`;
 
 /** Returns the answer for --json, and the line for people. */
 type Act = (ask: AskBrokers, check: Json<'Check'>) => Promise<readonly [object, string]>;

@@ -44,6 +44,8 @@ export function parseJob(json: Fields, others: readonly string[]): JobCheck {
     );
   const refused = first === 'cron' ? others : [...others, ...JOB_FIELDS.slice(1)];
   const other = refused.find((field) => (json[field] ?? '') !== '');
+  if (other === 'grace')
+    throw invalidArgument(other, 'grace is for a job with cron: add its time to heartbeat, and leave out grace');
   if (other !== undefined)
     throw invalidArgument(other, `a check with ${first} waits for the calls of a job: leave out ${other}`);
   if (first === 'heartbeat')

@@ -1,4 +1,5 @@
 // The parts of the page that are about a job: the command that it must run, and its fields in the dialog.
+import { JOB_CURL } from '../../../../src/core/checks/job-command.ts';
 import { Show } from 'solid-js';
 import { createStore } from 'solid-js/store';
 import { dashboardUrl } from '../../frame/address.ts';
@@ -19,9 +20,7 @@ function TokenCommand(props: { name: string }) {
   const login = () => (ownToken() === null ? '' : ' -H "Authorization: Bearer $VEDETTE_TOKEN"');
   return (
     <div>
-      <CopyCommand
-        text={`curl -fsS -m 30 --retry 3 -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`}
-      />
+      <CopyCommand text={`${JOB_CURL} -X POST${login()} ${dashboardUrl}/api/v1/checks/${props.name}/ping`} />
       <Show when={ownToken() !== null}>
         <p class="muted small">
           A token of the role <b>agent</b> is enough. If the dashboard has a certificate of the cluster's own authority,
@@ -37,7 +36,7 @@ export function JobCommand(props: { check: Check; onReplace: () => void }) {
   const url = () => `${dashboardUrl}/ping/${props.check.name}/${props.check.pingUrl?.split('/').at(-1)}`;
   return (
     <Show when={props.check.pingUrl} fallback={<TokenCommand name={props.check.name} />}>
-      <CopyCommand text={`curl -fsS -m 30 --retry 3 -o /dev/null ${url()}/$?`} />
+      <CopyCommand text={`${JOB_CURL} -o /dev/null ${url()}/$?`} />
       <div class="check-settings">
         <p class="muted small">The URL is a secret: whoever has it can report for this job.</p>
         <button type="button" onClick={() => props.onReplace()}>

@@ -1,0 +1,3 @@
+// The start of the command by which a job calls. It must outlast a restart of vedette. curl obeys Retry-After, which is a second, so it
+// needs many retries.
+export const JOB_CURL = 'curl -fsS -m 30 --retry 300 --retry-max-time 300 --retry-connrefused';
