@@ -110,7 +110,8 @@ test.before(async () => {
     'map $remote_user $groups { ben sales; default "all, ops"; }',
     server(
       10,
-      `${documented.replace('/etc/nginx/vedette.', `${data}/`)} proxy_set_header Remote-Groups $groups; proxy_bind 127.0.0.2;`,
+      `${documented.replace('/etc/nginx/vedette.', `${data}/`)} proxy_set_header Remote-Groups $groups; proxy_bind 127.0.0.2;
+      location /vedette/api/v1/hosts { auth_basic off; proxy_pass https://${at(7)}; }`,
     ),
   ];
   nginx = await startNginx(servers, base + 10);
@@ -219,6 +220,20 @@ test('a login expires, and the next page says so', async () => {
   assert.is((await admin.request('GET /api/v1/login/provider')).expires, undefined);
 });
 
+test('a login ends when the settings take its role away, and outlasts other changes', async () => {
+  const roles = { all: 'viewer', ops: 'operator' } as const;
+  const anna = await logIn('anna');
+  assert.equal((await change({ roles: { ...roles, sales: 'admin' } })).warnings, []);
+  const ben = await logIn('ben');
+  assert.is(await roleOf(ben), 'admin');
+  assert.match((await change({ roles })).warnings.join(), 'ended 1 login');
+  await until('his login has ended', async () => (await roleOf(ben)) === 401, 30_000);
+  assert.is(await roleOf(anna), 'operator');
+  await change({ groupsClaim: 'roles' });
+  await change({ groupsClaim: 'groups' });
+  await until('her login has ended', async () => (await roleOf(anna)) === 401, 30_000);
+});
+
 test('while the provider hangs, logins and tokens keep working, and a new login says why it fails', async () => {
   const [anna, late, other] = [await logIn('anna'), await newPage(), await newPage()];
   provider.hangs = true;
@@ -246,6 +261,8 @@ test("a proxy's headers count only if the cluster allows it, from a listed addre
 
   const headers = { 'Remote-User': 'anna', 'Remote-Groups': 'ops', 'X-Forwarded-For': '127.0.0.2' };
   for (const address of [direct, second, url]) assert.is(await roleOf(page, address, headers), 401);
+  const unchecked = { headers: { Authorization: `Basic ${btoa('anna:wrong')}` } };
+  assert.is((await (await newPage()).request.get(`${guarded}/api/v1/hosts`, unchecked)).status(), 401, 'an open path');
   const ben = await newPage({ httpCredentials: { username: 'ben', password: 'b' }, extraHTTPHeaders: headers });
   await ben.goto(guarded);
   await says(ben, 'none of your groups');
@@ -263,6 +280,7 @@ test("a proxy's headers count only if the cluster allows it, from a listed addre
 });
 
 test('on the page Settings, an admin changes roles without the secret, but not the issuer, and turns sign-on off and on', async () => {
+  await (await logIn('anna')).close();
   const page = await newPage();
   await logInWithToken(page, url);
   await page.goto(`${url}/settings?tab=provider`);
@@ -275,6 +293,8 @@ test('on the page Settings, an admin changes roles without the secret, but not t
   await save({ Issuer: `${provider.issuer}/other` });
   await says(page, 'clientSecret is missing');
   await save({ Issuer: provider.issuer, Roles: 'sales = viewer\n\ncn=a,dc=b = admin' });
+  await says(page, 'whose role may have changed');
+  await page.getByRole('button', { name: 'Close' }).click();
   await card.getByText('cn=a,dc=b → admin').waitFor();
   const ben = await logIn('ben');
   assert.is(await roleOf(ben), 'viewer');

@@ -11,8 +11,12 @@ export const bearerIn = ({ authorization, 'sec-websocket-protocol': offered }: H
   /^bearer +(\S+)$/i.exec(authorization?.toString() ?? '')?.[1] ??
   /(?:^|[ ,])vedette\.token\.([^ ,]+)/.exec(offered?.toString() ?? '')?.[1];
 
-export const tokenIn = (headers: Headers): string | undefined =>
-  bearerIn(headers) ?? COOKIE_PATTERN.exec(headers['cookie']?.toString() ?? '')?.[1];
+/** Some proxies add a bearer token of their own. It must not hide the cookie. */
+export function tokenIn(headers: Headers): string | undefined {
+  const bearer = bearerIn(headers);
+  if (bearer?.startsWith('vedette_') === true) return bearer;
+  return COOKIE_PATTERN.exec(headers['cookie']?.toString() ?? '')?.[1] ?? bearer;
+}
 
 /**
  * The value of Set-Cookie for a browser that logs in. A null token logs the browser out. With a base path, the browser does not send the

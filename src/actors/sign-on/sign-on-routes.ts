@@ -1,10 +1,10 @@
 // The part of a broker in sign-on: it keeps the settings, and decides who gets a login, and with which role.
 import type { DocumentKind } from '../../core/control/document-kind.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
-import { providerKind } from '../../core/sign-on/provider.ts';
+import { providerKind, withdrawnRoles } from '../../core/sign-on/provider.ts';
 import { PROXY_ISSUER, proxyLoginKind } from '../../core/sign-on/proxy-login.ts';
-import { lowerOf, type Member, memberOf, refusal, roleOf } from '../../core/sign-on/roles.ts';
-import { parseDuration, shortList } from '../../core/units.ts';
+import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf } from '../../core/sign-on/roles.ts';
+import { countText, parseDuration, shortList } from '../../core/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
 import type { NewLogin } from '../access/logins.ts';
@@ -30,9 +30,13 @@ const NO_CERTIFICATES = 'without certificates, the dashboard asks nobody to log 
 export const signOnRoutes = (ports: SignOnPorts): Route[] => [...providerRoutes(ports), ...proxyRoutes(ports)];
 
 /** @returns their number. */
-async function endLogins({ access: { tokens } }: SignOnPorts, issuer: string | undefined): Promise<number> {
+async function endLogins(
+  { access: { tokens } }: SignOnPorts,
+  issuer: string,
+  roles: readonly string[] = PERSON_ROLES,
+): Promise<number> {
   await tokens.caughtUp();
-  const logins = tokens.all.filter(({ person }) => person !== undefined && person.issuer === issuer);
+  const logins = tokens.all.filter(({ person, role }) => person?.issuer === issuer && roles.includes(role));
   await forEachConcurrently(logins, ENDS_AT_ONCE, async ({ id }) => {
     await tokens.remove(id).catch((error: unknown) => {
       const hasEnded = error instanceof VedetteError && ['NOT_FOUND', 'ABORTED'].includes(error.code);
@@ -104,11 +108,13 @@ function providerRoutes(ports: SignOnPorts): Route[] {
     route('GET /api/v1/login/provider', setting.get),
     route('PUT /api/v1/login/provider', ({ body }) =>
       setting.put(body, async (provider, before) => {
-        if (before?.issuer !== provider.issuer) await endLogins(ports, before?.issuer);
+        const ended =
+          before === undefined ? 0 : await endLogins(ports, before.issuer, withdrawnRoles(before, provider));
+        const warnings = ended === 0 ? [] : [`ended ${countText(ended, 'login')} whose role may have changed`];
         // This only reads the discovery document, so any address will do.
         return (await loadOpenId()).start(provider, provider.issuer).then(
-          () => [],
-          (error: unknown) => [describeError(error)],
+          () => warnings,
+          (error: unknown) => [...warnings, describeError(error)],
         );
       }),
     ),

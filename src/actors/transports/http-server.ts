@@ -85,7 +85,11 @@ export async function startHttpServer({
       response.writeHead(303, { Location: `${basePath}/login${url.search}#${loginProblemOf(refusal)}` }).end();
       return;
     }
-    if (url === null) throw invalidArgument('path', 'the request has no valid path');
+    if (url === null)
+      throw invalidArgument(
+        'path',
+        'the request has no valid path; it must begin with one slash, and have no ".." or backslash',
+      );
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
     for (const { route, match } of patterns) {
       const params = route.method === method ? match(url.pathname) : null;
@@ -230,10 +234,16 @@ function loginProblem({ headers }: IncomingMessage, error: unknown): string {
   return tokenIn(headers) === undefined ? '' : `#${loginProblemOf(toVedetteError(error))}`;
 }
 
+/**
+ * Proxies resolve a leading `//`, a backslash and `..` differently than `URL` does. Such a path could pass a proxy as a public one, and
+ * reach another route here.
+ */
+const AMBIGUOUS_PATH = /^\/\/|^[^?]*(?:\\|\/(?:\.|%2e){2}(?:[/?#]|$))/i;
+
 /** The URL of a request, without the base path. Null if the request has no valid path. */
 function requestUrl(request: IncomingMessage, basePath: string): URL | null {
   const target = request.url ?? '/';
-  if (!URL.canParse(target, 'http://host')) return null;
+  if (AMBIGUOUS_PATH.test(target) || !URL.canParse(target, 'http://host')) return null;
   const url = new URL(target, 'http://host');
   if (basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
   return url;

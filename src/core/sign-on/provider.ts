@@ -6,7 +6,7 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { quotedAddress } from '../secrets.ts';
 import { durationText } from '../units.ts';
-import { parseRoles, type Roles } from './roles.ts';
+import { parseRoles, PERSON_ROLES, type PersonRole, type Roles } from './roles.ts';
 
 export const CLIENT_AUTHS = ['post', 'basic'] as const;
 export type ClientAuth = (typeof CLIENT_AUTHS)[number];
@@ -103,6 +103,15 @@ function restore(written: Fields, before: Provider | undefined): Fields {
   const isSame = before !== undefined && DESTINATION.every((field) => secretOf(whole, field) === (before[field] ?? ''));
   const keepsSecret = isSame && (whole['clientSecret'] ?? HIDDEN) === HIDDEN;
   return keepsSecret ? { ...whole, clientSecret: before.clientSecret } : whole;
+}
+
+/** Returns the roles that somebody may lose by a change. A login does not keep its groups, so all logins with these roles must end. */
+export function withdrawnRoles(before: Provider, after: Provider): readonly PersonRole[] {
+  if (before.issuer !== after.issuer || before.groupsClaim !== after.groupsClaim) return PERSON_ROLES;
+  const rankOf = (roles: Roles, group: string) => PERSON_ROLES.findIndex((role) => role === roles[group]);
+  return Object.entries(before.roles)
+    .filter(([group]) => rankOf(after.roles, group) < rankOf(before.roles, group))
+    .map(([, role]) => role);
 }
 
 export const providerKind = documentKind({

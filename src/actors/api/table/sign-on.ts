@@ -13,7 +13,7 @@ export const signOn = {
     answer: 'Provider',
   },
   'PUT /api/v1/login/provider': {
-    summary: 'Saves the provider, and warns if it does not answer. A new issuer ends the logins of the former one.',
+    summary: 'Saves the provider, and warns if it does not answer. Ends the logins that may have lost their role.',
     ...setting,
     isParsedByHandler: true,
     body: 'NewProvider',

@@ -21,6 +21,9 @@ export interface LoginProxy {
   readonly groupsHeader: string | undefined;
 }
 
+/** If nobody has logged in, Apache sends `(null)`, and Caddy may send its placeholder. */
+const NOBODY = /^(?:|\(null\)|\{http\..*\})$/;
+
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
 /** @throws VedetteError INVALID_ARGUMENT */
@@ -62,8 +65,8 @@ export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, warn
       return decoded.includes('\uFFFD') ? sent : decoded;
     };
     const user = textOf(proxy.userHeader);
-    if (user === '' || bearerIn(headers)?.startsWith('vedette_') === true) return null;
-    if (isValid(tokenIn({ cookie: headers['cookie'] }))) return null;
+    if (NOBODY.test(user) || bearerIn(headers)?.startsWith('vedette_') === true) return null;
+    if (isValid(tokenIn(headers))) return null;
     if (!proxy.addresses.check(remoteAddress, familyOf(remoteAddress))) {
       warn(`ignored the header ${proxy.userHeader} from ${remoteAddress}, which is not in --login-proxy`);
       return null;
@@ -97,8 +100,8 @@ export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, warn
     async admit(access, call) {
       const person = access === 'anyone' ? null : personOf(call);
       if (person === null) return gate.admit(access, call);
-      // Some proxies pass on a bearer token of their own. The login is a cookie, because other sites can cause such a request, too.
-      const login = { authorization: undefined, cookie: `${SESSION_COOKIE}=${await loginOf(person)}` };
+      // The login is a cookie, because other sites can cause such a request, too.
+      const login = { cookie: `${SESSION_COOKIE}=${await loginOf(person)}` };
       return gate.admit(access, { ...call, headers: { ...call.headers, ...login } });
     },
   };
