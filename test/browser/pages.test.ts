@@ -659,6 +659,8 @@ test('a check is added from an address, changed and deleted, and a job gets its 
 
   async function expect(field: string, value: string, shown: string): Promise<void> {
     await site.getByRole('button', { name: 'Edit' }).click();
+    // A run may time out on a busy machine, and the next one must come before the wait ends.
+    await page.getByLabel('Every').fill('10s');
     await page.getByLabel('Expected status').fill('');
     await page.getByLabel(field).fill(value);
     await page.getByRole('button', { name: 'Save check' }).click();

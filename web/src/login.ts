@@ -8,7 +8,8 @@ const LOOP_MS = 10_000;
 async function offerSignOn(): Promise<void> {
   const { hasProvider } = (await (await fetch('login/options')).json()) as Json<'LoginOptions'>;
   const link = document.querySelector<HTMLAnchorElement>('.sign-on');
-  if (!hasProvider || link === null) return;
+  // While the brokers are away, only the failed attempt tells that there is a provider.
+  if (!(hasProvider || location.hash === '#sso-later') || link === null) return;
   link.search = location.search;
   link.hidden = false;
   document.querySelector('button')?.classList.remove('primary');

@@ -107,6 +107,9 @@ function save(way: Way) {
     const answer = await ask(`PUT /api/v1/login/${way}`, { body });
     const { warnings, ...saved } = answer;
     for (const warning of warnings) hint(`warning: ${warning}`);
+    const lost = Object.entries(before?.roles ?? {}).filter(([group]) => !Object.hasOwn(saved.roles, group));
+    for (const [group, role] of lost)
+      hint(`warning: ${printable(group)} has lost the role ${role}, because --group replaces the whole list`);
     if (before === null)
       hint(
         way === 'provider'

@@ -9,7 +9,7 @@ export function SessionInfo() {
       {(token) => (
         <form class="session" method="post" action={link('/logout')}>
           <span class="own-name" title={token().name}>
-            {token().name?.replace(/ <.*>$/, '')}
+            {token().name?.replace(/ <[^<>]*@[^<>]*>$/, '')}
           </span>
           <span title={`Token ${token().id}`}>{token().role}</span>
           <button type="submit" class="plain">
