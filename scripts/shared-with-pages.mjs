@@ -1,6 +1,7 @@
 // The files of src/core that the pages may import (law 6 in docs/architecture.md). They import no code but each other's (walls.mjs), so
 // the pages are built again only if one of these changes (setup.mjs). The first page must stay below 150 kB of script.
 export const SHARED_WITH_PAGES = [
+  'src/core/alerts/link-mark.ts',
   'src/core/alerts/severity.ts',
   'src/core/alerts/tested-text.ts',
   'src/core/cached.ts',
@@ -15,6 +16,7 @@ export const SHARED_WITH_PAGES = [
   'src/core/errors.ts',
   'src/core/explain/service-titles.ts',
   'src/core/explain/shown-values.ts',
+  'src/core/hash.ts',
   'src/core/host-figures/derived.ts',
   'src/core/host-figures/devices.ts',
   'src/core/is-object.ts',

@@ -51,14 +51,15 @@ test.before(async () => {
     dashboard: cluster.url,
   });
   await put('checks/shop', { url: `${cluster.url}/api/nothing`, every: '1s' });
-  await put('alerts/rules/memory', { metric: 'system.memory.utilization', hosts: ['web-1'], threshold: 0 });
+  for (const name of ['memory', 'twin'])
+    await put(`alerts/rules/${name}`, { metric: 'system.memory.utilization', hosts: ['web-1'], threshold: 0 });
   await put('alerts/rules/whole', { promql: 'vector(1)', severity: 'critical' });
   await put('alerts/rules/many', { promql: queues('a', 'b', 'c', 'd', 'e'), severity: 'P1' });
   for (let at = 0; at < 20; at++) await put(`alerts/rules/q${at}`, { promql: queues('a&b #1'), severity: 'info' });
   browser = await launchBrowser();
   page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
   problems = watchProblems(page);
-  await until('all are sent', () => ['check-down', 'memory', 'q19'].every((rule) => links.has(rule)), 90_000);
+  await until('all are sent', () => ['check-down', 'memory', 'twin', 'q19'].every((rule) => links.has(rule)), 90_000);
 });
 test.after(async () => {
   await browser?.close();
@@ -72,7 +73,7 @@ test('twenty rows fit on a laptop, and similar alerts share one', async () => {
   await page.addStyleTag({ content: '.notice { display: none }' });
   assert.ok((await bottomOf(page.locator('.alert-row').nth(19))) <= 768);
   const group = page.locator('.alert-group', { hasText: 'many' });
-  await group.getByText('5 ×').click();
+  await group.getByText('5 alerts').click();
   assert.is(await group.locator('.alert').count(), 5);
   await button('Acknowledge 5').click();
   await until(
@@ -93,7 +94,15 @@ test('the tab and the search are in the address, and a built-in rule keeps its w
   await page.getByRole('switch').click();
   await page.locator('[data-active="false"]').getByText('A software RAID is degraded or has failed').waitFor();
   await page.goBack();
-  await page.getByText('5 ×').waitFor();
+  await page.getByText('5 alerts').waitFor();
+});
+
+test('of two alerts with the same text, that of the link is first and marked', async () => {
+  for (const rule of ['memory', 'twin']) {
+    await page.goto(links.get(rule) ?? '');
+    await page.locator('.alerts-here > :first-child', { hasText: `${rule} · from your link` }).waitFor();
+    assert.is(await page.getByText('from your link').count(), 1);
+  }
 });
 
 test('on a phone, one tap after the link in a message acknowledges its alert', async () => {

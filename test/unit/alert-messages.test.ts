@@ -11,6 +11,7 @@ import { ruleQuery } from '../../src/core/alerts/rule-query.ts';
 import { alertText } from '../../src/core/alerts/text.ts';
 import { parsePromql } from '../../src/core/promql/parse.ts';
 import { fc } from '../support/fast-check.ts';
+import { linkMark } from '../../src/core/alerts/link-mark.ts';
 import { notifiedAlert } from '../support/notified-alert.ts';
 
 const test = suite('messages about alerts');
@@ -51,10 +52,10 @@ function textFor(kind: Kind, alerts: readonly NotifiedAlert[]): string {
   return text?.content ?? content?.text ?? markdown?.text ?? attachments?.[0]?.content.body[0]?.text ?? '';
 }
 
-const CHART = 'https://vedette.example/hosts/web_1?from=1769816700000&to=1769817900000';
+const CHART = `https://vedette.example/hosts/web_1?from=1769816700000&to=1769817900000&mark=${linkMark(alert(1).id)}`;
 const TEXTS: Readonly<Record<Kind, string>> = {
   slack: `🔴 *web_1 is ∗busy∗ &amp; &lt;slow&gt;*\nIt takes &lt;all&gt; the ∗memory∗.\n<${CHART}|Chart>`,
-  telegram: `🔴 <b>web_1 is *busy* &amp; &lt;slow&gt;</b>\nIt takes &lt;all&gt; the *memory*.\n<a href="${CHART.replace('&', '&amp;')}">Chart</a>`,
+  telegram: `🔴 <b>web_1 is *busy* &amp; &lt;slow&gt;</b>\nIt takes &lt;all&gt; the *memory*.\n<a href="${CHART.replaceAll('&', '&amp;')}">Chart</a>`,
   discord: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Chart](${CHART})`,
   teams: `🔴 **web\\_1 is \\*busy\\* & \\<slow\\>**\n\nIt takes \\<all\\> the \\*memory\\*.\n\n[Chart](${CHART})`,
   dingtalk: `🔴 **web\\_1 is \\*busy\\* & ＜slow>**\n\nIt takes ＜all> the \\*memory\\*.\n\n[Chart](${CHART})`,

@@ -1,6 +1,7 @@
 // What messages of all kinds say about an alert, besides its text.
 import type { Millis } from '../../ids.ts';
 import { ageText } from '../../units.ts';
+import { linkMark } from '../link-mark.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
 
@@ -18,10 +19,11 @@ export function safeLink(text: string): string {
 export function linkOf({ dashboard }: Receiver, { id, host, subject, rule, labels, firedMs }: NotifiedAlert): string {
   if (dashboard === '') return '';
   const [from, to] = [firedMs - 15 * 60_000, firedMs + 5 * 60_000];
-  if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}`;
-  if (labels['check'] === subject) return `${dashboard}/checks?check=${encodeURIComponent(subject)}`;
+  const mark = `mark=${linkMark(id)}`;
+  if (host !== '') return `${dashboard}/hosts/${encodeURIComponent(host)}?from=${from}&to=${to}&${mark}`;
+  if (labels['check'] === subject) return `${dashboard}/checks?check=${encodeURIComponent(subject)}&${mark}`;
   const isAboutBrokers = subject === 'cluster' || rule === 'broker-down' || rule === 'broker-clock-in-doubt';
-  if (isAboutBrokers) return `${dashboard}/cluster`;
+  if (isAboutBrokers) return `${dashboard}/cluster?${mark}`;
   // An id has the labels of its alert, so it may be too long for a link.
   return safeLink(`${dashboard}/alerts?${new URLSearchParams({ alert: id })}`) || ruleLink(dashboard, rule);
 }

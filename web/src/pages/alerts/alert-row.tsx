@@ -18,6 +18,11 @@ function othersText([first, ...others]: readonly Alert[]): string {
   return `also on ${hosts.slice(0, NAMED).map(hostName).join(', ')}${hosts.length > NAMED ? ', …' : ''}`;
 }
 
+function totalText(alerts: readonly Alert[]): string {
+  const hosts = new Set(alerts.flatMap(({ host }) => host || [])).size;
+  return `${alerts.length} alerts${hosts > 1 ? ` on ${hosts} hosts` : ''}`;
+}
+
 export function AlertRow(props: {
   alerts: readonly [Alert, ...Alert[]];
   isOpen: boolean;
@@ -44,7 +49,7 @@ export function AlertRow(props: {
           <Severity of={first().severity} />
           <span class="alert-text">
             <Show when={isGroup()}>
-              <b class="total">{props.alerts.length} ×</b>{' '}
+              <b class="total">{totalText(props.alerts)}</b> <span class="muted">such as</span>{' '}
             </Show>
             {first().text} <span class="muted small">{othersText(props.alerts)}</span>
           </span>

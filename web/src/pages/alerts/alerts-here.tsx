@@ -1,5 +1,6 @@
 // The firing alerts of a host, a check or the cluster, on its own page. Messages link to these pages, so one tap there acknowledges.
 import { createMemo, For, Show } from 'solid-js';
+import { linkMark } from '../../../../src/core/alerts/link-mark.ts';
 import { rankOf } from '../../../../src/core/alerts/severity.ts';
 import { link, query } from '../../frame/address.ts';
 import { count } from '../../parts/format.ts';
@@ -12,9 +13,9 @@ const SHOWN = 3;
 
 /** @param props.path the `subjectPath` of the alerts. */
 export function AlertsHere(props: { path: string; firedBeforeMs?: number | undefined }) {
-  // The range in a message's link begins 15 minutes before its alert fired (`linkOf` in core/alerts/messages/facts.ts).
-  const linkedMs = Number(query('from')) + 15 * 60_000;
-  const rank = ({ firedMs, severity }: Alert) => (firedMs === linkedMs ? -1 : rankOf(severity));
+  const mark = query('mark');
+  const isLinked = ({ id }: Alert) => linkMark(id) === mark;
+  const rank = (alert: Alert) => (isLinked(alert) ? -1 : rankOf(alert.severity));
   const alerts = createMemo(() =>
     activeAlerts()
       .filter((alert) => ['firing', 'recovering'].includes(alert.state) && subjectPath(alert) === props.path)
@@ -26,9 +27,16 @@ export function AlertsHere(props: { path: string; firedBeforeMs?: number | undef
       <section class="card alerts-here" aria-label="Active alerts">
         <For each={alerts().slice(0, SHOWN)}>
           {(alert) => (
-            <div>
+            <div aria-current={isLinked(alert)}>
               <a href={link(alertPath(alert))}>
                 <Severity of={alert.severity} /> <span>{alert.text}</span>
+                <small>
+                  {alert.rule}
+                  <Show when={isLinked(alert)}>
+                    {' '}
+                    · <b>from your link</b>
+                  </Show>
+                </small>
               </a>
               <Show when={alert.state === 'recovering'}>
                 <span class="pill" data-tone="ok">
