@@ -10,7 +10,7 @@ import { limits } from '../../src/core/limits.ts';
 // Modules read their limits when they are loaded.
 Object.assign(limits.access, { loginsPerPerson: 4, linkMs: 20_000, keepExpiredMs: 120_000 });
 Object.assign(limits.access.logins, { max: 6 });
-Object.assign(limits.access.audit, { changes: 3, logins: 3 });
+Object.assign(limits.access.audit, { changes: 3, logins: 3, acknowledgements: 2 });
 const { createWorld } = await import('../../scenarios/engine/world/create-world.ts');
 const { accessRoutes } = await import('../../src/actors/access/access-routes.ts');
 const { createGate } = await import('../../src/actors/transports/access.ts');
@@ -163,6 +163,20 @@ test('release 0.2.0 gets no token that it would misread: neither its brokers nor
   }
   for (const query of ['', 'version=old', 'version=old&long=true']) assert.deepEqual(await known(query), ['plain']);
   assert.deepEqual(await known('people=true'), ['expiring', 'login', 'operator', 'plain']);
+});
+
+test('acknowledgements push no change out of the audit log', async () => {
+  const world = await started(1, 1, 1);
+  for (const what of ['removed a broker', ...[1, 2, 3, 4].map((id) => `acknowledged the alert ${id}`)]) {
+    accessOf(world).record('admin', what);
+    await world.advance(100);
+  }
+  assert.deepEqual(
+    accessOf(world)
+      .audit()
+      .map(({ what }) => what),
+    ['acknowledged the alert 4', 'acknowledged the alert 3', 'removed a broker'],
+  );
 });
 
 test.run();

@@ -59,7 +59,10 @@ export function accessRoutes({ tokens, logins, audit, recordLogin }: ClusterAcce
       recordLogin(caller.name, 'logged out');
       return {};
     }),
-    route('GET /api/v1/audit', () => ({ changes: audit() })),
+    route('GET /api/v1/audit', async () => {
+      const { complete, incompleteReason = '' } = await tokens.completeness();
+      return { changes: audit(), ...(!complete && { complete, incompleteReason }) };
+    }),
   ];
 }
 

@@ -19,7 +19,6 @@ import type { AlertJson, Alerts } from './alerts.ts';
 export interface ActiveAlertsPorts {
   readonly dispatch: () => Dispatch;
   readonly linesOf: Excerpts['linesOf'];
-  readonly hasLeader: () => boolean;
   readonly hasNewFormats: () => boolean;
   /** True once the cluster has the format `jobs`. A leader of release 0.2.0 would record an ended alert again. */
   readonly mayEnd: () => boolean;
@@ -90,7 +89,6 @@ export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list
       return {
         alerts: listed([...dispatch.alerts.active.values()]),
         past: listed(dispatch.alerts.past.slice(-PAST_KEPT)),
-        complete: ports.hasLeader(),
       };
     },
     async end(id) {

@@ -1,5 +1,6 @@
 // Rules, alerts, silences and receivers over HTTP (docs/alerts.md).
 import { receiverKind, ruleKind, silenceKind } from '../../core/alerts/kinds.ts';
+import { ACKNOWLEDGED } from '../../core/control/audit-log.ts';
 import { invalidArgument } from '../../core/errors.ts';
 import { durationOf } from '../../core/units.ts';
 import type { Clock } from '../../streams/clock.ts';
@@ -31,11 +32,14 @@ export function alertRoutes(alerts: Alerts, clock: Clock): Route[] {
       put: (id, silence, version, _, caller) => alerts.putSilence(id, signed(silence, caller), version),
       remove: alerts.deleteSilence,
     }),
-    route('GET /api/v1/alerts', ({ query, caller }) =>
-      alerts.list({ id: query.get('id'), withLogLines: asksForLogs(query, caller) }),
-    ),
+    route('GET /api/v1/alerts', async ({ query, caller }) => {
+      const wanted = { id: query.get('id'), withLogLines: asksForLogs(query, caller) };
+      // A broker that has just started knows a leader before it has applied the log.
+      const confirmed = await completeness();
+      return { ...alerts.list(wanted), ...confirmed };
+    }),
     route('POST /api/v1/alerts/acknowledge', async ({ body: { id, by }, caller = localCaller }) =>
-      changed(await alerts.acknowledge(id, nameOf(caller, by)), `acknowledged the alert ${id}`),
+      changed(await alerts.acknowledge(id, nameOf(caller, by)), `${ACKNOWLEDGED}${id}`),
     ),
     route('POST /api/v1/alerts/end', async ({ body: { id } }) =>
       changed(await alerts.end(id), `ended the alert ${id}`),

@@ -22,12 +22,12 @@ export interface Alerts {
   list(options?: {
     readonly id: string | null;
     readonly withLogLines: boolean;
-  }): Omit<Json<'AlertList'>, 'alerts'> & { readonly alerts: readonly AlertJson[] };
+  }): Pick<Json<'AlertList'>, 'past'> & { readonly alerts: readonly AlertJson[] };
   /** Stops the escalations and reminders of an alert that has fired, until it ends. Only the first call counts. */
   acknowledge(id: string, by: string): Promise<AlertJson>;
   /** Ends an alert that has fired. It begins again if its rule still finds the problem; `job-silent` does not. */
   end(id: string): Promise<AlertJson>;
-  /** Says whether the lists of rules, silences and receivers have the latest changes. */
+  /** Says whether the lists of alerts, rules, silences and receivers have the latest changes. */
   completeness(): Promise<Completeness>;
   rules(): readonly RuleAnswer[];
   /** The latest evaluation of each rule; empty if another broker evaluates the rules. */

@@ -194,7 +194,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   return {
-    ...createActiveAlerts({ dispatch, linesOf, hasLeader, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
+    ...createActiveAlerts({ dispatch, linesOf, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
     ...silenceStore,
     ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
     ...createReceivers({

@@ -118,8 +118,6 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
       return yield* success(formatPromql(yield* parseQuery(textFrom(parameters))));
     },
     query_exemplars: () => success([]),
-    rules: (parameters) => success(rules.rules(parameters)),
-    alerts: () => success(rules.alerts()),
     [RULE_ERRORS_PATH]: () => success(ownRuleErrors(sources())),
     'status/buildinfo'() {
       // Grafana chooses features by the version of Prometheus.
@@ -165,6 +163,15 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     return yield* listAnswer(values, parameters, warnings);
   }
 
+  async function listRules(
+    path: 'rules' | 'alerts',
+    parameters: Parameters,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { incompleteReason } = await sources().alerts.completeness();
+    return runWork(success(rules[path](parameters), incompleteReason ? [incompleteReason] : []), clock, signal);
+  }
+
   function call(path: string, parameters: Parameters, signal?: AbortSignal): Promise<Uint8Array> {
     const label = /^label\/([^/]+)\/values$/.exec(path)?.[1];
     if (label !== undefined)
@@ -174,6 +181,7 @@ export function createPrometheusApi(promql: Promql, clock: Clock, sources: () =>
     const read = Object.hasOwn(reading, path) ? reading[path] : undefined;
     const options = { signal, timeoutMs: timeoutFrom(path, parameters), mayReuse: mayReuseFrom(path, parameters) };
     if (read !== undefined) return promql.run((warnings) => read(parameters, warnings), options);
+    if (path === 'rules' || path === 'alerts') return listRules(path, parameters, signal);
     const other = Object.hasOwn(others, path) ? others[path] : undefined;
     if (other === undefined) throw new VedetteError('NOT_FOUND', `/prometheus/api/v1/${path} is not supported`);
     return runWork(other(parameters), clock, signal);

@@ -21,6 +21,7 @@ interface ActiveAlert
 
 export interface RuleSources {
   readonly alerts: {
+    completeness(): Promise<{ readonly incompleteReason?: string }>;
     list(): { readonly alerts: readonly ActiveAlert[] };
     rules(): readonly { readonly name: string; readonly rule: RuleJson }[];
     readonly runs: RuleRuns;

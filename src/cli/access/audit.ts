@@ -4,6 +4,7 @@ import { brokersFlag } from '../cluster/ask-cluster.ts';
 import { credentialFlags } from '../common/connect.ts';
 import type { Command } from '../common/flags.ts';
 import { jsonLine } from '../common/printable.ts';
+import { hint } from '../common/process.ts';
 import { cell, table } from '../common/table.ts';
 import { SUMMARIES } from '../summaries.ts';
 
@@ -25,6 +26,7 @@ export const auditCommand: Command = {
     ]);
     const text = rows.length === 0 ? 'There are no changes yet.\n' : table(['when', 'who', 'what'], rows);
     process.stdout.write(values.switch('json') ? jsonLine(answer) : text);
+    if (answer.complete === false) hint(`warning: ${answer.incompleteReason}`);
     return 0;
   },
 };

@@ -53,7 +53,7 @@ export async function list(values: Values): Promise<number> {
   });
   const alerts = answer.alerts.map((alert): Json<'Alert'> => ({ ...FORMER, ...alert }));
   if (values.switch('json')) print(jsonLine(answer));
-  else if (alerts.length === 0) print('There are no active alerts.\n');
+  else if (alerts.length === 0) print(answer.complete ? 'There are no active alerts.\n' : 'No alert is known.\n');
   else
     print(
       table(
@@ -73,7 +73,7 @@ export async function list(values: Values): Promise<number> {
   for (const alert of values.switch('json') ? [] : alerts) printLogLines(alert);
   await warnOfFailingRules(ask);
   if (!answer.complete)
-    hint('warning: the brokers have no leader, so this list may be out of date, and no rule is evaluated');
+    hint('warning: this list may be out of date: the broker is catching up, or there is no leader to evaluate rules');
   return 0;
 }
 

@@ -1,4 +1,4 @@
-// The newest changes and logins, as the cluster agreed on them. They are counted apart, so logins never push out a change.
+// The newest changes, logins and acknowledgements, as the cluster agreed on them. They are counted apart, so only a change pushes out a change.
 import type { LogIndex, Millis } from '../ids.ts';
 import { limits } from '../limits.ts';
 import type { vedette } from '../proto.ts';
@@ -23,6 +23,12 @@ export interface AuditLog {
 const FORMER_KEPT = 500;
 const TEXT_MAX = 500;
 
+/** How the text of an acknowledgement begins. Replicas count stored records by it, so it must never change. */
+export const ACKNOWLEDGED = 'acknowledged the alert ';
+
+const kindOf = ({ isLogin, what }: AuditRecord): keyof typeof limits.access.audit =>
+  isLogin ? 'logins' : what.startsWith(ACKNOWLEDGED) ? 'acknowledgements' : 'changes';
+
 export function createAuditLog(saved: readonly vedette.v1.IAuditRecord[] = []): AuditLog {
   let all = saved.map(({ index, atMs, who, what, isLogin }): AuditRecord => {
     return { index: index ?? 0, atMs: atMs ?? 0, who: who ?? '', what: what ?? '', ...(isLogin && { isLogin }) };
@@ -32,11 +38,18 @@ export function createAuditLog(saved: readonly vedette.v1.IAuditRecord[] = []): 
       return all;
     },
     add(index, atMs, { who, what, isLogin }, features) {
-      const record = { index, atMs, who: (who ?? '').slice(0, TEXT_MAX), what: (what ?? '').slice(0, TEXT_MAX) };
-      const kept = features.has('people') ? limits.access.audit[isLogin ? 'logins' : 'changes'] : FORMER_KEPT;
-      const alike = all.filter((other) => !other.isLogin === !isLogin);
+      const record: AuditRecord = {
+        index,
+        atMs,
+        who: (who ?? '').slice(0, TEXT_MAX),
+        what: (what ?? '').slice(0, TEXT_MAX),
+        ...(isLogin && { isLogin }),
+      };
+      const kind = kindOf(record);
+      const kept = features.has('people') ? limits.access.audit[kind] : FORMER_KEPT;
+      const alike = features.has('people') ? all.filter((other) => kindOf(other) === kind) : all;
       const dropped = alike.length >= kept ? alike[0] : null;
-      all = [...all.filter((other) => other !== dropped), { ...record, ...(isLogin && { isLogin }) }];
+      all = [...all.filter((other) => other !== dropped), record];
     },
   };
 }

@@ -15,7 +15,7 @@ const loader = createLoader(
   (answer) => setStore(reconcile(answer, { key: 'id' })),
 );
 export const isLoaded = (): boolean => loader.loadedMs() !== null;
-/** False until the alerts are loaded, and while the brokers have no leader. */
+/** False until the alerts are loaded, and while the brokers are catching up or have no leader. */
 export const isComplete = (): boolean => store.complete;
 
 export const activeAlerts = () => store.alerts;

@@ -1,7 +1,7 @@
 // The bodies and answers of access.ts.
 import { z } from 'zod';
 import { PERSON_ROLES, TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX, TOKEN_NAME_LENGTH_MAX, TOKEN_ROLES } from '../caller.ts';
-import { completeness, count, text, texts, time } from './common-schemas.ts';
+import { completeness, count, mayBeOld, text, texts, time } from './common-schemas.ts';
 
 const role = z.enum(TOKEN_ROLES);
 
@@ -88,6 +88,7 @@ export const accessSchemas = {
         isLogin: z.boolean().describe('Set for a login or a logout.').exactOptional(),
       }),
     ),
+    ...mayBeOld,
   }),
   Session: z.object({
     token: z

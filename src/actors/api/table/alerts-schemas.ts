@@ -130,7 +130,7 @@ const Alert = z.object({
 const AlertList = z.object({
   alerts: z.array(Alert).describe('Newest first.'),
   past: z.array(Alert),
-  complete: z.boolean().describe('False while the broker knows no leader. Then the lists may be out of date.'),
+  ...completeness,
 });
 
 const AlertToAcknowledge = z.strictObject({

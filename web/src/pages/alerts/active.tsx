@@ -68,7 +68,9 @@ const Calm = (props: { rules: number }) => (
       when={isComplete()}
       fallback={
         <p class="muted">
-          {isLoaded() ? 'No alert is known, but the brokers have no leader.' : 'Asking the brokers …'}
+          {isLoaded()
+            ? 'No alert is known, but the brokers are catching up or have no leader.'
+            : 'Asking the brokers …'}
         </p>
       }
     >

@@ -1,7 +1,7 @@
 // The tab "History": the alerts that have ended.
 import { createMemo, createSignal, For, Show } from 'solid-js';
 import { count } from '../../parts/format.ts';
-import { isLoaded, pastAlerts } from '../../store/alerts.ts';
+import { isComplete, pastAlerts } from '../../store/alerts.ts';
 import { AlertDetails } from './alert-details.tsx';
 import { searchText } from './alert-facts.ts';
 import { AlertRow } from './alert-row.tsx';
@@ -17,7 +17,7 @@ export function History(props: { search: () => string }) {
   return (
     <Show
       when={pastAlerts().length > 0}
-      fallback={<p class="card empty muted">{isLoaded() ? 'No alert has ended yet.' : 'Asking the brokers …'}</p>}
+      fallback={<p class="card empty muted">{isComplete() ? 'No alert has ended yet.' : 'Asking the brokers …'}</p>}
     >
       <section class="card alert-list">
         <header>

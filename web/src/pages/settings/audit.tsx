@@ -40,7 +40,12 @@ export function Audit() {
           {messageOf(loader.error())}
         </p>
       </Show>
-      <Show when={loader.loadedMs()}>
+      <Show when={log.complete === false}>
+        <p class="notice" role="status">
+          Entries may be missing: {log.incompleteReason}.
+        </p>
+      </Show>
+      <Show when={log.changes.length > 0 || (loader.loadedMs() && log.complete !== false)}>
         <ul class="card settings-list audit-log">
           <For
             each={list.shown()}
