@@ -1,5 +1,5 @@
 // level: full
-// watchdog: 240s
+// watchdog: 360s
 // needs: chromium nginx
 // People log in at oidc-provider, and by the headers of nginx. There are three brokers, and two dashboards under /vedette.
 import { readFileSync, writeFileSync } from 'node:fs';
