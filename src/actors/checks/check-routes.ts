@@ -15,11 +15,12 @@ const PINGS = [
   '/ping/{name}/{secret}/{result}',
 ] as const;
 
-function addPingUrls({ jobs }: Checks, plain: Route): Route {
+function addPingUrls(checks: Checks, plain: Route): Route {
   if (!hasPingUrls(`${plain.method} ${plain.path}` as RouteKey)) return plain;
   return {
     ...plain,
     async handle(request) {
+      const { jobs } = checks;
       const answer = await plain.handle(request);
       if (seesPingUrls(request)) await jobs.prepareUrls();
       const complete = (body: unknown) => withPingUrls(body, request, ({ name = '' }) => jobs.pingPath(name));
