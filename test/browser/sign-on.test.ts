@@ -111,7 +111,7 @@ test.before(async () => {
     server(
       10,
       `${documented.replace('/etc/nginx/vedette.', `${data}/`)} proxy_set_header Remote-Groups $groups; proxy_bind 127.0.0.2;
-      location /vedette/api/v1/hosts { auth_basic off; proxy_pass https://${at(7)}; }`,
+      location /vedette/api/v1/audit { auth_basic off; proxy_pass https://${at(7)}; }`,
     ),
   ];
   nginx = await startNginx(servers, base + 10);
@@ -262,7 +262,7 @@ test("a proxy's headers count only if the cluster allows it, from a listed addre
   const headers = { 'Remote-User': 'anna', 'Remote-Groups': 'ops', 'X-Forwarded-For': '127.0.0.2' };
   for (const address of [direct, second, url]) assert.is(await roleOf(page, address, headers), 401);
   const unchecked = { headers: { Authorization: `Basic ${btoa('anna:wrong')}` } };
-  assert.is((await (await newPage()).request.get(`${guarded}/api/v1/hosts`, unchecked)).status(), 401, 'an open path');
+  assert.is((await (await newPage()).request.get(`${guarded}/api/v1/audit`, unchecked)).status(), 401, 'an open path');
   const ben = await newPage({ httpCredentials: { username: 'ben', password: 'b' }, extraHTTPHeaders: headers });
   await ben.goto(guarded);
   await says(ben, 'none of your groups');

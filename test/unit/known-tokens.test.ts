@@ -3,11 +3,12 @@ import { strict as assert } from 'node:assert';
 import { setImmediate } from 'node:timers/promises';
 import { NEVER } from 'rxjs';
 import { test } from 'uvu';
-import { loginProblemOf } from '../../src/actors/access/tokens.ts';
+import { loginProblemOf, mintToken } from '../../src/actors/access/tokens.ts';
 import { createKnownTokens } from '../../src/actors/dashboard/known-tokens.ts';
 import { createGate } from '../../src/actors/transports/access.ts';
 import type { VedetteError } from '../../src/core/errors.ts';
 import { limits } from '../../src/core/limits.ts';
+import { sleep } from '../../src/streams/sleep.ts';
 import { createVirtualClock } from '../../src/streams/virtual-clock.ts';
 
 test('a later entry revokes a token; a broker that is behind, or names no entry, does not bring it back', async () => {
@@ -53,6 +54,39 @@ test('if the brokers refuse the token of the dashboard itself, its callers are t
 test('a broker that may lack the newest tokens does not call an unknown one wrong', async () => {
   const tokens = { areLoaded: true, mayBeOld: true, all: [], changes: NEVER };
   await assert.rejects(createGate({ tokens, needsTokens: true }).check('new', 'from here'), { code: 'UNAVAILABLE' });
+});
+
+test('a dashboard whose broker hangs waits for a new token from the next broker, and calls it wrong only when a broker says so', async () => {
+  const { token, hash } = mintToken('new', () => 'a'.repeat(20));
+  async function outcomeIf(afterHang: object) {
+    const clock = createVirtualClock();
+    const answers = [{ version: 'old', tokens: [], isCurrent: true }, null];
+    const tokens = createKnownTokens({
+      pool: { brokers: ['b1', 'b2'].map((id) => ({ id, grpcAddress: `${id}:1`, httpAddress: `${id}:2` })) },
+      async fetchJson() {
+        const body = answers.length > 0 ? answers.shift() : afterHang;
+        if (body !== afterHang && body !== null) return { status: 200, body };
+        await sleep(clock, body === null ? 2_500 : 100);
+        return { status: body === null ? 504 : 200, body };
+      },
+      clock,
+      warn() {},
+    });
+    await setImmediate();
+    let outcome = '';
+    createGate({ tokens, needsTokens: true, clock })
+      .check(token, 'from here')
+      .then(
+        ({ id }) => (outcome = id),
+        ({ code }: VedetteError) => (outcome = code),
+      );
+    for (; outcome === ''; await setImmediate()) clock.advance(100);
+    tokens.stop();
+    return outcome;
+  }
+  assert.equal(await outcomeIf({ version: 'new', tokens: [{ id: 'new', hash }], isCurrent: true }), 'new');
+  assert.equal(await outcomeIf({ version: 'old', tokens: [], isCurrent: true }), 'UNAUTHENTICATED');
+  assert.equal(await outcomeIf({ version: 'old', tokens: [], isCurrent: false }), 'UNAVAILABLE');
 });
 
 test('only the single broker of its own host may keep a dashboard waiting long, because it has no other to ask', async () => {

@@ -22,6 +22,8 @@ export interface Tokens {
   readonly areLoaded: boolean;
   /** True while a broker may lack the newest tokens: it has no leader, or has not applied its log. */
   readonly mayBeOld?: boolean;
+  /** On a dashboard: how often a broker has confirmed them. It does not grow while the broker that is asked hangs, or has no leader. */
+  readonly answers?: number | undefined;
   /** True if the brokers have refused to give this dashboard the tokens. */
   readonly areRefused?: boolean;
   /** With the logins, and perhaps with some that have expired. A change replaces the array. */

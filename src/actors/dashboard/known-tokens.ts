@@ -29,17 +29,19 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
   const changes = new Subject<void>();
   let latest: Json<'KnownTokens'> | null = null;
   let areRefused = false;
+  let answers = 0;
   let turn = 0;
   let timer: Timer | null = null;
   let stopped = false;
+
+  const isLong = (): boolean => isBrokerLocal && pool.brokers.length === 1;
 
   async function ask(): Promise<boolean> {
     const brokers = pool.brokers.filter(({ httpAddress }) => httpAddress !== '');
     const broker = brokers[turn % brokers.length];
     if (broker === undefined) return false;
-    const isLong = isBrokerLocal && pool.brokers.length === 1;
-    const query = latest === null ? '' : `&version=${latest.version}${isLong ? '&long=true' : ''}`;
-    const waitMs = isLong ? limits.access.longestPollMs : 0;
+    const query = latest === null ? '' : `&version=${latest.version}${isLong() ? '&long=true' : ''}`;
+    const waitMs = isLong() ? limits.access.longestPollMs : 0;
     const { status, body } = await fetchJson(
       broker.httpAddress,
       `/api/v1/tokens/known?people=true${query}`,
@@ -51,6 +53,7 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
     if (status !== OK) return false;
     const answer = body as Json<'KnownTokens'>;
     if (answer.version === '') return false;
+    if (answer.isCurrent) answers++;
     // Over slow links no broker can confirm in time that it is current. A later entry is newer all the same.
     const isNewer = latest === null || (answer.index ?? 0) > (latest.index ?? Number.POSITIVE_INFINITY);
     if (!answer.isCurrent && !isNewer) return false;
@@ -75,6 +78,9 @@ export function createKnownTokens(ports: KnownTokensPorts): Tokens & { stop(): v
     },
     get areRefused() {
       return areRefused;
+    },
+    get answers() {
+      return isLong() ? undefined : answers;
     },
     get all() {
       return latest?.tokens ?? none;

@@ -87,6 +87,7 @@ export interface GateOptions {
 
 const NO_TOKEN = { hosts: [], tokenId: null, tokenText: null };
 const { wrongTokenDelayMs, wrongTokensMax } = limits.access;
+const { arrivalMs } = limits.signOn;
 
 const expired = ({ id, person, expiresMs = 0 }: Token): VedetteError =>
   unauthenticated(`the ${person ? 'login' : 'token'} ${id} expired at ${new Date(expiresMs).toISOString()}`);
@@ -128,6 +129,21 @@ export function createGate(options: GateOptions): Gate {
   const { tokens, needsTokens, warn, noteUse, clock = createRealClock() } = options;
   let waiting = 0;
 
+  /** Resolves with null if the token does not reach this process within the delay. */
+  const arrivalOf = (tokenText: string) =>
+    new Promise<Token | null>((resolve) => {
+      const subscription = tokens.changes.subscribe(() => {
+        const arrived = findToken(tokens, tokenText);
+        if (arrived !== null) done(arrived);
+      });
+      const timer = clock.after(wrongTokenDelayMs, () => done(null));
+      const done = (result: Token | null) => {
+        timer.cancel();
+        subscription.unsubscribe();
+        resolve(result);
+      };
+    });
+
   /** Refuses an unknown token only after a delay. A token that was just created may reach this process in that time, and is accepted. */
   async function findOrDelay(tokenText: string, from: string): Promise<Token> {
     const found = findToken(tokens, tokenText);
@@ -142,24 +158,20 @@ export function createGate(options: GateOptions): Gate {
       warn?.(`too many wrong tokens, also ${from}`);
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many wrong tokens', { retryAfterMs: wrongTokenDelayMs });
     }
+    const { answers } = tokens;
+    const isUnconfirmed = () => answers !== undefined && tokens.answers === answers;
     waiting++;
-    const newToken = await new Promise<Token | null>((resolve) => {
-      const subscription = tokens.changes.subscribe(() => {
-        const arrived = findToken(tokens, tokenText);
-        if (arrived !== null) done(arrived);
-      });
-      const timer = setTimeout(() => done(null), wrongTokenDelayMs);
-      const done = (result: Token | null) => {
-        clearTimeout(timer);
-        subscription.unsubscribe();
-        resolve(result);
-      };
-    });
+    let newToken = await arrivalOf(tokenText);
+    // Another dashboard may have issued the token, while the broker that this one asks hangs.
+    for (let ms = wrongTokenDelayMs; newToken === null && isUnconfirmed() && ms < arrivalMs; ms += wrongTokenDelayMs)
+      newToken = await arrivalOf(tokenText);
     waiting--;
     if (newToken !== null) return newToken;
     // A sender that is told that its token is wrong drops its samples.
     if (tokens.mayBeOld === true)
       throw unavailable('this broker does not know the token, but it is not in touch with a leader; try again');
+    if (isUnconfirmed())
+      throw unavailable('this dashboard does not know the token, but no broker with a leader answers; try again');
     warn?.(`refused a wrong or revoked token ${from}`);
     throw unauthenticated('the token is wrong, or was revoked');
   }
