@@ -1,15 +1,16 @@
-// A shortcut for quiet steps: those that stay in the same state, though they may change the context. Most steps of a busy chart are quiet.
-// They take no transition, or one without a target, or one that re-enters its own state, which restarts the timers of that state.
+// A shortcut for the frequent steps of a chart. They take no transition, or one without a target, or one from a simple state to itself or to
+// a simple state beside it.
 //
 // xstate searches for the transition at each step, and copies the whole snapshot for each change. Here the transitions for a state and an
 // event are looked up once, and a step creates one snapshot. That makes a step of the Raft chart seven times as fast, and the simulator
-// twice as fast. It is used only for charts that pass `decisions` to runMachine().
+// twice as fast.
 //
 // Invariants
 //   1. The result equals that of xstate (test/unit/quiet-step.test.ts).
-//   2. Everything else is left to xstate: parallel states, other targets, `always`, raised events, wildcards, composed guards, actions
-//      that are not in `decisions`, and whatever throws. Steps are pure, so xstate can repeat a step that was begun here.
-import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, EventObject } from 'xstate';
+//   2. Everything else is left to xstate: an event for several regions, other targets, `always`, raised events, wildcards, composed guards,
+//      enqueued actions that are not in `decisions`, and whatever throws. Steps are pure, so xstate can repeat a step that was begun here.
+import type { AnyMachineSnapshot, AnyStateMachine, AnyStateNode, EventObject, StateValue } from 'xstate';
+import { cached } from '../core/cached.ts';
 import type { SteppedAction } from './stepper.ts';
 
 /** The actions of a chart as functions. The chart's own actions must do the same. */
@@ -38,7 +39,14 @@ interface Candidate {
   readonly guard: ((scope: Scope) => boolean) | null;
   /** Null if xstate must make the transition. */
   readonly actions: readonly Action[] | null;
+  /** Null if the state stays the same. */
+  readonly next: State | null;
 }
+
+type State = Pick<AnyMachineSnapshot, '_nodes' | 'value' | 'tags'>;
+/** The candidates of a state by event type. Null if xstate must handle the event. */
+type Table = Map<string, readonly Candidate[] | null>;
+type Getter = (scope: Scope) => unknown;
 
 /** Returns null if xstate must make the step. */
 export type QuietStep = (
@@ -49,35 +57,34 @@ export type QuietStep = (
 /** Thrown if only xstate can handle something. */
 class NeedsXstate extends Error {}
 
-export function createQuietStep(machine: AnyStateMachine, { byAction, copyOf }: Decisions): QuietStep {
+export function createQuietStep(machine: AnyStateMachine, decisions?: Decisions): QuietStep {
   const guards: Readonly<Record<string, unknown>> = machine.implementations.guards;
   const delays: Readonly<Record<string, unknown>> = machine.implementations.delays;
-  /** The candidates of a state by event type. Null if xstate must handle the event. */
-  const tables = new Map<AnyStateNode, Map<string, readonly Candidate[] | null>>();
-  /**
-   * The leaf state for each array of active nodes. xstate reuses the array while the state does not change. Null if xstate must handle all
-   * events.
-   */
-  const leaves = new WeakMap<readonly AnyStateNode[], AnyStateNode | null>();
+  const named: Readonly<Record<string, object | undefined>> = machine.implementations.actions;
+  const copyOf = decisions?.copyOf ?? ((context: object) => ({ ...context }));
+  const tablesByValue = new Map<string, Table>();
+  /** xstate reuses the array of active nodes while the state does not change. */
+  const tablesByNodes = new WeakMap<readonly AnyStateNode[], Table>();
 
-  function leafOf(nodes: readonly AnyStateNode[]): AnyStateNode | null {
-    const found = nodes.filter(({ type }) => type === 'atomic' || type === 'final');
-    const leaf = found.length === 1 && !nodes.some(needsXstate) ? (found[0] ?? null) : null;
-    leaves.set(nodes, leaf);
-    return leaf;
-  }
-
-  /** The transitions for an event, from the leaf up to the root. The first one whose guard passes is taken. */
-  function candidatesFor(leaf: AnyStateNode, type: string): readonly Candidate[] | null {
-    if (type.startsWith('xstate.') && !type.startsWith('xstate.after.')) return null;
+  /** The transitions for an event, from the innermost state up to the root. The first one whose guard passes is taken. */
+  function candidatesFor(snapshot: AnyMachineSnapshot, type: string): readonly Candidate[] | null {
+    const nodes: readonly AnyStateNode[] = snapshot._nodes;
+    if (nodes.some(needsXstate) || (type.startsWith('xstate.') && !type.startsWith('xstate.after.'))) return null;
+    const sources = nodes.filter((node) => node.transitions.has(type)).sort((a, b) => b.path.length - a.path.length);
+    if (!sources.every(({ path }) => path.every((key, depth) => key === sources[0]?.path[depth]))) return null;
     const candidates: Candidate[] = [];
-    for (let node: AnyStateNode | undefined = leaf; node !== undefined; node = node.parent) {
-      for (const { guard, target, actions, reenter } of node.transitions.get(type) ?? []) {
+    for (const source of sources) {
+      for (const { guard, target, actions, reenter } of source.transitions.get(type) ?? []) {
         const check = guard === undefined ? null : guardOf(guard);
         if (check === undefined) return null;
-        const reenters = reenter && node === leaf && isPlain(leaf) && target?.length === 1 && target[0] === leaf;
-        const all = reenters ? [...leaf.exit, ...actions, ...leaf.entry] : actions;
-        candidates.push({ guard: check, actions: target === undefined || reenters ? compiled(all) : null });
+        const to = target?.length === 1 ? target[0] : undefined;
+        if (to === undefined || !isSimpleMove(source, to, reenter)) {
+          candidates.push({ guard: check, actions: target === undefined ? compiled(actions) : null, next: null });
+          continue;
+        }
+        const value = movedValue(snapshot.value, to.path);
+        const next = to === source ? null : machine.resolveState({ value, context: undefined });
+        candidates.push({ guard: check, actions: compiled([...source.exit, ...actions, ...to.entry]), next });
       }
     }
     return candidates;
@@ -91,14 +98,36 @@ export function createQuietStep(machine: AnyStateMachine, { byAction, copyOf }: 
   }
 
   function compiled(actions: readonly unknown[]): readonly Action[] | null {
-    const found = actions.map((action) => (typeof action === 'function' ? timerOf(action) : decisionOf(action)));
+    const found = actions.map((action) => (typeof action === 'function' ? timerOf(action) : namedAction(action)));
     return found.includes(null) ? null : (found as Action[]);
   }
 
-  function decisionOf(action: unknown): Action | null {
-    const name = typeof action === 'string' ? action : (action as { readonly type: string }).type;
-    const decide = byAction[name] as Decide | undefined;
-    if (decide === undefined) return null;
+  function namedAction(action: unknown): Action | null {
+    const { type, params } = (typeof action === 'string' ? { type: action } : action) as SteppedAction;
+    const [decide, implementation] = [decisions?.byAction[type] as Decide | undefined, named[type]];
+    if (decide !== undefined) return decisionOf(decide);
+    if (implementation === undefined) return null;
+    if ('assignment' in implementation) return params === undefined ? assignmentOf(implementation.assignment) : null;
+    // xstate's own actions have `resolve`. The others are effects.
+    if ('resolve' in implementation) return null;
+    return (context, event, effects) => {
+      effects.push({ type, params: valueOf(params, { context, event }) });
+      return context;
+    };
+  }
+
+  function assignmentOf(assignment: unknown): Action {
+    if (typeof assignment === 'function')
+      return (context, event) => changed(context, (assignment as Getter)({ context, event }) as object);
+    const entries = Object.entries(assignment as object);
+    return (context, event) => {
+      const copy = copyOf(context as never) as Record<string, unknown>;
+      for (const [key, value] of entries) copy[key] = valueOf(value, { context, event });
+      return copy;
+    };
+  }
+
+  function decisionOf(decide: Decide): Action {
     return (context, event, effects) => {
       const { changes, effects: decided, raise } = decide(context, event);
       if (raise !== undefined) throw new NeedsXstate();
@@ -127,7 +156,7 @@ export function createQuietStep(machine: AnyStateMachine, { byAction, copyOf }: 
     const { event: raised, id } = action;
     const delayOrGetter = typeof action.delay === 'string' ? delays[action.delay] : action.delay;
     return (context, event, effects) => {
-      const delay: unknown = typeof delayOrGetter === 'function' ? delayOrGetter({ context, event }) : delayOrGetter;
+      const delay = valueOf(delayOrGetter, { context, event });
       // An event without a delay would be handled within this step.
       if (typeof delay !== 'number') throw new NeedsXstate();
       effects.push({ type: 'xstate.raise', params: { event: raised, id, delay } });
@@ -136,23 +165,24 @@ export function createQuietStep(machine: AnyStateMachine, { byAction, copyOf }: 
   }
 
   function step(snapshot: AnyMachineSnapshot, event: EventObject): ReturnType<QuietStep> {
-    const nodes: readonly AnyStateNode[] = snapshot._nodes;
-    const cached = leaves.get(nodes);
-    const leaf = cached === undefined ? leafOf(nodes) : cached;
-    if (leaf === null || snapshot.status !== 'active') return null;
-    let table = tables.get(leaf);
-    if (table === undefined) tables.set(leaf, (table = new Map<string, readonly Candidate[] | null>()));
+    if (snapshot.status !== 'active') return null;
+    let table = tablesByNodes.get(snapshot._nodes);
+    if (table === undefined) {
+      table = cached(tablesByValue, JSON.stringify(snapshot.value), (): Table => new Map());
+      tablesByNodes.set(snapshot._nodes, table);
+    }
     let candidates = table.get(event.type);
-    if (candidates === undefined) table.set(event.type, (candidates = candidatesFor(leaf, event.type)));
+    if (candidates === undefined) table.set(event.type, (candidates = candidatesFor(snapshot, event.type)));
     if (candidates === null) return null;
     let context: object = snapshot.context;
     const scope = { context, event };
-    for (const { guard, actions } of candidates) {
+    for (const { guard, actions, next } of candidates) {
       if (guard !== null && !guard(scope)) continue;
       if (actions === null) return null;
       const effects: SteppedAction[] = [];
       for (const action of actions) context = action(context, event, effects);
-      return { snapshot: context === snapshot.context ? snapshot : withContext(snapshot, context), actions: effects };
+      const isSame = next === null && context === snapshot.context;
+      return { snapshot: isSame ? snapshot : snapshotWith(snapshot, next ?? snapshot, context), actions: effects };
     }
     return { snapshot, actions: [] };
   }
@@ -167,6 +197,20 @@ export function createQuietStep(machine: AnyStateMachine, { byAction, copyOf }: 
   };
 }
 
+const valueOf = (valueOrGetter: unknown, scope: Scope): unknown =>
+  typeof valueOrGetter === 'function' ? (valueOrGetter as Getter)(scope) : valueOrGetter;
+
+/** True if the transition leaves only its source, and enters only its target. */
+function isSimpleMove(source: AnyStateNode, target: AnyStateNode, reenter: boolean): boolean {
+  const isBeside = target.parent === source.parent && source.parent?.type === 'compound';
+  return isBeside && (target !== source || reenter) && isPlain(source) && isPlain(target) && !needsXstate(target);
+}
+
+/** The value of a chart after the simple state at the end of this path has replaced the one beside it. */
+function movedValue(value: StateValue | undefined, [key = '', ...rest]: readonly string[]): StateValue {
+  return typeof value === 'object' && rest.length > 0 ? { ...value, [key]: movedValue(value[key], rest) } : key;
+}
+
 /** True if leaving and entering the state only runs its actions: it is not final and invokes no actors. */
 function isPlain({ type, invoke }: AnyStateNode): boolean {
   return type === 'atomic' && invoke.length === 0;
@@ -177,17 +221,21 @@ function needsXstate({ always, transitions }: AnyStateNode): boolean {
   return (always?.length ?? 0) > 0 || [...transitions.keys()].some((type) => type.includes('*'));
 }
 
-/** Returns the snapshot with another context. A spread would take longer than the rest of the step. */
-function withContext(snapshot: AnyMachineSnapshot, context: object): AnyMachineSnapshot {
+/** A spread would take longer than the rest of the step. */
+function snapshotWith(
+  snapshot: AnyMachineSnapshot,
+  { _nodes, value, tags }: State,
+  context: object,
+): AnyMachineSnapshot {
   return {
     status: snapshot.status,
     output: snapshot.output,
     error: snapshot.error,
     machine: snapshot.machine,
     context,
-    _nodes: snapshot._nodes,
-    value: snapshot.value,
-    tags: snapshot.tags,
+    _nodes,
+    value,
+    tags,
     children: snapshot.children,
     historyValue: snapshot.historyValue,
     matches: snapshot.matches,

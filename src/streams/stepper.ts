@@ -1,7 +1,7 @@
 // Steps a chart as a pure function: (snapshot, event) → (snapshot, effects). This uses internals of xstate, as quiet-step.ts does.
 //
 // xstate's own `transition()` does the same, but creates a temporary actor for each call (14–20 µs, and it calls the context factory
-// without input). Here all steps of a machine share one inert scope (2.6 µs). A chart that passes `decisions` is faster still
+// without input). Here all steps of a machine share one inert scope (2.6 µs). Frequent steps are faster still
 // (quiet-step.ts). test/unit/quiet-step.test.ts compares the results with those of `transition()`.
 import {
   type AnyActorRef,
@@ -32,14 +32,8 @@ export interface Stepper<TMachine extends AnyStateMachine> {
 
 const nothing = () => {};
 
-/** Shared by all actors of a chart. */
-const quietSteps = new WeakMap<AnyStateMachine, QuietStep>();
-
-function quietStepOf(machine: AnyStateMachine, decisions: Decisions): QuietStep {
-  const found = quietSteps.get(machine) ?? createQuietStep(machine, decisions);
-  quietSteps.set(machine, found);
-  return found;
-}
+/** Shared by all actors of a chart. The key is its root, because mutation tests replace the content of a machine. */
+const quietSteps = new WeakMap<object, QuietStep>();
 
 /** A scope needs a `self`. No chart here uses it and it is never started, so all actors of a chart share one. */
 const selves = new WeakMap<AnyStateMachine, AnyActorRef>();
@@ -50,7 +44,7 @@ export function createStepper<TMachine extends AnyStateMachine>(
   decisions?: Decisions,
 ): Stepper<TMachine> {
   let actions: SteppedAction[] = [];
-  const stepQuietly = decisions === undefined ? () => null : quietStepOf(machine, decisions);
+  const stepQuietly = cached(quietSteps, machine.root, () => createQuietStep(machine, decisions));
   const self = cached(selves, machine, () => createActor(machine, { input } as never));
   const scope: AnyActorScope = {
     self,

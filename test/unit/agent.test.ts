@@ -1,4 +1,5 @@
 // The agent with a fake broker: what it sends, when it drops rows, and what a host with many series reports.
+import { setImmediate } from 'node:timers/promises';
 import { Subject } from 'rxjs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -77,7 +78,7 @@ function start({
     sendLogLines: unexpectedCall,
     write: unexpectedCall,
     listHosts: unexpectedCall,
-    listBrokers: () => Promise.resolve(vedette.v1.ListBrokersResponse.create({})),
+    listBrokers: async () => vedette.v1.ListBrokersResponse.create({ brokers: [{ grpcAddress: 'listed:1' }] }),
     subscribe() {
       throw new Error('not asked for');
     },
@@ -215,6 +216,24 @@ test('an agent that cannot reach the broker it was sent to returns, and is not s
   assert.is(refusals(), 1);
   assert.is(agent.status.broker, 'b:1');
   agent.stop();
+});
+
+test('an agent moves on to a broker that its responses name, and asks for the list only if they name none', async () => {
+  async function nextAfter(answer: object) {
+    let isDown = false;
+    const { clock, sessions, agent } = start({ refused: (address) => address === 'b:1' && isDown });
+    sessions[0]?.answer({ ...HELLO_ANSWER, ...answer });
+    await setImmediate();
+    isDown = true;
+    sessions[0]?.lose();
+    clock.advance(1_000);
+    sessions[1]?.answer(HELLO_ANSWER);
+    const { broker } = agent.status;
+    agent.stop();
+    return broker;
+  }
+  assert.is(await nextAfter({ brokers: ['b:1', 'named:1'] }), 'named:1');
+  assert.is(await nextAfter({}), 'listed:1');
 });
 
 const gauge = (metric: string) => ({ metric, labels: {}, unit: '1', kind: 'gauge' }) as const;

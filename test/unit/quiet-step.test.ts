@@ -1,8 +1,9 @@
-// For any event, a step of the Raft chart gives the same result as xstate, whether or not it takes the shortcut in quiet-step.ts.
+// For any event, a step of a chart gives the same result as xstate, whether or not it takes the shortcut in quiet-step.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type EventObject, initialTransition, transition } from 'xstate';
-import type { RaftEvent } from '../../src/machines/raft/events.ts';
+import { agentMachine } from '../../src/machines/agent.ts';
+import { hostSessionMachine } from '../../src/machines/host-session.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import type { RaftInput } from '../../src/machines/raft/context.ts';
 import { foundedBy } from '../../src/machines/raft/membership.ts';
@@ -104,21 +105,22 @@ function anyEvent(random: Random, { term, commit, durable, log }: Situation, at:
   return all[random.integer(0, all.length - 1)] ?? { type: 'beat' };
 }
 
-test('a step of the Raft chart gives the same result as xstate', () => {
-  const stepper = createStepper(raftMachine, input, raftDecisions);
-  const quiet = createQuietStep(raftMachine, raftDecisions);
+/** Compares the steps of random runs. @returns the states that were reached. */
+function compare(machine, start: object, eventIn: (random: Random, context, at: number) => EventObject, decisions?) {
+  const stepper = createStepper(machine, start, decisions);
+  const quiet = createQuietStep(machine, decisions);
   const random = createRandom('quiet steps');
   const states = new Set<string>();
+  const idsOf = ({ _nodes }) => _nodes.map(({ id }) => id).sort();
   let quietSteps = 0;
   let steps = 0;
   for (let run = 0; run < 60; run++) {
     let { snapshot } = stepper.initial();
-    assert.equal(snapshot.context, initialTransition(raftMachine, input)[0].context);
+    assert.equal(snapshot.context, initialTransition(machine, start)[0].context);
     for (let n = 0; n < 120; n++) {
-      const at = run * 1000 + n * random.integer(1, 40);
-      const event = anyEvent(random, snapshot.context, at) as RaftEvent;
+      const event = eventIn(random, snapshot.context, run * 1000 + n * random.integer(1, 40));
       const before = snapshot;
-      const expected = caught(() => transition(raftMachine, before, event));
+      const expected = caught(() => transition(machine, before, event));
       const stepped = caught(() => stepper.step(before, event));
       steps++;
       if (quiet(before, event) !== null) quietSteps++;
@@ -131,12 +133,43 @@ test('a step of the Raft chart gives the same result as xstate', () => {
       snapshot = stepped.value.snapshot;
       assert.equal(snapshot.context, next.context, event.type);
       assert.equal(snapshot.value, next.value, event.type);
+      assert.equal(idsOf(snapshot), idsOf(next), event.type);
       assert.is(snapshot.status, next.status);
       assert.equal(plain(stepped.value.actions), plain(actions), event.type);
     }
   }
-  assert.ok(states.has('"follower"') && states.has('"preCandidate"') && states.size >= 3, [...states].join(' '));
   assert.ok(quietSteps > steps / 2, `${quietSteps} of ${steps} steps were quiet`);
+  return [...states].join(' ');
+}
+
+/** One of the events that the chart knows, with all of these fields. */
+const anyOf = (machine, fields: (random: Random) => object) => (random: Random, _context, at: number) => {
+  const types = machine.events.filter((type: string) => type !== 'stop');
+  return { type: types[random.integer(0, types.length - 1)], at, ...fields(random) };
+};
+
+test('a step of the Raft chart gives the same result as xstate', () => {
+  const states = compare(raftMachine, input, anyEvent, raftDecisions);
+  for (const state of ['follower', 'preCandidate', 'candidate']) assert.match(states, `"${state}"`);
+});
+
+test("so does a step of the agent's chart, which has parallel regions", () => {
+  const events = anyOf(agentMachine, (random) => ({
+    ...{ sendWindow: random.integer(0, 3), acked: random.integer(0, 2), batches: random.integer(0, 2) },
+    ...{ heartbeatMs: 5_000, tookMs: random.integer(0, 2_000), backlog: random.next() < 0.5 },
+  }));
+  const states = compare(agentMachine, { connectTimeoutMs: 2_000, ackTimeoutMs: 2_000, heartbeatMs: 5_000 }, events);
+  for (const state of ['connecting', 'clear', 'awaiting', 'backingOff']) assert.match(states, state);
+});
+
+test("so does a step of a host's chart, which has `always`", () => {
+  const lost = { delayedMs: 0, deafMs: 0, forwarderLostAt: 0 };
+  const events = anyOf(hostSessionMachine, (random) => ({
+    ...{ lost, intervalMs: 100, ageMs: random.integer(0, 50), isForwarded: false },
+    ...{ withoutRowsMs: random.integer(0, 400), rowsTimeoutMs: 200 },
+  }));
+  const states = compare(hostSessionMachine, { state: 'online', intervalMs: 100, at: 0, lost }, events);
+  for (const state of ['unseen', 'online', 'stale', 'suspect', 'offline', 'removed']) assert.match(states, state);
 });
 
 test.run();

@@ -75,6 +75,7 @@ function session(hostId: string | null = 'h', labels: Readonly<Record<string, st
   const clock = createVirtualClock({ startMs: NOW });
   const submitted: { shard: ShardId; proposal: RowProposal; done: (error: VedetteError | null) => void }[] = [];
   const wire = call();
+  const brokers = ['b1:1'];
   const opened = openReportSession({
     machineId: 'b/session/1',
     call: wire.report,
@@ -92,6 +93,7 @@ function session(hostId: string | null = 'h', labels: Readonly<Record<string, st
     clock,
     inspector: createInspector({ clock }),
     config: () => defaultConfig,
+    brokers: () => [...brokers],
     beat() {},
     addWaitingBytes() {},
     recentWaitMs: () => 0,
@@ -100,8 +102,19 @@ function session(hostId: string | null = 'h', labels: Readonly<Record<string, st
     ended() {},
   });
   if (hostId !== null) wire.say({ hello: { agentId: 'a', hostId, labels } });
-  return { ...wire, clock, submitted, opened };
+  return { ...wire, clock, submitted, opened, brokers };
 }
+
+test('an agent is told the brokers at its Hello, and again only after they have changed', () => {
+  const { say, answers, brokers } = session();
+  say({ heartbeat: { sentAtMs: NOW } });
+  brokers.push('b2:1');
+  say({ heartbeat: { sentAtMs: NOW } });
+  assert.equal(
+    answers.map((answer) => answer.brokers),
+    [['b1:1'], [], ['b1:1', 'b2:1']],
+  );
+});
 
 test('agents are asked for their statecharts, but those that never respond are not asked again', async () => {
   const { say, answers, clock, opened } = session('web-1');

@@ -237,6 +237,7 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     current.batcher.answered?.(response);
     if (response.serverTimeMs > 0) current.brokerClockMs = response.serverTimeMs - clock.monotonic();
     if (response.echoSentAtMs > 0) noteSkew(response);
+    if (response.brokers.length > 0) candidates.learn(response.brokers);
     if (response.unknownSchemas.some((schema) => !refusedSchemas.has(schema))) {
       // The broker may have forgotten the schema, so a new session announces all schemas again. The rows are still in the queue. If the
       // schema is unknown again, the broker refuses it. Then its rows are dropped, because they would block the queue forever.
@@ -263,7 +264,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
         backlog: current.batcher.backlog,
         at,
       });
-      learnMembers();
+      membersTimer?.cancel();
+      if (response.brokers.length === 0) learnMembers();
     } else {
       machine.send({ type: 'answered', acked, tookMs, sendWindow: response.sendWindow, heartbeatMs, at });
     }
@@ -350,9 +352,8 @@ export function openBrokerLink(ports: BrokerLinkPorts): BrokerLink {
     retryTimer = clock.after(delay + spreadMs, () => machine.send({ type: 'retry.due', at: clock.monotonic() }));
   }
 
-  /** Asks the current broker for the other brokers, now and periodically. */
+  /** A broker of an older release does not list the brokers in its responses. So it is asked, now and periodically. */
   function learnMembers(): void {
-    membersTimer?.cancel();
     if (stopped || session === null) return;
     membersTimer = clock.after(options.membersIntervalMs, learnMembers);
     ports

@@ -53,9 +53,10 @@ export function createHostHeartbeats({
   function route(beats: readonly HostHeartbeat[]): HostHeartbeat[] {
     const byLeader = new Map<BrokerId, HostHeartbeat[]>();
     const unrouted: HostHeartbeat[] = [];
+    const views = beats.length > 0 ? peers.views : [];
     for (const beat of beats) {
       const leader = directory.leaderOf(directory.shardOf(beat.host));
-      if (leader === null || (leader !== directory.self && !isLinked(peers.views, leader))) unrouted.push(beat);
+      if (leader === null || (leader !== directory.self && !isLinked(views, leader))) unrouted.push(beat);
       else {
         const sameLeader = byLeader.get(leader);
         if (sameLeader === undefined) byLeader.set(leader, [beat]);

@@ -129,6 +129,7 @@ export function createIngest(ports: IngestPorts): Ingest {
         machineId: `${directory.self}/session/${++lastSessionNumber}`,
         ...{ call, context, router },
         sessions: () => sessions.size,
+        brokers: () => directory.brokers.map(({ grpcAddress }) => grpcAddress).filter((address) => address !== ''),
         shardOf: (host) => directory.shardOf(host),
         beat: (beat) => {
           if (isProtocolForwarder(beat)) forwarders.add(session);

@@ -66,6 +66,8 @@ export interface ReportSessionPorts extends Pick<SchemaOfferPorts, 'directory' |
   readonly clock: Clock;
   readonly inspector: Inspector;
   readonly config: () => ClusterConfig;
+  /** The gRPC addresses of all brokers. */
+  readonly brokers: () => string[];
   /** Called for each host in a heartbeat. A Hello that names a host counts as a heartbeat. */
   readonly beat: (beat: ReceivedHeartbeat) => void;
   /** The longest time that a request may have waited for this broker's processor. */
@@ -120,6 +122,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
   let seat: Seat | null = null;
   const arrivals = createArrivals(ports.queue, receiveInTurn);
   let ended = false;
+  let toldBrokers = '';
   const questions = createAgentQuestions(clock, (question) => answer({ machines: question }));
   const requests = new Subscription();
   const checkHost = hostCheck(ports.context.hosts ?? []);
@@ -133,7 +136,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
     clock,
     inspector: ports.inspector,
     onEffect: ({ type }) => {
-      if (type === 'greet') answer({ serverTimeMs: clock.now(), ...offer.open(hello ?? {}) });
+      if (type === 'greet') answer({ serverTimeMs: clock.now(), brokers: newBrokers(), ...offer.open(hello ?? {}) });
       if (type === 'pause') pausedAt = Math.min(pausedAt, clock.monotonic());
       if (type === 'pause') call.pause();
       if (type === 'resume') call.resume();
@@ -155,6 +158,12 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       heartbeatIntervalMs: heartbeatMs,
       ...extra,
     });
+  }
+
+  function newBrokers(): string[] {
+    const [brokers, told] = [ports.brokers(), toldBrokers];
+    toldBrokers = brokers.join();
+    return toldBrokers === told ? [] : brokers;
   }
 
   function finish(error?: VedetteError): void {
@@ -234,7 +243,7 @@ export function openReportSession(ports: ReportSessionPorts): ReportSession {
       checkHost(host);
       noteBeat(host, skewMs, greeting, heartbeat.services);
     }
-    answer({ serverTimeMs: clock.now(), echoSentAtMs: sentAtMs ?? 0 });
+    answer({ serverTimeMs: clock.now(), echoSentAtMs: sentAtMs ?? 0, brokers: newBrokers() });
   }
 
   function receiveBatch(batch: vedette.v1.IBatch, greeting: vedette.v1.IHello): void {

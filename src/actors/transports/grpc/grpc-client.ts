@@ -38,6 +38,8 @@ export const channelOptions = {
   'grpc.dns_min_time_between_resolutions_ms': 1_000,
   // Otherwise each lookup also asks for a TXT record.
   'grpc.service_config_disable_resolution': 1,
+  // Nothing reads these statistics, and each message would update them.
+  'grpc.enable_channelz': 0,
   'grpc.keepalive_time_ms': 2_000,
   'grpc.keepalive_timeout_ms': 5_000,
   'grpc.keepalive_permit_without_calls': 0,
