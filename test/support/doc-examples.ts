@@ -1,6 +1,6 @@
 // Compares the commands in a page of Markdown with the program's declarations.
 import { readFileSync } from 'node:fs';
-import { loadCommand } from '../../src/cli/commands.ts';
+import { loadCommand, loadDeclarations } from '../../src/cli/commands.ts';
 import { usagesOf } from '../../src/cli/common/usages.ts';
 
 const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { scripts: Record<string, string> };
@@ -39,9 +39,18 @@ async function mistakesInCall(call: string): Promise<string[]> {
     .map((flag) => `vedette ${command.name} --${flag}`);
 }
 
+/** Those of our scripts, Node.js, Docker, etcd, curl and Helm. */
+const OTHER_FLAGS = 'inputs resume node no-opt max-semi-space-size pid force-new-cluster cacert force force-replace';
+const ownFlags = (await loadDeclarations()).flatMap(({ flags }) => Object.keys(flags));
+const allFlags = new Set(['help', 'config', ...ownFlags, ...OTHER_FLAGS.split(' ')]);
+
+/** A span that begins with a flag does not name its command. Flags with a dot are those of Prometheus and its exporters. */
+const unknownFlagsIn = (page: string): string[] =>
+  [...page.matchAll(/`--([a-z][\w-]*)[` =]/g)].flatMap(([, flag = '']) => (allFlags.has(flag) ? [] : [`--${flag}`]));
+
 /** @returns the scripts of npm, and the commands, subcommands and flags of vedette, that do not exist. */
 export async function mistakesInExamples(page: string): Promise<string[]> {
-  const mistakes: string[] = [];
+  const mistakes = unknownFlagsIn(page);
   for (const line of commandsIn(page)) {
     const script = /npm run ([a-z][\w:-]*)/.exec(line)?.[1];
     if (script !== undefined && !Object.hasOwn(scripts, script)) mistakes.push(`npm run ${script}`);

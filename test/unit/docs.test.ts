@@ -61,7 +61,7 @@ for (const page of pages) {
 
 test('a wrong command or flag in an example is found', async () => {
   const page = [
-    'vedette works in prose. Run `vedette host`, `vedette cluster\nstate` or `npm run pack`.',
+    'vedette works in prose. Run `vedette host`, `vedette cluster\nstate` or `npm run pack`, with `--hosst` or `--json`.',
     '```sh',
     'tar xzf a.tar.gz && sudo vedette/bin/vedette install agent --interval 5s \\',
     '  --shards 4 # --comment',
@@ -71,6 +71,7 @@ test('a wrong command or flag in an example is found', async () => {
     '    npm start -- --host=3',
   ];
   assert.deepEqual((await mistakesInExamples(page.join('\n'))).toSorted(), [
+    '--hosst',
     'npm run pack',
     'vedette cluster state',
     'vedette host',
@@ -97,8 +98,7 @@ test('each guide has under 1,000 words', () => {
   assert.deepEqual(long, []);
 });
 
-/** The conditions of a benchmark may name the release that was measured. */
-const ABOUT_RELEASES = ['CHANGELOG.md', 'CONTRIBUTING.md', 'docs/compatibility.md', 'docs/benchmarks.md'];
+const ABOUT_RELEASES = ['CHANGELOG.md', 'docs/compatibility.md'];
 
 test('the manual leaves older releases to compatibility.md', () => {
   const releases = readdirSync('test/compatibility').filter((name) => /^\d/.test(name));
