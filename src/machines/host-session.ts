@@ -16,7 +16,8 @@
 //   5. Only a host that is offline or removed, or never sent a heartbeat, can be deleted. If it reports again, it returns.
 //   6. Time that the brokers lose does not count as silence, or as time without rows (`LostTime`). Invariant 2 holds if they lose none.
 //   7. A forwarder knows the hosts that report by remote write or OTLP only from their reports, which may be minutes apart. So if a
-//      forwarder is lost, these hosts have as long to report again as it would have waited for them.
+//      forwarder is lost, these hosts have as long to report again as it would have waited for them. That ends when their samples say that
+//      they are down: the timer's event then has no `forwarderLostAt`.
 import { assign, setup } from 'xstate';
 import type { HostState } from '../core/frame.ts';
 import type { Millis } from '../core/ids.ts';
@@ -104,22 +105,26 @@ function lacksRows(scope: Scope): boolean {
   return withoutRowsMs - Math.min(lostMs, excusedMaxMs) >= event.rowsTimeoutMs;
 }
 
+const isForgotten = ({ context, event }: Scope): boolean =>
+  context.isForwarded && event.lost.forwarderLostAt > context.lostAtBeat.forwarderLostAt;
+
 /** The part of the time since the last heartbeat that is not the host's fault. */
-function excusedMs({ context, event: { lost } }: Scope): Millis {
-  const { lostAtBeat, intervalMs, isForwarded } = context;
+function excusedMs(scope: Scope): Millis {
+  const [{ lostAtBeat, intervalMs }, { lost }] = [scope.context, scope.event];
   const mostMs = Math.max(excusedMaxMs, excusedIntervalsMax * intervalMs) + lost.deafMs - lostAtBeat.deafMs;
-  const isForgotten = isForwarded && lost.forwarderLostAt > lostAtBeat.forwarderLostAt;
-  return Math.min(mostMs, lost.delayedMs - lostAtBeat.delayedMs) + (isForgotten ? limits.protocols.blockIdleMs : 0);
+  const forgottenMs = isForgotten(scope) ? limits.protocols.blockIdleMs : 0;
+  return Math.min(mostMs, lost.delayedMs - lostAtBeat.delayedMs) + forgottenMs;
 }
 
 /** The time until the host has been silent for this many intervals. */
 const leftMs = (scope: Scope, intervals: number): Millis =>
   scope.context.beatAt + intervals * scope.context.intervalMs + excusedMs(scope) - scope.event.at;
 
-const waitFor = (scope: Scope, intervals: number): Millis =>
-  excusedMs(scope) > 0
-    ? Math.max(leftMs(scope, intervals), scope.context.intervalMs / CHECKS_PER_INTERVAL)
-    : leftMs(scope, intervals);
+function waitFor(scope: Scope, intervals: number): Millis {
+  const [untilDueMs, { intervalMs }] = [leftMs(scope, intervals), scope.context];
+  if (isForgotten(scope) && untilDueMs > 2 * intervalMs) return intervalMs;
+  return excusedMs(scope) > 0 ? Math.max(untilDueMs, intervalMs / CHECKS_PER_INTERVAL) : untilDueMs;
+}
 
 function noteBeat(scope: Scope): HostSessionContext {
   const { context, event } = scope;

@@ -246,7 +246,7 @@ scrape_configs:
   assert.deepEqual([await passed.closed, await failed.closed, requests], [0, 1, 0], passed.output());
   assert.ok(passed.output().includes(`vedette alerts apply ${directory}/my.rules\n`), passed.output());
   const { receivers, problems } = parseRuleFile(
-    /echo '(.*)' \| vedette alerts apply -/.exec(passed.output())?.[1] ?? '',
+    /echo '(.*)' \| sudo vedette alerts apply -/.exec(passed.output())?.[1] ?? '',
     '-',
   );
   assert.deepEqual([problems, [...receivers.values()]], [[], [{ url: `http://${server}/api/v2/alerts` }]]);

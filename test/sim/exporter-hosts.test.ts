@@ -330,4 +330,27 @@ test('a target that Prometheus has removed is not offline, leaves the list, keep
   assert.equal((await states()).slice(2, 4), ['dying unseen', 'pod online']);
 });
 
+test('a machine whose scrapes fail is offline at once, though the broker that took its samples has died, too', async () => {
+  for (const failsAfterMs of [0, 30_000]) {
+    const cluster = await started(6, 3, 1);
+    const leader = cluster.ids.findIndex((id) => cluster.broker(id).shards.get(0)?.raft.status.serving);
+    const scrape = (host: string, page: Page, job = 'node') =>
+      write(cluster, host, cluster.clock.now(), page, leader, job);
+    for (let round = 0; round < 3; round++) {
+      for (const host of ['dead', 'half', 'quiet']) await scrape(host, [['up', 1], ...server(15 * round)]);
+      for (const job of ['node', 'other']) await scrape('pod', [['up', 1]], job);
+      await scrape('half', [['up', 1]], 'other');
+      await cluster.advance(15_000);
+    }
+    cluster.crash(door(cluster, leader));
+    await cluster.advance(1_000 + failsAfterMs);
+    for (const host of ['dead', 'half', 'pod']) await scrape(host, [['up', 0]]);
+    await cluster.advance(25_000);
+    assert.equal(
+      (await listHosts(cluster, door(cluster, 0))).map(({ hostId, state }) => `${hostId} ${state}`),
+      ['dead offline', 'half online', 'pod online', 'quiet online'],
+    );
+  }
+});
+
 test.run();

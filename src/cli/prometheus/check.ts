@@ -90,12 +90,12 @@ function nextCommands({ path, version }: ConfigFile, config: Config, ruleFiles: 
   const interval = config.evaluationMs === 60_000 ? '' : ` --evaluation-interval ${durationText(config.evaluationMs)}`;
   return [
     `sudo vedette install agent --scrape-config ${word(path)}${version === 3 ? ' --prometheus-version 3' : ''}`,
-    'vedette prometheus import http://localhost:9090',
-    ...(ruleFiles.length > 0 ? [`vedette alerts apply${interval} ${ruleFiles.map(word).join(' ')}`] : []),
+    'sudo vedette prometheus import http://localhost:9090',
+    ...(ruleFiles.length > 0 ? [`sudo vedette alerts apply${interval} ${ruleFiles.map(word).join(' ')}`] : []),
     ...(receivers.length > 0
-      ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | vedette alerts apply -`]
+      ? [`echo ${word(`receivers: { ${receivers.join(', ')} }`)} | sudo vedette alerts apply -`]
       : []),
-    'vedette prometheus compare http://localhost:9090',
+    'sudo vedette prometheus compare http://localhost:9090',
   ];
 }
 
@@ -158,7 +158,7 @@ async function runCheck(values: Values): Promise<number> {
     ...section('Errors:', errors.map(findingText)),
     ...section('Will not work:', unsupported.map(findingText)),
     ...section('Notes:', notes.map(findingText)),
-    ...section('Next, with --brokers and the address of your Prometheus:', commands),
+    ...section('Next, as in docs/from-prometheus.md, with your own addresses:', commands),
     `${verdict}\n`,
   ];
   process.stdout.write(

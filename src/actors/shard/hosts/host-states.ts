@@ -24,7 +24,7 @@ import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts'
 import type { Inspector } from '../../../streams/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
-import { endsUp, hostsWithEndedUp, targetState } from './removed-targets.ts';
+import { endsUp, hostsWithEndedUp, isUnreachable, targetState } from './removed-targets.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
 import { createTargetStates } from './target-states.ts';
@@ -101,6 +101,14 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     return isOwnHost(host) ? { ...lost, delayedMs: lost.deafMs } : lost;
   }
 
+  /** A lost forwarder does not excuse a host whose scrapes fail. Searching its series is worth it only if a heartbeat is missing. */
+  function lostAtTimer(host: HostId): LostTime {
+    const { isForwarded = false, beatAt = 0, intervalMs = 0 } = charts.get(host)?.snapshot.context ?? {};
+    const isLate = isForwarded && clock.monotonic() - beatAt > intervalMs;
+    const isDown = isLate && isUnreachable(ports.series(), host, clock.now());
+    return isDown ? { ...lostTime(host), forwarderLostAt: Number.NEGATIVE_INFINITY } : lostTime(host);
+  }
+
   function open(host: HostId): HostChart {
     const existing = charts.get(host);
     if (existing !== undefined) return existing;
@@ -112,7 +120,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
       input: { state, isForwarded, intervalMs: heartbeatMs(), lost: lostTime(host), at: clock.monotonic() },
       clock,
       inspector,
-      timerFields: () => ({ lost: lostTime(host) }),
+      timerFields: () => ({ lost: lostAtTimer(host) }),
       onEffect: ({ params }) =>
         announce({
           host,

@@ -41,11 +41,11 @@ export function targetState(store: SeriesStore, id: HostId): 'reports' | 'remove
   return markerMs === Number.NEGATIVE_INFINITY ? 'silent' : 'removed';
 }
 
-/** True if a current `up` of the host is 0. */
+/** True if the host has a current `up`, and all of these are 0. */
 export function isUnreachable(store: SeriesStore, id: HostId, now: Millis): boolean {
   const host = store.hosts.get(id);
   const sinceMs = now - limits.protocols.blockIdleMs;
   if (host === undefined || host.newest < sinceMs) return false;
   const ups = [...host.series.values()].filter((series) => isUp(series) && series.isActive && series.newest >= sinceMs);
-  return ups.some((series) => store.samples(series, series.newest, series.newest).values[0] === 0);
+  return ups.length > 0 && ups.every((series) => store.samples(series, series.newest, series.newest).values[0] === 0);
 }

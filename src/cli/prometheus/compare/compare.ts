@@ -81,6 +81,10 @@ async function comparePast(systems: Systems, values: Values, keptMs: number): Pr
     fromMs: Math.max(startMs, now - keptMs),
     toMs: now - LOOKBACK_MS,
   });
+  if (startMs >= now - LOOKBACK_MS)
+    findings.notes.push(
+      'The samples of the last five minutes are not compared. To check an import, run this again later.',
+    );
   if (startMs < now - keptMs)
     findings.notes.push(
       `Prometheus has samples since ${new Date(startMs).toISOString()}. Those beyond vedette's --retention of ${durationText(keptMs)} are not compared.`,
@@ -130,7 +134,7 @@ function resultText({ canSwitchOff, compared, differences, notes }: Awaited<Retu
     const own = differences.filter((one) => one.area === area);
     const verdict = own.length === 0 ? paint('green', 'the same') : paint('red', countText(own.length, 'difference'));
     return [
-      `${area.padEnd(8)}${count.toLocaleString('en-US').padStart(10)} compared, ${verdict}`,
+      `${area.padEnd(8)}${count.toLocaleString('en-US').padStart(10)} compared${count + own.length > 0 ? `, ${verdict}` : ''}`,
       ...own.slice(0, SHOWN_MAX).map(({ subject, text }) => `  ${printable(`${subject}: ${text}`)}`),
       ...(own.length > SHOWN_MAX ? [`  and ${own.length - SHOWN_MAX} more; --json prints all`] : []),
     ];
