@@ -51,6 +51,7 @@ import { checkFree } from './common/check-free.ts';
 import { checkFlag, type Command, publicHostFlag, remoteWriteFlag, storageFlag, type Values } from './common/flags.ts';
 import { httpOptionsOf, remoteWriteHttpFlags } from './common/http-flags.ts';
 import { sizeHeapByLoad } from './common/heap-growth.ts';
+import { limitInlining } from './common/inlining.ts';
 import { logFormatFlag, say, warn } from './common/log.ts';
 import { announce, fail, processFigures, programVersion, randomName, stopSignal } from './common/process.ts';
 import { checkNames, warnOfMissingNames } from './common/check-names.ts';
@@ -180,6 +181,7 @@ async function runBroker(values: Values): Promise<number> {
     : null;
   const clock = faults?.clock ?? createRealClock();
   sizeHeapByLoad(clock);
+  limitInlining();
   const inspector = createInspector({ clock });
   const failureListeners: ((error: VedetteError) => void)[] = [];
   const failed = (error: VedetteError): void => failureListeners.forEach((listener) => listener(error));
