@@ -1,7 +1,7 @@
 // For any event, a step of a chart gives the same result as xstate, whether or not it takes the shortcut in quiet-step.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type EventObject, initialTransition, transition } from 'xstate';
+import { type AnyMachineSnapshot, type AnyStateMachine, type EventObject, initialTransition, transition } from 'xstate';
 import { agentMachine } from '../../src/machines/agent.ts';
 import { hostSessionMachine } from '../../src/machines/host-session.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
@@ -9,7 +9,7 @@ import type { RaftInput } from '../../src/machines/raft/context.ts';
 import { foundedBy } from '../../src/machines/raft/membership.ts';
 import { raftMachine } from '../../src/machines/raft/raft-machine.ts';
 import { raftDecisions } from '../../src/machines/raft/vocabulary.ts';
-import { createQuietStep } from '../../src/streams/quiet-step.ts';
+import { createQuietStep, type Decisions } from '../../src/streams/quiet-step.ts';
 import { createRandom, type Random } from '../../src/streams/random.ts';
 import { createStepper } from '../../src/streams/stepper.ts';
 
@@ -106,12 +106,12 @@ function anyEvent(random: Random, { term, commit, durable, log }: Situation, at:
 }
 
 /** Compares the steps of random runs. @returns the states that were reached. */
-function compare(machine, start: object, eventIn: (random: Random, context, at: number) => EventObject, decisions?) {
+function compare(machine: AnyStateMachine, start: object, eventIn: typeof anyEvent, decisions?: Decisions) {
   const stepper = createStepper(machine, start, decisions);
   const quiet = createQuietStep(machine, decisions);
   const random = createRandom('quiet steps');
   const states = new Set<string>();
-  const idsOf = ({ _nodes }) => _nodes.map(({ id }) => id).sort();
+  const idsOf = ({ _nodes }: AnyMachineSnapshot) => _nodes.map(({ id }) => id).sort();
   let quietSteps = 0;
   let steps = 0;
   for (let run = 0; run < 60; run++) {
@@ -143,10 +143,12 @@ function compare(machine, start: object, eventIn: (random: Random, context, at: 
 }
 
 /** One of the events that the chart knows, with all of these fields. */
-const anyOf = (machine, fields: (random: Random) => object) => (random: Random, _context, at: number) => {
-  const types = machine.events.filter((type: string) => type !== 'stop');
-  return { type: types[random.integer(0, types.length - 1)], at, ...fields(random) };
-};
+const anyOf =
+  (machine: AnyStateMachine, fields: (random: Random) => object) =>
+  (random: Random, _context: Situation, at: number) => {
+    const types = machine.events.filter((type: string) => type !== 'stop');
+    return { type: types[random.integer(0, types.length - 1)], at, ...fields(random) };
+  };
 
 test('a step of the Raft chart gives the same result as xstate', () => {
   const states = compare(raftMachine, input, anyEvent, raftDecisions);
