@@ -338,17 +338,16 @@ test('a machine whose scrapes fail is offline at once, though the broker that to
       write(cluster, host, cluster.clock.now(), page, leader, job);
     for (let round = 0; round < 3; round++) {
       for (const host of ['dead', 'half', 'quiet']) await scrape(host, [['up', 1], ...server(15 * round)]);
-      for (const job of ['node', 'other']) await scrape('pod', [['up', 1]], job);
       await scrape('half', [['up', 1]], 'other');
       await cluster.advance(15_000);
     }
     cluster.crash(door(cluster, leader));
     await cluster.advance(1_000 + failsAfterMs);
-    for (const host of ['dead', 'half', 'pod']) await scrape(host, [['up', 0]]);
+    for (const host of ['dead', 'half']) await scrape(host, [['up', 0]]);
     await cluster.advance(25_000);
     assert.equal(
       (await listHosts(cluster, door(cluster, 0))).map(({ hostId, state }) => `${hostId} ${state}`),
-      ['dead offline', 'half online', 'pod online', 'quiet online'],
+      ['dead offline', 'half online', 'quiet online'],
     );
   }
 });

@@ -89,6 +89,22 @@ test('a dashboard whose broker hangs waits for a new token from the next broker,
   assert.equal(await outcomeIf({ version: 'old', tokens: [], isCurrent: false }), 'UNAVAILABLE');
 });
 
+test('a dashboard that has just started accepts a token as soon as it has found a broker', async () => {
+  const { token, hash } = mintToken('first', () => 'a'.repeat(20));
+  const clock = createVirtualClock();
+  const pool = { brokers: [{ id: 'b1', grpcAddress: 'b1:1', httpAddress: '' }] };
+  async function fetchJson() {
+    await sleep(clock, 100);
+    return { status: 200, body: { version: 'v', tokens: [{ id: 'first', hash }], isCurrent: true } };
+  }
+  const tokens = createKnownTokens({ pool, fetchJson, clock, warn() {} });
+  const checked = createGate({ tokens, needsTokens: true, clock }).check(token, 'from here');
+  pool.brokers = [{ id: 'b1', grpcAddress: 'b1:1', httpAddress: 'b1:2' }];
+  for (let ms = 0; ms < 1_000; ms += 100) await setImmediate().then(() => clock.advance(100));
+  assert.equal((await checked).id, 'first');
+  tokens.stop();
+});
+
 test('only the single broker of its own host may keep a dashboard waiting long, because it has no other to ask', async () => {
   async function secondRequest(ids: readonly string[], isBrokerLocal: boolean) {
     const clock = createVirtualClock();

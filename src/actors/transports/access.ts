@@ -89,6 +89,11 @@ const NO_TOKEN = { hosts: [], tokenId: null, tokenText: null };
 const { wrongTokenDelayMs, wrongTokensMax } = limits.access;
 const { arrivalMs } = limits.signOn;
 
+const notLoaded = ({ areRefused }: Tokens): VedetteError =>
+  areRefused === true
+    ? new VedetteError('UNAVAILABLE', REFUSED_DASHBOARD, { field: 'dashboard' })
+    : unavailable("tokens cannot be checked yet, because no broker has answered. If this lasts, see this server's log");
+
 const expired = ({ id, person, expiresMs = 0 }: Token): VedetteError =>
   unauthenticated(`the ${person ? 'login' : 'token'} ${id} expired at ${new Date(expiresMs).toISOString()}`);
 
@@ -148,18 +153,15 @@ export function createGate(options: GateOptions): Gate {
   async function findOrDelay(tokenText: string, from: string): Promise<Token> {
     const found = findToken(tokens, tokenText);
     if (found !== null) return found;
-    if (!tokens.areLoaded)
-      throw tokens.areRefused === true
-        ? new VedetteError('UNAVAILABLE', REFUSED_DASHBOARD, { field: 'dashboard' })
-        : unavailable(
-            "tokens cannot be checked yet, because no broker has answered. If this lasts, see this server's log",
-          );
+    // A dashboard that has just started gets the tokens in a moment.
+    const mayWait = tokens.areRefused === false && waiting < wrongTokensMax;
+    if (!tokens.areLoaded && !mayWait) throw notLoaded(tokens);
     if (waiting >= wrongTokensMax) {
       warn?.(`too many wrong tokens, also ${from}`);
       throw new VedetteError('RESOURCE_EXHAUSTED', 'too many wrong tokens', { retryAfterMs: wrongTokenDelayMs });
     }
     const { answers } = tokens;
-    const isUnconfirmed = () => answers !== undefined && tokens.answers === answers;
+    const isUnconfirmed = () => tokens.areLoaded && answers !== undefined && tokens.answers === answers;
     waiting++;
     let newToken = await arrivalOf(tokenText);
     // Another dashboard may have issued the token, while the broker that this one asks hangs.
@@ -167,6 +169,7 @@ export function createGate(options: GateOptions): Gate {
       newToken = await arrivalOf(tokenText);
     waiting--;
     if (newToken !== null) return newToken;
+    if (!tokens.areLoaded) throw notLoaded(tokens);
     // A sender that is told that its token is wrong drops its samples.
     if (tokens.mayBeOld === true)
       throw unavailable('this broker does not know the token, but it is not in touch with a leader; try again');

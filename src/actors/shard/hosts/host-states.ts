@@ -24,7 +24,7 @@ import type { HostDuplicate, HostHeartbeat } from '../../../streams/envelope.ts'
 import type { Inspector } from '../../../streams/inspector.ts';
 import { createHostAgents, sameAgents } from './host-agents.ts';
 import type { HostUpdate } from './host-records.ts';
-import { endsUp, hostsWithEndedUp, isUnreachable, targetState } from './removed-targets.ts';
+import { endsUp, hostsWithEndedUp, lastUps, targetState } from './removed-targets.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import { hasAgentLabels } from './host-kind.ts';
 import { createTargetStates } from './target-states.ts';
@@ -105,7 +105,8 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
   function lostAtTimer(host: HostId): LostTime {
     const { isForwarded = false, beatAt = 0, intervalMs = 0 } = charts.get(host)?.snapshot.context ?? {};
     const isLate = isForwarded && clock.monotonic() - beatAt > intervalMs;
-    const isDown = isLate && isUnreachable(ports.series(), host, clock.now());
+    const ups = isLate ? lastUps(ports.series(), host, clock.now()) : [];
+    const isDown = ups.length > 0 && ups.every((up) => up === 0);
     return isDown ? { ...lostTime(host), forwarderLostAt: Number.NEGATIVE_INFINITY } : lostTime(host);
   }
 

@@ -41,11 +41,11 @@ export function targetState(store: SeriesStore, id: HostId): 'reports' | 'remove
   return markerMs === Number.NEGATIVE_INFINITY ? 'silent' : 'removed';
 }
 
-/** True if the host has a current `up`, and all of these are 0. */
-export function isUnreachable(store: SeriesStore, id: HostId, now: Millis): boolean {
+/** The last value of each current `up` of the host. A recording rule may have made one of them. */
+export function lastUps(store: SeriesStore, id: HostId, now: Millis): (number | undefined)[] {
   const host = store.hosts.get(id);
   const sinceMs = now - limits.protocols.blockIdleMs;
-  if (host === undefined || host.newest < sinceMs) return false;
+  if (host === undefined || host.newest < sinceMs) return [];
   const ups = [...host.series.values()].filter((series) => isUp(series) && series.isActive && series.newest >= sinceMs);
-  return ups.length > 0 && ups.every((series) => store.samples(series, series.newest, series.newest).values[0] === 0);
+  return ups.map((series) => store.samples(series, series.newest, series.newest).values[0]);
 }

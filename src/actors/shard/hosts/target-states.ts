@@ -11,7 +11,7 @@ import { limits } from '../../../core/limits.ts';
 import type { Clock, Timer } from '../../../streams/clock.ts';
 import type { SeriesStore } from '../series/series-store.ts';
 import type { HostUpdate } from './host-records.ts';
-import { isUnreachable } from './removed-targets.ts';
+import { lastUps } from './removed-targets.ts';
 
 export interface TargetStates {
   beat(record: HostRecord): void;
@@ -53,7 +53,7 @@ export function createTargetStates({ hosts, clock, heartbeatMs, series, announce
       heard.set(host, times);
       if (at - times.beatAt < OFFLINE_AFTER * heartbeatMs()) continue;
       const isSilent = at - times.storedAt >= limits.protocols.blockIdleMs;
-      if (isSilent || isUnreachable(series(), host, clock.now())) announce({ host, kind, state: 'offline' });
+      if (isSilent || lastUps(series(), host, clock.now()).includes(0)) announce({ host, kind, state: 'offline' });
     }
     timer = hasTargets ? clock.after(heartbeatMs(), check) : null;
   }
