@@ -15,6 +15,8 @@ session.post('Profiler.enable');
 session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 const { everyQuery } = await import('../../bench/support/promql-table.ts');
 const { encodeResult } = await import('../../src/actors/promql/encode-result.ts');
+const { plan } = await import('../../src/actors/reader/plan.ts');
+const { parseFunction } = await import('../../src/core/compute/functions.ts');
 const { evaluate } = await import('../../src/core/promql/evaluate.ts');
 const { compileMatchers, resolved } = await import('../../src/core/promql/matchers.ts');
 const { parseQuery } = await import('../../src/core/promql/parse.ts');
@@ -109,6 +111,18 @@ test('a large answer pauses while it is encoded', () => {
   const series = Array.from({ length: 10 }, (_, at) => ({ labels: { a: `${at}` }, values, has }));
   const range = { startMs: 0, endMs: 9_999, stepMs: 1 };
   check('encoding', encodeResult({ value: { type: 'vector', series }, warnings: [] }, range, series.length));
+});
+
+test('an aggregate pauses between schemas, also if they lack its metric or belong to other hosts', () => {
+  const series = [{ metric: 'load', labels: {}, unit: '', kind: 'gauge' }] as const;
+  const schemas = Array.from({ length: 200_000 }, (_, at) => ({ hash: `${at}`, series, keys: ['load'] }));
+  const memory = { slabs: [], headers: new Int32Array(), schemas, release() {} };
+  const window = { hosts: new Map([['web', { number: 0, floor: null }]]), schemas: () => schemas.slice(0, 1) };
+  const shards = [{ window, hosts: new Map(), series: { hosts: new Map() } }] as never;
+  const request = { fn: parseFunction('avg'), labels: {}, by: [], startMs: 0, endMs: 1, stepMs: null, top: null };
+  // The first round also matches the schemas, which later ones remember.
+  for (const hosts of [[], [], ['web']])
+    check(`hosts [${hosts}]`, plan({ ...request, metrics: ['missing'], hosts }, shards, memory, 1));
 });
 
 test('the count notices work that does not pause', () => {

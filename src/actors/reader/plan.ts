@@ -12,7 +12,7 @@ import { checkCells, type ReduceRequest, stepsOf } from '../../core/compute/requ
 import type { WindowMemory } from '../shard/window/window-budget.ts';
 import { Groups, hostKey, joinedKey, selectLabels, seriesGroupKey } from '../../core/compute/groups.ts';
 import { labelsOfHost } from '../../core/labels.ts';
-import { each, mapped, type Work } from '../../core/work.ts';
+import { each, mapped, SLICE, type Work } from '../../core/work.ts';
 import { type Pace, runPaced } from '../../streams/run-work.ts';
 import { later } from './find-series.ts';
 import type { ReadableShard } from './reader.ts';
@@ -21,6 +21,8 @@ import { evictedThrough, type Sources } from './sources.ts';
 
 /** For more hosts, finding their schemas would hold the event loop too long. */
 const FEW_HOSTS = 256;
+/** A fleet whose programs change has thousands of schemas. Few are in the processor's cache, so even skipping one takes about 0.5 µs. */
+const SCHEMAS_IN_SLICE = 200;
 
 type WindowedHost = readonly [HostId, ReadableShard['window']];
 
@@ -92,7 +94,7 @@ function* planGroups(
   const { fn, startMs, endMs, stepMs, top } = request;
   const { hosts, few, groups: hostGroups } = describeHosts(request, shards, hostNumbers);
   const missingThroughMs = evictedThrough(shards, matchHostNames(request.hosts), request);
-  const { groups: seriesGroups, ...series } = yield* describeSeries(request, schemasOf(few, request, memory));
+  const { groups: seriesGroups, ...series } = yield* describeSeries(request, memory, schemasOf(few, request));
   const steps = stepsOf(request);
   checkCells(hostGroups.count * seriesGroups.keys.length * steps);
   const { slabs, headers } = memory;
@@ -136,31 +138,29 @@ function describeHosts({ hosts: patterns, by }: ReduceRequest, shards: readonly 
 }
 
 /** Leaves out the schemas of other hosts and times. Each host has programs of its own, which would take time and count toward the limit on cells. */
-function schemasOf(
-  hosts: readonly WindowedHost[] | null,
-  { startMs, endMs }: ReduceRequest,
-  { schemas }: WindowMemory,
-) {
-  if (hosts === null) return schemas;
-  const used = new Set<string>();
-  for (const [host, window] of hosts) for (const { hash } of window.schemas(host, startMs, endMs)) used.add(hash);
-  return schemas.map((schema) => (schema !== undefined && used.has(schema.hash) ? schema : undefined));
+function schemasOf(hosts: readonly WindowedHost[] | null, { startMs, endMs }: ReduceRequest): Set<Schema> | null {
+  return hosts === null ? null : new Set(hosts.flatMap(([host, window]) => [...window.schemas(host, startMs, endMs)]));
 }
 
-function* describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (Schema | undefined)[]) {
+/** @param only null selects all schemas. */
+function* describeSeries({ metrics, by }: ReduceRequest, memory: WindowMemory, only: ReadonlySet<Schema> | null) {
+  const allSchemas = only?.size === 0 ? [] : memory.schemas;
   const columnsOf = columnMatcher(metrics);
   const schemas = new Int32Array(3 * allSchemas.length);
   const columns: number[] = [];
   const groups = new Groups();
   const groupOfSeries: number[] = [];
   const numbers = new Map<string, number>();
-  for (const [at, schema] of allSchemas.entries()) {
-    if (schema === undefined) continue;
+  for (let at = 0; at < allSchemas.length; at++) {
+    if ((at + 1) % SCHEMAS_IN_SLICE === 0) yield SLICE;
+    const schema = allSchemas[at];
+    if (schema === undefined || only?.has(schema) === false) continue;
+    const wanted = columnsOf(schema);
+    const chosen = 'next' in wanted ? yield* wanted : wanted;
+    if (chosen.length === 0) continue;
     schemas[3 * at] = schema.series.length;
     schemas[3 * at + 1] = columns.length / 2;
     const known = numbers.size;
-    const wanted = columnsOf(schema);
-    const chosen = 'next' in wanted ? yield* wanted : wanted;
     for (const column of chosen) {
       const [key = '', series] = [schema.keys[column], schema.series[column]];
       const number = cached(numbers, key, () => {
@@ -169,7 +169,7 @@ function* describeSeries({ metrics, by }: ReduceRequest, allSchemas: readonly (S
       columns.push(column, number);
     }
     schemas[3 * at + 2] = columns.length / 2;
-    if (chosen.length > 0) yield 10 * chosen.length + 300 * (numbers.size - known);
+    yield 10 * chosen.length + 300 * (numbers.size - known);
   }
   return { schemas, columns: Int32Array.from(columns), groupOfSeries: Int32Array.from(groupOfSeries), groups };
 }
@@ -180,6 +180,7 @@ type ColumnMatcher = (schema: Schema) => readonly number[] | Work<readonly numbe
 /** Recently used selectors with their matching columns. There may be as many schemas as hosts, so matching is worth caching. */
 const selections = new Map<string, ColumnMatcher>();
 const SELECTIONS_MAX = 64;
+const NO_COLUMNS: readonly number[] = [];
 
 function columnMatcher(metrics: readonly string[]): ColumnMatcher {
   const text = JSON.stringify(metrics);
@@ -199,7 +200,7 @@ function compile(metrics: readonly string[]): ColumnMatcher {
   function* match(schema: Schema): Work<readonly number[]> {
     const columns: number[] = [];
     yield* each(schema.series.entries(), units, ([column, series]) => isWanted(series) && columns.push(column));
-    found.set(schema, columns);
+    found.set(schema, columns.length === 0 ? NO_COLUMNS : columns);
     return columns;
   }
   return (schema) => found.get(schema) ?? match(schema);

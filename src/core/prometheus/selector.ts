@@ -90,6 +90,7 @@ export function* selectSeries(matchers: readonly Matcher[]): Work<SeriesSelector
     const columns =
       columnsCache.get(schema) ?? (yield* filter(schema.series, (series) => matchesSeries(labelsOf(series))));
     columnsCache.set(schema, columns);
+    yield 50;
     return columns;
   }
 
