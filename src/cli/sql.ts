@@ -15,6 +15,7 @@ import { limits } from '../core/limits.ts';
 import type { Command, Values } from './common/flags.ts';
 import { jsonLine, printable, printableLines } from './common/printable.ts';
 import { hint } from './common/process.ts';
+import { STOP_SIGNALS } from './common/programs.ts';
 import { installedBroker } from './install/installed.ts';
 import { SUMMARIES } from './summaries.ts';
 
@@ -44,7 +45,7 @@ async function runSql(values: Values): Promise<number> {
   const disk = createNodeDisk();
   const history = findHistory(disk, values.optional('data'));
   const temporary = join(tmpdir(), `vedette-sql-${process.pid}`);
-  process.on('exit', () => rmSync(temporary, { recursive: true, force: true }));
+  removeAtEnd(temporary);
   const { readThreads, sqlMemoryBytes } = limits.history;
   const database = await openDatabase(readThreads, sqlMemoryBytes, temporary);
   const connection = await database.connect();
@@ -78,6 +79,17 @@ async function runSql(values: Values): Promise<number> {
     if (statementType !== StatementType.SELECT) throw invalidArgument('words', READ_ONLY);
     return (await connection.runAndReadAll(sql)).getRowObjectsJS().map((row) => plain(row) as Row);
   }
+}
+
+function removeAtEnd(directory: string): void {
+  const remove = () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+  process.on('exit', remove);
+  for (const signal of STOP_SIGNALS)
+    process.once(signal, () => {
+      remove();
+      // `process.exit` would wait for the query.
+      process.kill(process.pid, signal);
+    });
 }
 
 type Row = Readonly<Record<string, unknown>>;

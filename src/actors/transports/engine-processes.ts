@@ -1,7 +1,7 @@
 // Starts the engine: the child processes that write and read a broker's history with DuckDB (history/engine).
 import { fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { rm } from 'node:fs';
+import { rm, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,6 +15,9 @@ const OUTPUT_KEPT = 4_000;
 export const engineProcesses: EngineProcesses = {
   spawn(on, role) {
     const temporary = join(tmpdir(), `vedette-history-${randomUUID()}`);
+    // A broker that stops does not wait for the end of the child.
+    const removeNow = () => rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
+    process.on('exit', removeNow);
     const child = fork(program, [temporary, role], {
       // Sends typed arrays as binary data. JSON would be much slower.
       serialization: 'advanced',
@@ -36,7 +39,7 @@ export const engineProcesses: EngineProcesses = {
       const error = errorOutput.split('\n').find((line) => line.includes('Error:'));
       if (!isOver) on.exited(error ?? reason);
       isOver = true;
-      rm(temporary, { recursive: true, force: true }, () => {});
+      rm(temporary, { recursive: true, force: true }, () => process.off('exit', removeNow));
     };
     // 'close' comes after the error output was read, 'exit' may come before.
     child.on('close', (code, signal) => end(signal === null ? `exit code ${code}` : `killed by ${signal}`));

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../actors/stores/package-root.ts';
 import { VedetteError } from '../../core/errors.ts';
 
-const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+export const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** More room for short-lived objects, as in bin/vedette.mjs. */
 const YOUNG_GENERATION = '--max-semi-space-size=32';

@@ -1,0 +1,45 @@
+// level: full
+// DuckDB moves what does not fit into memory to temporary files. They can have gigabytes, and must not outlive their command.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { tempDirectory } from '../support/temp.ts';
+import { until } from '../support/until.ts';
+import { startVedette } from '../support/vedette-process.ts';
+
+const test = suite('temporary files');
+const data = tempDirectory('data');
+const temporary = tempDirectory('temporary');
+const left = () => readdirSync(temporary).filter((name) => name.startsWith('vedette-'));
+process.env['TMPDIR'] = temporary;
+mkdirSync(`${data}/history`);
+
+test('a broker that stops in the middle of a large merge leaves none', () => {
+  const broker = `
+    import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+    import { engineProcesses } from './src/actors/transports/engine-processes.ts';
+    const child = engineProcesses.spawn({ ready, answer() {}, exited() {} }, 'writer');
+    function ready() {
+      const children = readFileSync('/proc/self/task/' + process.pid + '/children', 'utf8').trim().split(' ');
+      const words = children.flatMap((pid) => readFileSync('/proc/' + pid + '/cmdline', 'utf8').split('\\0'));
+      const directory = words[words.indexOf('writer') - 1];
+      mkdirSync(directory);
+      writeFileSync(directory + '/merge.tmp', 'rows');
+      child.kill();
+      process.exit(0);
+    }`;
+  execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', broker]);
+  assert.equal(left(), []);
+});
+
+test('a large query of vedette sql that is ended with Ctrl-C leaves none', async () => {
+  const query = "select repeat('x', 1000) || range from range(1000000000) order by hash(range)";
+  const { child, closed } = startVedette('sql', '--data', data, query);
+  await until('the query has run out of memory', () => left().length > 0, 60_000);
+  child.kill('SIGINT');
+  await closed;
+  assert.equal([child.signalCode, left()], ['SIGINT', []]);
+});
+
+test.run();
