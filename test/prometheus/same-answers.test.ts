@@ -29,6 +29,14 @@ test.before(async () => {
   [cluster, reference] = await Promise.all([startCluster(), startPrometheus()]);
   await store(`${reference.url}/api/v1/write`);
   await store(`http://${cluster.http[0]}/prometheus/api/v1/write`);
+  // A follower may answer, and it applies the samples a moment after their acknowledgement.
+  const newest = { query: '{job="test"}', time: String(LAST_MS / 1000) };
+  const expected = await ask(reference.url, 'query', newest);
+  for (const address of cluster.http)
+    await until(
+      `${address} has the samples`,
+      async () => difference(expected, await ask(`http://${address}/prometheus`, 'query', newest)) === '',
+    );
 });
 test.after(async () => {
   reference.process.kill();
