@@ -19,6 +19,7 @@ import { VedetteError } from '../errors.ts';
  * `probes`: checks with `method`, `body`, `expect.absent`, a range of statuses, `smtp://`, `imap://` or `ping://`. Release 0.2.0 would ignore them.
  * `cron`: paused checks; and the schedules, failures and secret URLs of jobs. Release 0.2.0 would ignore such a check, and take a failure for a success.
  * `status-pages`: status pages and their notes. A broker of release 0.2.0 would tell a dashboard that there are none.
+ * `release-0.4`: all that release 0.4.0 adds to the control group, such as built-in rules. Release 0.3.0 would end their alerts.
  */
 export const FEATURES = [
   'samples',
@@ -38,6 +39,7 @@ export const FEATURES = [
   'probes',
   'cron',
   'status-pages',
+  'release-0.4',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
 
