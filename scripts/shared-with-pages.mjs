@@ -26,5 +26,6 @@ export const SHARED_WITH_PAGES = [
   'src/core/prometheus/names.ts',
   'src/core/rounding.ts',
   'src/core/sign-on/roles.ts',
+  'src/core/url.ts',
   'src/core/work.ts',
 ];

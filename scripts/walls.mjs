@@ -6,7 +6,8 @@
 //      the HTTP API and the files in shared-with-pages.mjs; the client imports no code of the server; the folders of src/actors have an order, too
 //   9  only the port adapters use timers, clocks and random numbers of the system
 //
-// It also checks that pages make their links and requests in the one way that works under a base path.
+// It also checks that pages make their links and requests in the one way that works under a base path, and that servers parse URLs only with
+// src/core/url.ts.
 //
 // `node scripts/walls.mjs [DIR]` checks DIR (default: the repository), and exits with 1 if there is an error. oxlint checks for import cycles
 // and unhandled promises.
@@ -94,6 +95,10 @@ const ADDRESS_FILES = [
 const BARE_LINK = /\bhref=(?!\{link\()|\b(?:action|src)=\{?["'`]\//;
 const OWN_ADDRESS = /\blocation\.(?:origin|pathname|assign|replace|href\s*=(?!=))|\bhistory\.(?:push|replace)State\b/;
 const OWN_REQUEST = /(?<![.\w])fetch\(|\bnew (?:WebSocket|EventSource)\b/;
+/** These parse a host of any length. The URL of one of the program's own files has none. */
+const BARE_URL =
+  /\bnew URL\((?!.*(?:import\.meta\.url|packageRoot))|\bURL\.(?:canParse|parse)\b|\bdomainTo\w+|\bz\.(?:url|httpUrl)\(/;
+const URL_FILES = ['src/core/url.ts', 'src/actors/stores/'];
 
 const IMPORTS =
   /(?:import|export)\s[^;'"]*?from\s*['"]([^'"]+)['"]|import\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)/g;
@@ -188,7 +193,9 @@ function checkLines(file, text) {
   const isMachine = file.startsWith('src/machines/');
   const isPure = isMachine || file.startsWith('src/core/');
   const isPage = file.startsWith('web/src/') && !isIn(file, ADDRESS_FILES);
+  const getsUrls = isIn(file, ['src/core/', 'src/actors/']) && !isIn(file, URL_FILES);
   const rules = [
+    [getsUrls, BARE_URL, (found) => `law 7: use toUrl, parseUrl or isUrl of src/core/url.ts, not ${found}`],
     [isPage, BARE_LINK, () => 'base path: write href={link(…)}, with link from web/src/frame/address.ts'],
     [isPage, OWN_ADDRESS, (found) => `base path: use path, go or dashboardUrl of frame/address.ts, not ${found}`],
     [isPage, OWN_REQUEST, (found) => `base path: use request of web/src/parts/api.ts, not ${found}`],

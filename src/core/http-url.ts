@@ -1,9 +1,11 @@
 // Checks of the URLs of HTTP servers and proxies.
-export const isHttp = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol);
+import { parseUrl, toUrl } from './url.ts';
+
+export const isHttp = (text: string): boolean => /^https?:$/.test(parseUrl(text)?.protocol ?? '');
 
 export function isProxyUrl(text: string): boolean {
   if (!isHttp(text)) return false;
-  const { username, password } = new URL(text);
+  const { username, password } = toUrl(text);
   return decoded(`${username}:${password}`) !== null;
 }
 

@@ -1,6 +1,7 @@
 // Finds a password that a URL does not escape. A URL's host ends at the first / ? or #, so `http://ops:2024#Winter@db/` leads to the host `ops`
 // on port 2024. The request then goes to the wrong server, and messages show a part of the password.
 import { invalidArgument } from './errors.ts';
+import { isUrl } from './url.ts';
 
 /** What the URL takes for its login and host; the text up to the last @ that a host follows; and that host. */
 const PARTS = /^\s*[a-z]+:\/\/([^/\\?#]*)([/\\?#].*)@([\w.-]+|\[[\da-f:.]+\])(:\d+)?(?:[/?#]|\s*$)/is;
@@ -12,7 +13,7 @@ export const ESCAPE_LOGIN =
 
 /** Paths and fragments may have an @, too. Those count only if a login is the likelier meaning. */
 export function hasUnescapedLogin(url: string): boolean {
-  if (!URL.canParse(url)) return /^\s*[a-z]+:\/\/[^/\\?#:]*:[^/\\?#]*[/\\?#].*@/is.test(url);
+  if (!isUrl(url)) return /^\s*[a-z]+:\/\/[^/\\?#:]*:[^/\\?#]*[/\\?#].*@/is.test(url);
   const parts = PARTS.exec(url.replace(PARAMETERS, '')) ?? PARTS.exec(/^[^/]*\/\/[^/?]*#/.test(url) ? url : '');
   if (parts === null) return false;
   const [, start = '', between = '', host = '', port] = parts;

@@ -43,6 +43,8 @@ const violations: [what: string, file: string, text: string, law: RegExp][] = [
   ['the client imports the server', 'src/client/c.ts', "import { r } from '../actors/api/route.ts';", /law 6/],
   ['the client needs Node.js', 'src/client/c.ts', "import { request } from 'node:http';", /law 6/],
   ['the pages load zod', 'web/src/p.ts', "import { z } from 'zod';", /law 6/],
+  ['core parses a URL of any length', 'src/core/c.ts', 'const url = new URL(text);', /law 7/],
+  ['an actor does', 'src/actors/agent/a.ts', 'const isRight = URL.canParse(text);', /law 7/],
   ['an actor starts a timer', 'src/actors/agent/a.ts', 'setTimeout(() => {}, 1);', /law 9/],
   ['an actor asks for the date', 'src/actors/agent/a.ts', 'const now = Date.now();', /law 9/],
   ['a machine makes a date', 'src/machines/m.ts', 'const now = new Date();', /law 9/],

@@ -1,6 +1,7 @@
 // Logging in to the dashboard with a token or a link. The browser keeps the token in a cookie that scripts cannot read. The dashboard stores nothing, so a login
 // survives its restart, and is valid on every dashboard that is reached under the same host name.
 import { VedetteError } from '../../core/errors.ts';
+import { parseUrl } from '../../core/url.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
 import { sessionCookie, tokenIn } from '../access/token-header.ts';
 import { loginProblemOf, type Token } from '../access/tokens.ts';
@@ -79,7 +80,8 @@ const OWN_ORIGIN = 'http://own.invalid';
  */
 export function ownPath(written: string | null, basePath: string): string {
   const home = `${basePath}/`;
-  if (written === null || !URL.canParse(written, OWN_ORIGIN)) return home;
-  const { origin, pathname, search } = new URL(written, OWN_ORIGIN);
+  const url = written === null ? null : parseUrl(written, OWN_ORIGIN);
+  if (url === null) return home;
+  const { origin, pathname, search } = url;
   return origin === OWN_ORIGIN && pathname.startsWith(home) && !pathname.startsWith('//') ? pathname + search : home;
 }

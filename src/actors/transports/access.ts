@@ -17,6 +17,7 @@ import { NEVER } from 'rxjs';
 import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { MINUTE_MS } from '../../core/units.ts';
+import { parseUrl } from '../../core/url.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { alignedDelay } from '../../streams/repeat.ts';
@@ -279,7 +280,7 @@ export function createOriginCheck(names: readonly string[] | null): (request: In
 
   function checkHost(host: string | undefined): asserts host is string {
     if (host === undefined) throw denied('Host', 'the request has no Host header');
-    const name = /^(\[[\da-f:.]+\]|[\w.-]+)(?::\d{1,5})?$/i.exec(host)?.[1];
+    const name = /^(\[[\da-f:.]{1,45}\]|[\w.-]{1,254})(?::\d{1,5})?$/i.exec(host)?.[1];
     if (name === undefined) throw denied('Host', `Host ${JSON.stringify(host)} is not a host name`);
     if (names === null || isIP(plainName(name)) !== 0 || ownNames.has(plainName(name))) return;
     throw denied(
@@ -309,6 +310,6 @@ const plainName = (name: string): string => name.replace(/^\[|\]$|\.$/g, '').toL
 /** Compares like a browser: the default port may be missing. The origin `null` never matches. */
 export function isOriginOf(origin: string, host: string): boolean {
   const scheme = /^https?:\/\//.exec(origin)?.[0];
-  const [theirs, ours] = [origin, `${scheme}${host}`].map((url) => (URL.canParse(url) ? new URL(url).host : null));
-  return scheme !== undefined && theirs !== null && theirs === ours;
+  const theirs = parseUrl(origin)?.host;
+  return scheme !== undefined && theirs !== undefined && theirs === parseUrl(scheme + host)?.host;
 }

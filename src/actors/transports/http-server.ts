@@ -7,6 +7,7 @@ import { errorJson, invalidArgument, VedetteError } from '../../core/errors.ts';
 import { problemOf } from '../../core/sign-on/roles.ts';
 import { jsonBytes } from '../../core/text-output.ts';
 import { splitAddress } from '../../core/units.ts';
+import { parseUrl } from '../../core/url.ts';
 import { callerLeft } from '../../streams/run-work.ts';
 import { type Caller, isPrivileged } from '../api/caller.ts';
 import { changeText } from '../access/change-text.ts';
@@ -243,8 +244,7 @@ const AMBIGUOUS_PATH = /^\/\/|^[^?]*(?:\\|\/(?:\.|%2e){2}(?:[/?#]|$))/i;
 /** The URL of a request, without the base path. Null if the request has no valid path. */
 function requestUrl(request: IncomingMessage, basePath: string): URL | null {
   const target = request.url ?? '/';
-  if (AMBIGUOUS_PATH.test(target) || !URL.canParse(target, 'http://host')) return null;
-  const url = new URL(target, 'http://host');
-  if (basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
+  const url = AMBIGUOUS_PATH.test(target) ? null : parseUrl(target, 'http://host');
+  if (url !== null && basePath !== '') url.pathname = withoutBasePath(url.pathname, basePath);
   return url;
 }

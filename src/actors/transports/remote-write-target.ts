@@ -4,6 +4,7 @@ import { describeError, invalidArgument, unavailable } from '../../core/errors.t
 import { limits } from '../../core/limits.ts';
 import { quotedAddress } from '../../core/secrets.ts';
 import { checkLogin } from '../../core/url-login.ts';
+import { isUrl, toUrl } from '../../core/url.ts';
 import type { RemoteWriteTarget } from '../protocols/remote-writers.ts';
 import { beginningOf, type HttpOptions, httpRequest, type HttpResponse } from './outgoing/http-client.ts';
 
@@ -19,12 +20,12 @@ const HEADERS = {
 /** @param url may have a user and a password. @throws VedetteError INVALID_ARGUMENT if it is not an HTTP or HTTPS URL. */
 export function openRemoteWriteTarget(url: string, given: Partial<HttpOptions> = {}): RemoteWriteTarget {
   checkLogin(url, 'remote-write', '--remote-write');
-  if (!URL.canParse(url) || !/^https?:$/.test(new URL(url).protocol))
+  if (!isUrl(url) || !/^https?:$/.test(toUrl(url).protocol))
     throw invalidArgument(
       'remote-write',
       `--remote-write ${quotedAddress(url)} is not a URL such as http://victoria:8428/api/v1/write`,
     );
-  const { host, pathname } = new URL(url);
+  const { host, pathname } = toUrl(url);
   const headers = { ...given.headers, ...HEADERS };
   const options = { timeoutMs: limits.remoteWrite.requestMs, keepAlive: true, ...given, headers };
 

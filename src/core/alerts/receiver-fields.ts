@@ -1,6 +1,7 @@
 // Which kind of receiver uses which field. A field that a receiver cannot use gets a warning, and no error, because earlier releases stored it.
 import { ESCAPE_LOGIN, hasUnescapedLogin } from '../url-login.ts';
 import type { Receiver, ReceiverKind } from './receiver.ts';
+import { toUrl } from '../url.ts';
 
 const WITH_TOKEN: readonly ReceiverKind[] = ['webhook', 'alertmanager', 'heartbeat', 'ntfy'];
 const WITH_KEY: readonly ReceiverKind[] = ['dingtalk', 'feishu', 'pagerduty'];
@@ -18,7 +19,7 @@ function whySecretIsUnused({ kind, url, secret }: Receiver): string | null {
   if (kind === 'email') return 'write the password into url: smtp://USER:PASSWORD@HOST';
   if (!WITH_TOKEN.includes(kind)) return `the url of ${kind} is all that it needs`;
   if (!/^[ -~]+$/.test(secret.trim())) return 'a bearer token has only printable ASCII characters';
-  return kind !== 'ntfy' && hasLogin(new URL(url)) ? 'the user and the password in url are sent in its place' : null;
+  return kind !== 'ntfy' && hasLogin(toUrl(url)) ? 'the user and the password in url are sent in its place' : null;
 }
 
 /** '' for none. */
@@ -34,7 +35,7 @@ export const helloOf = ({ searchParams }: URL): string =>
 /** Says what a receiver has, but does not use. No text quotes a value, which may be a secret. */
 export function unusedFieldsOf(receiver: Receiver): string[] {
   const { kind, secret, dashboard, ca, proxy = '', repeat } = receiver;
-  const url = new URL(receiver.url);
+  const url = toUrl(receiver.url);
   const known = PARAMETERS[kind];
   const others = [...url.searchParams.keys()].filter((name) => known?.includes(name) === false);
   const keyInUrl = kind === 'pagerduty' ? url.searchParams.get('routing_key') : null;

@@ -2,6 +2,7 @@
 import { type Fields, HIDDEN, refuseChangedHidden, type Secrets } from '../control/document-kind.ts';
 import { invalidArgument } from '../errors.ts';
 import { maskedUrl, type Receiver } from './receiver.ts';
+import { isUrl } from '../url.ts';
 
 export const shownReceiver = ({ kind, url, secret, ca, former: _, proxy, ...open }: Receiver) => ({
   ...{ kind, url: maskedUrl(url), ...open },
@@ -11,14 +12,14 @@ export const shownReceiver = ({ kind, url, secret, ca, former: _, proxy, ...open
 });
 
 const isMasked = (url: unknown): url is string =>
-  typeof url === 'string' && URL.canParse(url) && url.trim() === maskedUrl(url) && url.endsWith(HIDDEN);
+  typeof url === 'string' && isUrl(url) && url.trim() === maskedUrl(url) && url.endsWith(HIDDEN);
 
 /** An edit keeps the hidden fields even with a new URL, but the secret only on the same server. */
 function withStored(written: Fields, before: Receiver, isEdit: boolean): Fields {
   const { url = maskedUrl(before.url), ...given } = written;
   const { kind, secret, proxy, ca } = before;
   const keepsUrl = url === maskedUrl(before.url);
-  const isSameServer = typeof url === 'string' && URL.canParse(url) && maskedUrl(url) === maskedUrl(before.url);
+  const isSameServer = typeof url === 'string' && isUrl(url) && maskedUrl(url) === maskedUrl(before.url);
   return {
     ...((keepsUrl || isEdit) && { secret: isSameServer ? secret : '', proxy, ca }),
     ...(keepsUrl && { kind }),

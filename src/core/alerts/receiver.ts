@@ -16,6 +16,7 @@ import { checkLogin } from '../url-login.ts';
 import { unusedFieldsOf } from './receiver-fields.ts';
 import { parseRouting, type Routing, ROUTING_FIELDS } from './routing.ts';
 import { checkFields, textOf } from './fields.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 export const RECEIVER_KINDS = [
   'webhook',
@@ -104,11 +105,11 @@ export function parseReceiver(written: unknown): Receiver {
       'url',
       `for e-mail to ${address}, write the address of your mail server: smtp://USER:PASSWORD@HOST:587/?from=vedette@example.com&to=${encodeURIComponent(address).replace('%40', '@')}`,
     );
-  if (!URL.canParse(text)) {
+  if (!isUrl(text)) {
     checkLogin(text, 'url');
     throw invalidArgument('url', 'url is missing, or is no URL: write https://… or smtp://…');
   }
-  const url = new URL(text);
+  const url = toUrl(text);
   if (decoded(`${url.username}:${url.password}`) === null)
     throw invalidArgument('url', 'the user or the password in url has a %: write it as %25');
   const kind = RECEIVER_KINDS.find((each) => each === textOf(json, 'kind', kindOf(url)));
@@ -182,14 +183,14 @@ export const newFieldOf = (receiver: Receiver): string | undefined =>
 
 /** Problems that do not keep a receiver from being stored. */
 export function warningsAboutReceiver(receiver: Receiver): string[] {
-  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(new URL(receiver.url).hostname);
+  const isConnector = /(\.webhook\.office|^outlook\.office(365)?)\.com$/.test(toUrl(receiver.url).hostname);
   const retired =
     'Microsoft has retired the connectors of Teams, so messages may not arrive: create a webhook with the app Workflows, and use its URL';
   return [...(receiver.kind === 'teams' && isConnector ? [retired] : []), ...unusedFieldsOf(receiver)];
 }
 
 export const routingKeyOf = ({ url, secret }: Pick<Receiver, 'url' | 'secret'>): string =>
-  secret.trim() || (new URL(url).searchParams.get('routing_key') ?? '');
+  secret.trim() || (toUrl(url).searchParams.get('routing_key') ?? '');
 
 /** The addresses in `from` or `to`, separated by commas. In an address, a + is a +. Elsewhere it is a space, as in any URL. */
 export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
@@ -206,7 +207,7 @@ export function mailAddresses({ search }: URL, name: 'from' | 'to'): string {
 /** Returns the URL without the part that gives access: `https://hooks.slack.com/…`. */
 export function maskedUrl(url: string): string {
   if (url === NO_PROXY) return url;
-  const { protocol, host } = new URL(url);
+  const { protocol, host } = toUrl(url);
   return `${protocol}//${host}/…`;
 }
 
@@ -215,10 +216,10 @@ const TOKEN_LENGTH_MIN = 8;
 
 /** Replaces the secret parts of a receiver in a text, such as the answer of a server. E-mail addresses are kept. */
 export function withoutSecrets(text: string, { kind, url, secret, proxy = '' }: Receiver): string {
-  const { username, password, pathname, search } = new URL(url);
+  const { username, password, pathname, search } = toUrl(url);
   const path = kind === 'email' ? '' : `${pathname}${search}`.slice(1);
   const tokens = [path, ...path.split(/[/?&=]/), username].filter((part) => part.length >= TOKEN_LENGTH_MIN);
-  const login = isProxyUrl(proxy) ? [new URL(proxy).password, new URL(proxy).username] : [];
+  const login = isProxyUrl(proxy) ? [toUrl(proxy).password, toUrl(proxy).username] : [];
   return [...tokens, password, secret.trim().replace(/^Bearer +/i, ''), ...login]
     .flatMap((part) => [part, decoded(part) ?? ''])
     .reduce((hidden, part) => (part === '' ? hidden : hidden.replaceAll(part, '…')), text);

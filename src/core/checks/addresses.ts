@@ -1,5 +1,6 @@
 // The addresses that a check may connect to. Link-local ones are refused, because clouds serve the credentials of a machine there.
 // A probe judges IP addresses, never names, and connects only to what `usableAddresses` returns.
+import { isUrl, toUrl } from '../url.ts';
 
 const IPV4 = /^\d+\.\d+\.\d+\.\d+$/;
 
@@ -10,8 +11,8 @@ const IPV4 = /^\d+\.\d+\.\d+\.\d+$/;
 export function canonicalHost(text: string): string | null {
   const isIpv6 = text.includes(':');
   const host = isIpv6 ? `[${text.replace(/^\[|\]$/g, '').replace(/%.*$/, '')}]` : text;
-  if (/[\s/\\?#@]/.test(host) || !URL.canParse(`http://${host}`)) return null;
-  const { hostname } = new URL(`http://${host}`);
+  if (/[\s/\\?#@]/.test(host) || !isUrl(`http://${host}`)) return null;
+  const { hostname } = toUrl(`http://${host}`);
   return isIpv6 ? hostname.slice(1, -1) : hostname;
 }
 

@@ -1,4 +1,5 @@
 // Makes a check from what a user types.
+import { parseUrl } from '../url.ts';
 
 /** Completes `example.com` or `db:5432`. A port that may not be HTTP gets a TCP check, which cannot fail for that reason. */
 export function completeUrl(typed: string): string {
@@ -15,7 +16,7 @@ export function nameFor(url: string, taken: readonly string[]): string {
   const [, scheme = '', rest = ''] = /^(\w+):\/\/(.*)/s.exec(url) ?? [];
   const isDns = scheme.toLowerCase() === 'dns';
   const place = isDns ? rest.replace(/^[^/]*\/(?=[^?])/, '') : rest;
-  const host = URL.canParse(`ftp://${place}`) ? new URL(`ftp://${place}`).host.replace(/^www\./, '') : '';
+  const host = parseUrl(`ftp://${place}`)?.host.replace(/^www\./, '') ?? '';
   const base = `${isDns ? 'dns-' : ''}${host}`.replace(/[^\w.-]+/g, '-').replace(/^[\W_]+/, '');
   const first = base.slice(0, 58) || 'check';
   let name = first;

@@ -5,6 +5,7 @@ import { invalidArgument } from '../errors.ts';
 import { isObject } from '../is-object.ts';
 import { type Check, checkJson, type ServiceCheck } from './check.ts';
 import { isJob } from './job.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 /** Any other word could be a secret, as the name of a topic is at ntfy. */
 const WELL_KNOWN =
@@ -14,7 +15,7 @@ const isPlain = (segment: string): boolean => segment.length < 6 || WELL_KNOWN.t
 
 /** `https://…@example.com/hooks/…?…` */
 function shownUrl(text: string): string {
-  const { protocol, username, password, host, pathname, search } = new URL(text);
+  const { protocol, username, password, host, pathname, search } = toUrl(text);
   if (!protocol.startsWith('http')) return text.replace(/#.*/s, '');
   const login = username === '' && password === '' ? '' : `${HIDDEN}@`;
   const path = pathname.replaceAll(/[^/]+/g, (segment) => (isPlain(segment) ? segment : HIDDEN));
@@ -46,10 +47,7 @@ export function withSecrets(written: Fields, before: Check | undefined): Fields 
   if (url !== old?.url) refuseChangedHidden('url', url);
   const given = written['headers'] ?? (written['url'] === undefined ? old?.headers : undefined);
   const isSameServer =
-    old !== undefined &&
-    typeof url === 'string' &&
-    URL.canParse(url) &&
-    new URL(url).origin === new URL(old.url).origin;
+    old !== undefined && typeof url === 'string' && isUrl(url) && toUrl(url).origin === toUrl(old.url).origin;
   const restored = { ...withBody(written, isSameServer ? old : undefined), url };
   if (!isObject(given)) return restored;
   const headers = Object.entries(given).map(([name, value]: [string, unknown]) => {

@@ -8,6 +8,7 @@
 //   dns://10.0.0.53/example.com      asks this server, as in RFC 4501
 import { invalidArgument } from '../errors.ts';
 import { checkLogin } from '../url-login.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 const DNS_TYPES = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const;
 
@@ -40,11 +41,11 @@ export function parseTarget(text: string): Target {
     );
   const protocol = scheme as keyof typeof PORTS;
   const form = protocol === 'ping' ? 'ping://HOST, or ping://[ADDRESS] for IPv6' : `${protocol}://HOST:PORT`;
-  if (!URL.canParse(text)) {
+  if (!isUrl(text)) {
     checkLogin(text, 'url');
     throw wrong(`url has no valid host or port: write ${form}`);
   }
-  const url = new URL(text);
+  const url = toUrl(text);
   const endpoint = { host: asciiName(url.hostname), port: url.port === '' ? PORTS[protocol] : Number(url.port) };
   if (protocol === 'ping' && url.port !== '')
     throw wrong('ping:// takes no port: write ping://HOST, or tcp://HOST:PORT');
@@ -64,7 +65,7 @@ export function parseTarget(text: string): Target {
 
 /** A URL reads `010` as an octal number, and fills a short address with zeros. @param url one that `parseTarget` accepts. */
 export function addressWarnings(url: string): string[] {
-  const meant = asciiName(new URL(url).hostname);
+  const meant = asciiName(toUrl(url).hostname);
   const [, written = meant] = /\/\/(?:[^/\\?#]*@)?([^:/\\?#]+)/.exec(url) ?? [];
   if (!/^[\d.]+$/.test(meant) || written === meant) return [];
   return [`the host ${written} in url means ${meant}: write an address as four numbers without leading zeros`];
@@ -91,8 +92,8 @@ function dnsTarget({ pathname, port, search }: URL, endpoint: Endpoint): Target 
 /** URL turns names into ASCII, and addresses such as 0x7f.1 into their usual form, only for the schemes of the web. */
 function asciiName(name: string): string {
   const url = `http://${name}`;
-  if (/[/@]/.test(name) || !URL.canParse(url)) throw wrong('url has no valid host name');
-  return new URL(url).hostname.replace(/^\[|\]$/g, '');
+  if (/[/@]/.test(name) || !isUrl(url)) throw wrong('url has no valid host name');
+  return toUrl(url).hostname.replace(/^\[|\]$/g, '');
 }
 
 /** Null if the text has a % that begins no escape. */

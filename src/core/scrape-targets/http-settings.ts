@@ -2,6 +2,7 @@
 import { isProxyUrl } from '../http-url.ts';
 import { hasUnescapedLogin } from '../url-login.ts';
 import type { Fields, Place } from './config-fields.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 /** A text that stands in the configuration, or in a file of its own. Both are '' if there is none. */
 export interface Secret {
@@ -131,8 +132,8 @@ function isInRange(host: string, range: string): boolean {
 }
 
 export const isLoopbackUrl = (url: string): boolean =>
-  URL.canParse(url) &&
-  /^(?:(?:.*\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:7f.*\])$/.test(new URL(url).hostname);
+  isUrl(url) &&
+  /^(?:(?:.*\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:7f.*\])$/.test(toUrl(url).hostname);
 
 /** Returns the proxy for a URL, or ''. As in Go, the proxy of the environment is not used for loopback. */
 export function proxyFor(
@@ -140,7 +141,7 @@ export function proxyFor(
   url: string,
   environment: Readonly<Record<string, string | undefined>>,
 ): string {
-  const { protocol, hostname, port } = new URL(url);
+  const { protocol, hostname, port } = toUrl(url);
   const variable = (name: string) => environment[name] || environment[name.toLowerCase()] || '';
   const [proxy, exceptions] = connection.usesProxyOfEnvironment
     ? [variable(protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'), variable('NO_PROXY')]

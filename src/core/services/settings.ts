@@ -2,6 +2,7 @@
 import { didYouMean } from '../did-you-mean.ts';
 import { invalidArgument } from '../errors.ts';
 import { splitSelectors } from '../names.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 const SETTINGS = ['address', 'user', 'password-file', 'database'] as const;
 type Setting = (typeof SETTINGS)[number];
@@ -23,8 +24,8 @@ export interface NamedService {
 export function endpointOf(address: string): { readonly host: string; readonly port: number } | null {
   if (address.startsWith('/')) return { host: '', port: Number(/\.s\.PGSQL\.(\d{1,5})$/.exec(address)?.[1] ?? 0) };
   const text = address.includes('://') ? address : `tcp://${address}`;
-  if (!URL.canParse(text)) return null;
-  const { hostname, port, protocol } = new URL(text);
+  if (!isUrl(text)) return null;
+  const { hostname, port, protocol } = toUrl(text);
   const number = Number(port || { 'http:': 80, 'https:': 443 }[protocol]);
   return hostname !== '' && number > 0 ? { host: hostname, port: number } : null;
 }

@@ -7,6 +7,7 @@ import { limits } from '../limits.ts';
 import { quotedAddress } from '../secrets.ts';
 import { durationText } from '../units.ts';
 import { parseRoles, PERSON_ROLES, type PersonRole, type Roles } from './roles.ts';
+import { isUrl, toUrl } from '../url.ts';
 
 export const CLIENT_AUTHS = ['post', 'basic'] as const;
 export type ClientAuth = (typeof CLIENT_AUTHS)[number];
@@ -36,8 +37,8 @@ export const isProtected = ({ protocol, hostname }: URL): boolean =>
 /** People also paste the address of the discovery document. */
 function parseIssuer(json: Fields): string {
   const issuer = textOf(json, 'issuer').trim().replace(DISCOVERY_PATH, '');
-  const isPlain = URL.canParse(issuer) && !/[?#@\s]/.test(issuer) && issuer.length <= ISSUER_LENGTH_MAX;
-  if (isPlain && isProtected(new URL(issuer))) return issuer;
+  const isPlain = isUrl(issuer) && !/[?#@\s]/.test(issuer) && issuer.length <= ISSUER_LENGTH_MAX;
+  if (isPlain && isProtected(toUrl(issuer))) return issuer;
   throw invalidArgument(
     'issuer',
     `issuer is ${issuer === '' ? 'missing' : quotedAddress(issuer)}; it must be a URL such as https://id.example.com/realms/main. Only localhost may have http://`,

@@ -15,6 +15,7 @@ import { configPage } from '../../../core/scrape-targets/config-series.ts';
 import { secretsHider } from '../../../core/scrape-targets/shown-target.ts';
 import type { ScrapeTargets } from '../../../core/scrape-targets/target-state.ts';
 import { hideSecrets } from '../../../core/secrets.ts';
+import { toUrl } from '../../../core/url.ts';
 import type { AgentScraper } from '../agent.ts';
 import { createProblemLog } from '../problem-log.ts';
 import type { ConfigTargets } from './config-targets.ts';
@@ -185,7 +186,7 @@ export function startScraper(ports: ScraperPorts): Scraper {
 }
 
 function withoutSecrets(text: string): string {
-  const url = new URL(text);
+  const url = toUrl(text);
   url.username = '';
   url.password = '';
   return hideSecrets(url.href);

@@ -1,5 +1,6 @@
 // The bodies and answers of sign-on.ts.
 import { z } from 'zod';
+import { isHttp } from '../../../core/http-url.ts';
 import { CLIENT_AUTHS } from '../../../core/sign-on/provider.ts';
 import { PERSON_ROLES } from '../caller.ts';
 import { completeness, count, mayBeOld, text, texts, version } from './common-schemas.ts';
@@ -35,7 +36,9 @@ const proxyLogin = {
   maxRole,
 };
 
-const redirectUri = z.url({ protocol: /^https?$/ }).describe('The address of /login/done, as the browser sees it.');
+const redirectUri = text
+  .refine(isHttp, 'a URL')
+  .meta({ format: 'uri', description: 'The address of /login/done, as the browser sees it.' });
 const verifier = text.describe('The secret of the attempt, which the browser keeps.');
 
 export const signOnSchemas = {

@@ -1,6 +1,7 @@
 // Chooses the proxy for a receiver, or for the provider of single sign-on: its field `proxy`, or the usual variables of the environment.
 import { BlockList, isIP } from 'node:net';
 import { NO_PROXY, type Receiver } from '../../../core/alerts/receiver.ts';
+import { toUrl } from '../../../core/url.ts';
 import { isLoopback } from '../loopback.ts';
 import { hostOf, portOf } from '../outgoing/url-parts.ts';
 
@@ -27,7 +28,7 @@ export function proxyFor(
   env: Readonly<Record<string, string | undefined>>,
 ): string {
   if (proxy !== undefined) return proxy === NO_PROXY ? '' : proxy;
-  const url = new URL(text);
+  const url = toUrl(text);
   if (kind === 'email' || isThisHost(hostOf(url))) return '';
   const variable = (name: string): string => (env[name] || env[name.toUpperCase()] || '').trim();
   const exempt =

@@ -1,7 +1,6 @@
 // Sends a message by e-mail. The URL has the sender and the recipients: smtp://user:password@host/?from=…&to=…
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
-import { domainToASCII } from 'node:url';
 import type SMTPConnection from 'nodemailer/lib/smtp-connection';
 import type { Fault } from '../../../core/alerts/messages/answers.ts';
 import type { Payload } from '../../../core/alerts/messages/payloads.ts';
@@ -10,6 +9,7 @@ import { helloOf } from '../../../core/alerts/receiver-fields.ts';
 import { describeError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
+import { parseUrl, toUrl } from '../../../core/url.ts';
 import { NotSent } from '../../alerts/send-message.ts';
 import { openTcp } from '../outgoing/open-socket.ts';
 import { acceptsAnyCertificate, trustOf } from '../outgoing/trust.ts';
@@ -54,7 +54,7 @@ function notSent(error: MailError): NotSent {
 /** Some relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, as nodemailer does on a host whose name has no dot. */
 function greetingOf(url: URL, from: string): string {
   const names = [hostname(), from.slice(from.lastIndexOf('@') + 1)]
-    .map((name) => domainToASCII(name))
+    .map((name) => parseUrl(`http://${name}`)?.hostname ?? '')
     .filter((name) => /^(?!localhost\b)[\w.-]*[a-z][\w.-]*$/.test(name));
   return helloOf(url) || (names.find((name) => name.includes('.')) ?? names[0] ?? 'vedette');
 }
@@ -112,7 +112,7 @@ export async function sendMail(
 ): Promise<void> {
   // Few brokers send mail, and loading nodemailer takes a while.
   const { default: MailComposer } = await import('nodemailer/lib/mail-composer');
-  const url = new URL(payload.url);
+  const url = toUrl(payload.url);
   const [from, to] = [mailAddresses(url, 'from'), mailAddresses(url, 'to')];
   const message = new MailComposer({
     from,

@@ -8,6 +8,7 @@ import { describeError } from '../../../core/errors.ts';
 import { isProxyUrl } from '../../../core/http-url.ts';
 import { limits } from '../../../core/limits.ts';
 import { durationText } from '../../../core/units.ts';
+import { toUrl } from '../../../core/url.ts';
 import { NotSent, type SendMessage } from '../../alerts/send-message.ts';
 import { beginningOf, type HttpOptions, type HttpRequest, httpRequest, HttpTimeout } from '../outgoing/http-client.ts';
 import { encodedWord } from './encoded-word.ts';
@@ -41,7 +42,7 @@ async function ask(request: HttpRequest, options: HttpOptions & { readonly proxy
     throw new Error('the proxy in HTTPS_PROXY or HTTP_PROXY cannot be used: write http://USER:PASSWORD@HOST:PORT');
   const response = await httpRequest(request, options).catch((error: unknown) => {
     const why = error instanceof HttpTimeout ? `within ${durationText(timeoutMs)}` : `(${describeError(error)})`;
-    throw new Error(`no answer ${proxy === '' ? '' : `through the proxy ${new URL(proxy).host} `}${why}`);
+    throw new Error(`no answer ${proxy === '' ? '' : `through the proxy ${toUrl(proxy).host} `}${why}`);
   });
   return { status: response.status, headers: response.headers, text: await beginningOf(response, ANSWER_MAX) };
 }

@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import { cached } from '../../../core/cached.ts';
 import type { Millis } from '../../../core/ids.ts';
 import { limits } from '../../../core/limits.ts';
+import { toUrl } from '../../../core/url.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { decompress } from './decompress.ts';
 import { type Exchange, exchange, REDIRECTS } from './exchange.ts';
@@ -82,7 +83,7 @@ function headersFor({ url: text, body }: HttpRequest, options: HttpOptions): Rea
 }
 
 async function send(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
-  const url = new URL(request.url);
+  const url = toUrl(request.url);
   const origins = cached(unused, options.pool ?? options, () => new Map());
   const others = keepsAlive(options) ? cached(origins, url.origin, () => new Set()) : null;
   const [take] = others ?? [];
@@ -110,7 +111,7 @@ async function send(request: HttpRequest, options: HttpOptions, signal: AbortSig
 
 async function follow(request: HttpRequest, options: HttpOptions, signal: AbortSignal): Promise<Answered> {
   const { ca, insecure, proxy, connectHeaders, tlsVersion, timeoutMs, redirectsMax } = options;
-  const first = new URL(request.url);
+  const first = toUrl(request.url);
   let url = first;
   for (let redirects = 0; ; redirects++) {
     const isHome = url.origin === first.origin;

@@ -5,6 +5,7 @@ import { createConnection, type Socket } from 'node:net';
 import { connect } from 'node:tls';
 import type { Endpoint } from '../../../core/checks/target.ts';
 import { limits } from '../../../core/limits.ts';
+import { toUrl } from '../../../core/url.ts';
 import { whenAborted } from '../../../streams/run-work.ts';
 import { exchange } from './exchange.ts';
 import { race } from './race.ts';
@@ -71,7 +72,7 @@ export function proxyHeaders(proxy: string): Readonly<Record<string, string>> {
 }
 
 async function openProxy(proxy: string, { ca }: ConnectionOptions, signal: AbortSignal): Promise<Socket> {
-  const url = new URL(proxy);
+  const url = toUrl(proxy);
   // A company's proxy may have a certificate of the company's CA, or a public one.
   const trust = url.protocol === 'https:' ? trustOf({ ca }, true) : null;
   const socket = await openDirectly({ host: hostOf(url), port: portOf(url) }, signal);

@@ -1,5 +1,6 @@
 // The parts of a URL, as sockets and requests want them.
 import { unescape } from 'node:querystring';
+import { parseUrl, toUrl } from '../../../core/url.ts';
 
 /** An IPv6 address has no brackets. */
 export const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
@@ -13,7 +14,7 @@ export function splitCredentials(text: string): {
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
 } {
-  const url = new URL(text);
+  const url = toUrl(text);
   const { username, password } = url;
   url.username = '';
   url.password = '';
@@ -30,6 +31,6 @@ export const lowerCaseNames = (headers: Readonly<Record<string, string>>): Reado
 export function redirectOf(location: string, from: URL): URL | null {
   // Node.js reads headers as Latin-1. The server must get its bytes back, whatever their charset is.
   const text = location.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase()}`);
-  const url = URL.canParse(text, from.href) ? new URL(text, from) : null;
+  const url = parseUrl(text, from.href);
   return url !== null && /^https?:$/.test(url.protocol) ? url : null;
 }

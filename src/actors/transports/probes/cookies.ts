@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { CookieJar } from 'tough-cookie';
 import { limits } from '../../../core/limits.ts';
+import { HOST_LENGTH_MAX } from '../../../core/url.ts';
 import { hostOf } from '../outgoing/url-parts.ts';
 
 export class Cookies {
@@ -16,7 +17,8 @@ export class Cookies {
     const behindMs = Date.now() - Date.parse(date) || 0;
     for (const line of lines.slice(0, limits.checks.cookiesMax)) {
       const cookie = Cookie.parse(line, { loose: true });
-      if (cookie === undefined) continue;
+      // The library gives Domain to `URL`.
+      if (cookie === undefined || (cookie.domain ?? '').length > HOST_LENGTH_MAX) continue;
       if (cookie.expires instanceof Date) cookie.expires = new Date(cookie.expires.getTime() + behindMs);
       const isKept = () => jar.setCookie(cookie, url).then(Boolean, () => false);
       if ((await isKept()) || cookie.domain !== hostOf(url)) continue;

@@ -4,6 +4,7 @@ import { canonicalHost } from '../../../core/checks/addresses.ts';
 import { textProblem } from '../../../core/checks/expect.ts';
 import type { ProbeInput } from '../../../core/checks/probe.ts';
 import type { Target } from '../../../core/checks/target.ts';
+import { toUrl } from '../../../core/url.ts';
 import { findAddresses, type Network } from './connect.ts';
 import { codeOf, Down } from './reasons.ts';
 import type { Run } from './run.ts';
@@ -46,7 +47,7 @@ function hasText(record: string, text: string, type: DnsTarget['type']): boolean
 export async function probeDns(run: Run, network: Network, target: DnsTarget, input: ProbeInput): Promise<void> {
   run.enter('dns');
   // A bare name asks what a program on the agent's host would get.
-  const isBare = target.server === null && new URL(input.url).search === '';
+  const isBare = target.server === null && toUrl(input.url).search === '';
   const records = await (isBare ? network.names.addressesOf(target.name, run.signal) : ask(run, network, target));
   const problem = textProblem(input.expect, (text) => records.some((record) => hasText(record, text, target.type)));
   if (problem !== '') throw new Down(problem);

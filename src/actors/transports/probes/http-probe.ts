@@ -3,6 +3,7 @@ import { canonicalHost } from '../../../core/checks/addresses.ts';
 import { expectsStatus } from '../../../core/checks/expect.ts';
 import type { ProbeInput } from '../../../core/checks/probe.ts';
 import { limits } from '../../../core/limits.ts';
+import { HOST_LENGTH_MAX, parseUrl, toUrl } from '../../../core/url.ts';
 import { exchange, REDIRECTS } from '../outgoing/exchange.ts';
 import { hostOf, lowerCaseNames, portOf, redirectOf, splitCredentials } from '../outgoing/url-parts.ts';
 import { judgeBody } from './body.ts';
@@ -35,9 +36,9 @@ const nameOf = ({ hostname }: URL): string => hostname.replace(/\.$/, '');
  */
 function serverOf(url: URL, first: URL, hostHeader = ''): URL {
   const text = `${first.protocol}//${hostHeader}`;
-  const site = URL.canParse(text) ? new URL(text) : null;
+  const site = parseUrl(text);
   if (site === null || nameOf(site) !== nameOf(url)) return url;
-  const server = new URL(url);
+  const server = toUrl(url.href);
   server.hostname = first.hostname;
   if (url.protocol === site.protocol && url.port === site.port) server.port = first.port;
   return server;
@@ -56,7 +57,7 @@ export async function probeHttp(run: Run, network: Network, tls: TlsSettings, in
     if (!isHome && body !== '') throw new Down('the body is not sent to another origin');
     const own = isHome ? secrets : {};
     const host = url.origin === first.origin ? (site ?? url.host) : url.host;
-    const page = Object.assign(new URL(url), { host });
+    const page = Object.assign(toUrl(url.href), { host: host.slice(0, HOST_LENGTH_MAX) });
     const cookie = await cookies.headerFor(page, own['cookie']);
     const plain = await openTcp(run, network, { host: hostOf(server), port: portOf(server) });
     // The certificate is that of the site, whichever server is asked.

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { VedetteError } from '../../../core/errors.ts';
 import type { Headers } from '../../../core/http3/qpack.ts';
 import { limits } from '../../../core/limits.ts';
+import { parseUrl } from '../../../core/url.ts';
 import type { Clock } from '../../../streams/clock.ts';
 
 export interface Tickets<T> {
@@ -40,7 +41,7 @@ export function createTickets<T>(clock: Clock): Tickets<T> {
 /** The ticket in a request for a session. @throws VedetteError NOT_FOUND if the request is for another path. */
 export function ticketIn(headers: Headers, path: string): string {
   const target = headers.get(':path') ?? '';
-  const url = URL.canParse(target, 'https://host') ? new URL(target, 'https://host') : null;
+  const url = parseUrl(target, 'https://host');
   if (url?.pathname !== path) throw new VedetteError('NOT_FOUND', `sessions are at ${path}`);
   return url.searchParams.get('ticket') ?? '';
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../core/sign-on/provider.ts';
 import { claimAt, problemOf, refusal } from '../../../core/sign-on/roles.ts';
 import { sizeText } from '../../../core/units.ts';
+import { toUrl } from '../../../core/url.ts';
 import type { OpenId } from '../../sign-on/openid.ts';
 import { proxyFor } from '../notifications/proxy.ts';
 import { httpRequest } from '../outgoing/http-client.ts';
@@ -28,7 +29,7 @@ const derive = (what: 'state' | 'nonce', verifier: string): string =>
 function fetchFor(provider: Provider, signal: AbortSignal): client.CustomFetch {
   return async (url, { method, headers, body }) => {
     try {
-      if (!isProtected(new URL(url))) throw new Error('it does not begin with https://');
+      if (!isProtected(toUrl(url))) throw new Error('it does not begin with https://');
       const response = await httpRequest(
         { method, url, signal, body: body instanceof URLSearchParams ? body.toString() : undefined },
         { headers, ca: provider.ca, proxy: proxyFor({ ...provider, url }, process.env), timeoutMs: requestMs },
@@ -73,7 +74,7 @@ async function discover(provider: Provider): Promise<[client.ServerMetadata, Con
   const send = fetchFor(provider, AbortSignal.timeout(stepMs));
   // `send` allows http only on the loopback.
   const options = { [client.customFetch]: send, execute: [client.allowInsecureRequests] };
-  const url = new URL(bare(provider.issuer) + DISCOVERY_PATH);
+  const url = toUrl(bare(provider.issuer) + DISCOVERY_PATH);
   const server = (await client.discovery(url, provider.clientId, undefined, undefined, options)).serverMetadata();
   // The library's comparison would accept every tenant of Microsoft, and refuse a missing slash.
   if (bare(server.issuer) !== bare(provider.issuer))
@@ -166,7 +167,7 @@ export const openId: OpenId = {
       const state = derive('state', verifier);
       const url = client.buildAuthorizationUrl(configure('post'), {
         // The library sends the same form when it redeems the code: without the port 443, and with the host in lower case.
-        redirect_uri: new URL(redirectUri).href,
+        redirect_uri: toUrl(redirectUri).href,
         scope: [...new Set(['openid', ...scopes])].join(' '),
         state,
         nonce: derive('nonce', verifier),
@@ -180,7 +181,7 @@ export const openId: OpenId = {
   finish: (provider, { redirectUri, verifier, query }) =>
     step(provider, async (server, configure) => {
       const tokens = await withEachMethod(provider, server, (method) =>
-        client.authorizationCodeGrant(configure(method), new URL(`?${query}`, redirectUri), {
+        client.authorizationCodeGrant(configure(method), toUrl(`?${query}`, redirectUri), {
           pkceCodeVerifier: verifier,
           expectedState: derive('state', verifier),
           expectedNonce: derive('nonce', verifier),

@@ -4,14 +4,15 @@ import { ageText } from '../../units.ts';
 import { linkMark } from '../link-mark.ts';
 import type { NotifiedAlert } from '../notification.ts';
 import type { Receiver } from '../receiver.ts';
+import { isUrl, toUrl } from '../../url.ts';
 
 /** A longer link would leave no room for the text. */
 const LINK_LENGTH_MAX = 600;
 
 /** Returns an address that cannot end a link in any markup; '' if the text is no address of a page. */
 export function safeLink(text: string): string {
-  if (!/^https?:\/\/\S+$/i.test(text) || !URL.canParse(text)) return '';
-  const link = new URL(text).href.replace(/[()<>|"\\]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
+  if (!/^https?:\/\/\S+$/i.test(text) || !isUrl(text)) return '';
+  const link = toUrl(text).href.replace(/[()<>|"\\]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
   return link.length <= LINK_LENGTH_MAX ? link : '';
 }
 

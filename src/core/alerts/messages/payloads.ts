@@ -21,6 +21,7 @@ import {
 import { type Urgency, urgencyOf } from '../severity.ts';
 import { card, clip, cut, dingtalk, html, markdown, oneLine, plain, slack, tagged } from './markup.ts';
 import { type Entry, entriesOf, messageText, type TextFormat, titleOf } from './message-text.ts';
+import { toUrl } from '../../url.ts';
 
 export interface Payload {
   readonly url: string;
@@ -166,7 +167,7 @@ function ntfyHeaders(receiver: Receiver, entries: readonly Entry[], now: Millis)
     Priority: NTFY_PRIORITIES[alert.endedMs === null ? urgencyOf(alert) : 'info'],
     Click: safeLink(isOnly ? linkOf(receiver, alert) : `${receiver.dashboard}/alerts`),
   };
-  const { searchParams } = new URL(receiver.url);
+  const { searchParams } = toUrl(receiver.url);
   const unset = Object.entries(headers).filter(
     ([header, text]) => text !== '' && !searchParams.has(header.toLowerCase()),
   );
@@ -196,7 +197,7 @@ export function payloadOf(receiver: Receiver, alerts: readonly NotifiedAlert[], 
     case 'discord':
       return json({ content: text(FORMATS.discord), allowed_mentions: { parse: [] }, flags: DISCORD_NO_PREVIEWS });
     case 'telegram': {
-      const parameters = Object.fromEntries(new URL(url).searchParams);
+      const parameters = Object.fromEntries(toUrl(url).searchParams);
       const options = { parse_mode: 'HTML', link_preview_options: { is_disabled: true } };
       return json({ ...parameters, text: text(FORMATS.telegram), ...options }, address);
     }
