@@ -29,7 +29,6 @@ import type { BrowserConnection } from '../actors/dashboard/browser-connection.t
 import { startWebTransport } from '../actors/transports/quic/webtransport-server.ts';
 import { startWsServer } from '../actors/transports/ws-server.ts';
 import { invalidArgument } from '../core/errors.ts';
-import type { AgentId } from '../core/ids.ts';
 import { parseAddress, parseAddresses, parseHostNames, splitAddress } from '../core/units.ts';
 import { createInspector } from '../streams/inspector.ts';
 import { createRandom } from '../streams/random.ts';
@@ -135,16 +134,11 @@ async function runDashboard(values: Values): Promise<number> {
   const supervisor = supervisorChannel();
   const inspector = createInspector({ clock });
   const samples = createSampleForwarder({
-    agentId: `dashboard/${randomName()}` as AgentId,
-    version: programVersion(),
     brokers: seeds,
     members: () => dashboard.pool.brokers.map(({ grpcAddress }) => grpcAddress),
     clients: clients.get,
     clock,
     random: createRandom(randomName()),
-    inspector,
-    say,
-    warn,
   });
   const dashboard = createDashboard({
     seeds,
@@ -206,7 +200,7 @@ async function runDashboard(values: Values): Promise<number> {
   // Processes that were paused from the Cluster page would not notice that their supervisor is gone.
   for (const pid of faults.frozen()) resume(pid);
   subscription.unsubscribe();
-  for (const part of [status, tokens, logins, samples, dashboard, sockets, sessions]) part.stop();
+  for (const part of [status, tokens, logins, dashboard, sockets, sessions]) part.stop();
   await new Promise<void>((done) => http.stop(done));
   clients.close();
   return 0;

@@ -107,7 +107,7 @@ export const limits = {
   control: {
     /** The number of documents (alert rules, silences, receivers, tokens and so on) in a cluster, and the size of each. */
     documents: { max: 20_000, lengthMax: 128 * KIB },
-    /** The same until the cluster has the feature `alerts`. Brokers without it have these limits, and all replicas must agree. */
+    /** The same for entries in the log before the one that turned on the feature `alerts`. A replay must refuse what was refused then. */
     formerDocuments: { max: 5_000, lengthMax: 16 * KIB },
     /** The maximum number of voters. The other members are learners: they get the log, but have no vote. */
     votersMax: 5,

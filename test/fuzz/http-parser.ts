@@ -47,7 +47,6 @@ const dashboard = createDashboard({
 });
 const samples = createSampleIntake({
   sink: {
-    takesRecords: () => true,
     acceptedTimes: () => ({ now: 0, pastMaxMs: 0, futureMaxMs: 2 ** 50 }),
     store: async () => ({ samples: 0, reason: '' }),
   },

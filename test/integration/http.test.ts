@@ -64,7 +64,6 @@ const ROUTES: Route[] = [
   ...protocolRoutes(
     createSampleIntake({
       sink: {
-        takesRecords: () => true,
         acceptedTimes: () => ({ now: 0, pastMaxMs: 0, futureMaxMs: 0 }),
         store: () => Promise.reject(unavailable('no quorum', 1_500)),
       },

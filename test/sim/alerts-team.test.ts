@@ -262,24 +262,4 @@ test('a receiver can be changed without its secret URL', async () => {
   await cluster.until('it is told', () => got('ops').length === 1, 10_000);
 });
 
-test('until the new formats are on, alerts are sent, and what release 0.1.0 cannot read is refused', async () => {
-  const { cluster, alerts, done, putRule, got, active } = await alone({ ops: {} }, { holdsFormats: true });
-  await putRule('always', { promql: 'vector(1)' });
-  await cluster.until('it is told', () => got('ops').length === 1, 10_000);
-  const calls = [
-    () => alerts().acknowledge(active('always')?.id ?? '', 'Anna'),
-    () => alerts().putReceiver('ops', { after: '5m' }),
-    () => alerts().putSilence(null, { labels: { a: 'b' }, for: '1h' }, undefined),
-  ];
-  for (const call of calls) await rejects(done<unknown>(call()), /needs the new formats/);
-  const {
-    id,
-    version,
-    warnings: _,
-    matching: __,
-    ...read
-  } = await done(alerts().putSilence(null, { hosts: '*', for: '1h' }, undefined));
-  await done(alerts().putSilence(id, read, version));
-});
-
 test.run();

@@ -341,19 +341,14 @@ test('without a quorum, Alertmanager is told again every minute, and a receiver 
   assert.equal(sent.sort(), ['am', 'am', 'example.com']);
 });
 
-test('a proxy stays a secret, and it and the new kinds wait until every broker can read them', async () => {
+test('a proxy stays a secret', async () => {
   const cluster = createWorld({ ...ALONE, seed: 1 });
   const id = cluster.ids[0] as never;
   const put = (fields: object) =>
     answerOf(cluster, 'an answer', cluster.broker(id).alerts.putReceiver('ops', { url: 'https://x/y', ...fields }));
   const proxy = 'http://ops:hunter2@proxy:3128';
-  cluster.start(id, { holdsFormats: true });
-  await cluster.until('the broker is ready', allReady(cluster));
-  await rejects(put({ proxy }), /proxy needs the new formats/);
-  await rejects(put({ kind: 'ntfy' }), /the kind ntfy needs the new formats/);
-  cluster.crash(id);
   cluster.start(id);
-  await cluster.advance(5_000);
+  await cluster.until('the broker is ready', allReady(cluster));
   assert.is((await put({ proxy })).proxy, 'http://proxy:3128/…');
 });
 

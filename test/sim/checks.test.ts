@@ -529,7 +529,7 @@ test('a token is not bound to labels while older brokers could ignore them', asy
   await create(held, {});
 });
 
-test('a wrong check is refused with its field, and so is any check during an upgrade', async () => {
+test('a wrong check is refused with its field', async () => {
   const { put } = await started();
   const wrong: [object, RegExp][] = [
     [{}, /url is missing/],
@@ -553,7 +553,6 @@ test('a wrong check is refused with its field, and so is any check during an upg
   ];
   for (const [body, message] of wrong) await assert.rejects(put('shop', body), message);
   await assert.rejects(put('a b', SHOP), /name "a b"/);
-  await assert.rejects((await started(1, { holdsFormats: true })).put('shop', SHOP), /Upgrade every broker/);
 });
 
 test('an agent spreads its checks over the interval, and runs only so many at a time', async () => {

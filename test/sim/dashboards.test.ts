@@ -176,17 +176,11 @@ test('a limited token pushes out only its own annotations, also through several 
   assert.is((await answerOf(cluster, 'a repeated request', post('db', 1, ofDb))).id, first.id);
 });
 
-test('both wait for the new formats, and survive restarts of one broker after another, and snapshots', async () => {
+test('both survive restarts of one broker after another, and snapshots', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 1 });
-  for (const id of cluster.ids) cluster.start(id, { holdsFormats: id === THIRD });
+  for (const id of cluster.ids) cluster.start(id);
   await cluster.until('the brokers are ready', allReady(cluster));
   const { save, annotate, call } = clientOf(cluster);
-  await rejects(save('a', {}), /a dashboard needs the new formats/);
-  await rejects(annotate({ text: 'a' }), /an annotation needs the new formats/);
-  cluster.crash(THIRD);
-  cluster.start(THIRD, { holdsFormats: false });
-  await cluster.until('the formats are on', () => cluster.broker(FIRST).documents.state.features.has('alerts'));
-
   const saved = await save('a', { panels: [UP] });
   await annotate({ text: 'in the snapshot' });
   await answerOf(cluster, 'a snapshot', cluster.broker(FIRST).admin.snapshot('control'));

@@ -240,7 +240,7 @@ test('`metric` limits the changes and the onset to a resource, a word or a selec
   assert.match(mixed.incompleteReason ?? '', 'a broker of release 0.2.0');
 });
 
-test('the best of many shards are merged, and brokers of release 0.1.0 make the answer incomplete', async () => {
+test('the best of many shards are merged, and brokers that fail make the answer incomplete', async () => {
   const cluster = await started({ brokers: 3, shards: 8 });
   const hosts = Array.from({ length: 20 }, (_, at) => `web-${at}`);
   await commit(
@@ -251,13 +251,11 @@ test('the best of many shards are merged, and brokers of release 0.1.0 make the 
   assert.equal([best.changes.map(({ hostId }) => hostId), best.seriesCompared], [['web-19', 'web-18', 'web-17'], 20]);
 
   for (const id of cluster.ids.slice(1))
-    cluster.broker(id).service.compare = () => Promise.reject(new VedetteError('UNIMPLEMENTED', 'no such method'));
+    cluster.broker(id).service.compare = () => Promise.reject(new VedetteError('UNAVAILABLE', 'it is stopping'));
   const some = await explain(cluster, `${RANGE}&k=100`);
-  assert.match(some.incompleteReason ?? '', 'a broker of release 0.1.0');
+  assert.match(some.incompleteReason ?? '', 'shard');
   const lacking = hosts.filter((host) => some.changes.every(({ hostId }) => hostId !== host));
   assert.ok(lacking.length > 0 && lacking.length < 20 && !some.complete);
-  const none = await explain(cluster, `${RANGE}&hosts=${lacking[0]}`);
-  assert.equal([none.changes, none.complete], [[], false]);
 
   for (const [query, message] of [
     ['k=0', 'k is "0"; it must be a whole number from 1 to 1000'],

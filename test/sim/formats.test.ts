@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { createWorld } from '../../scenarios/engine/world/create-world.ts';
 import type { World } from '../../scenarios/engine/world/world.ts';
 import { readIdentity } from '../../src/actors/stores/identity.ts';
-import { type Feature, FEATURES } from '../../src/core/control/features.ts';
+import { type Feature, FEATURES, REQUIRED_FEATURES } from '../../src/core/control/features.ts';
 import type { BrokerId } from '../../src/core/ids.ts';
 import { allReady } from '../support/scenes.ts';
 
@@ -32,8 +32,9 @@ test('new formats stay off until the last member allows them, even if it is down
   cluster.crash(THREE);
   await cluster.advance(2_000);
   const obstacles = ['broker-3 runs with --hold-formats'];
-  assert.equal(formatsAt(cluster, ONE), { enabled: [], pending: FEATURES, obstacles });
-  assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, []);
+  const pending = FEATURES.slice(REQUIRED_FEATURES.length);
+  assert.equal(formatsAt(cluster, ONE), { enabled: REQUIRED_FEATURES, pending, obstacles });
+  assert.equal(readIdentity(cluster.disk(ONE), '/data')?.features, REQUIRED_FEATURES);
 
   cluster.start(THREE);
   await cluster.until('all have switched', () =>
@@ -62,7 +63,7 @@ test('a broker that has missed the switch starts on a full disk, and saves the f
   };
   cluster.start(THREE);
   await cluster.advance(3_000);
-  assert.equal([cluster.failures, storedAt(cluster, THREE)], [[], []]);
+  assert.equal([cluster.failures, storedAt(cluster, THREE)], [[], REQUIRED_FEATURES]);
   assert.match(cluster.warnings.join(), 'identity.json cannot be saved');
   assert.match(cluster.broker(THREE).health().reasons.join(), 'writes are refused');
 
@@ -97,12 +98,48 @@ test('a held format leaves the others on, and a broker can go back until the swi
 
 test('a format is turned on when all members can read it, although one cannot read the next', async () => {
   const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 6 });
-  for (const id of cluster.ids) cluster.start(id, { readsFormats: id === THREE ? [] : FEATURES });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: id === THREE ? REQUIRED_FEATURES : FEATURES });
   await cluster.until('all brokers are ready', allReady(cluster));
-  assert.equal(formatsAt(cluster, ONE)?.enabled, []);
+  assert.equal(formatsAt(cluster, ONE)?.enabled, REQUIRED_FEATURES);
   await restart(cluster, THREE, { readsFormats: OLD });
   await cluster.until('the older formats are on', allUse(cluster, OLD));
   assert.equal(formatsAt(cluster, ONE)?.obstacles, ['broker-3 runs an older version']);
+});
+
+test('a cluster that holds all formats gets the required ones from its first upgraded broker, whoever leads', async () => {
+  const asOld = { readsFormats: OLD, holdsFormats: true };
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 8 });
+  for (const id of cluster.ids) cluster.start(id, asOld);
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(formatsAt(cluster, ONE)?.enabled, []);
+
+  await restart(cluster, ONE, { holdsFormats: true });
+  for (const id of cluster.ids) {
+    assert.equal(storedAt(cluster, id), REQUIRED_FEATURES);
+    assert.equal([...cluster.broker(id).documents.state.features], REQUIRED_FEATURES);
+  }
+  await restart(cluster, ONE, asOld);
+  for (const id of cluster.ids) await restart(cluster, id);
+  await cluster.until('all have switched', allUse(cluster, FEATURES));
+  assert.equal(cluster.failures, []);
+});
+
+test('a broker of release 0.1.0 is told what to do, and the cluster works again when all are upgraded', async () => {
+  const cluster = createWorld({ brokers: 3, shards: 1, replicas: 3, seed: 9 });
+  for (const id of cluster.ids) cluster.start(id, { readsFormats: [] });
+  await cluster.until('all brokers are ready', allReady(cluster));
+  cluster.crash(ONE);
+  cluster.start(ONE);
+  const refusal =
+    /broker-2 runs vedette 0\.1\.0, which cannot be in one cluster with the version of broker-1\. Stop all/;
+  await cluster.until('it is refused', () => cluster.warnings.some((warning) => refusal.test(warning)));
+  assert.equal(storedAt(cluster, TWO), []);
+
+  for (const id of [TWO, THREE]) cluster.crash(id);
+  for (const id of [TWO, THREE]) cluster.start(id);
+  await cluster.until('all have switched', allUse(cluster, FEATURES));
+  await cluster.until('all brokers are ready', allReady(cluster));
+  assert.equal(cluster.failures, []);
 });
 
 test('a directory with a format of a newer version is refused, and the message names the format', async () => {

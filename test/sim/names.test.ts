@@ -150,16 +150,16 @@ test('a series beyond a limit is refused with a reason, and the others are store
   assert.equal(await promql(cluster, '{__name__=~"good|bad"}'), [largest]);
 });
 
-test('until all brokers are newer, names are those of release 0.1.0; then both names find a host', async () => {
+test('what release 0.1.0 stored under other names is found by both names', async () => {
   const cluster = createWorld({ brokers: 1, shards: 2, replicas: 1, seed: 1 });
   const [broker] = cluster.ids as [BrokerId];
   const [real, changed] = ['https://a.example/?q=1', 'https://a.example/_q_1-cc8d70f6'];
   const sent = { __name__: 'my.gauge', 'a.b': '1', instance: real };
   const old = { __name__: 'my_gauge', a_b: '1', instance: changed };
   const states = async () => (await listHosts(cluster)).map(({ hostId, state }) => `${hostId} ${state}`);
-  cluster.start(broker, { holdsFormats: true });
+  cluster.start(broker);
   await cluster.until('the broker is ready', allReady(cluster));
-  await write(cluster, [sent]);
+  await write(cluster, [old]);
   await cluster.advance(2_000);
   assert.equal(await promql(cluster, 'my_gauge'), [old]);
   assert.equal(await states(), [`${changed} online`]);

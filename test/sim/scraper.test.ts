@@ -10,7 +10,7 @@ import { type ScraperPorts, startScraper } from '../../src/actors/agent/scrape/s
 import { textfilePage } from '../../src/actors/agent/scrape/textfiles.ts';
 import { openQueue } from '../../src/actors/stores/queue.ts';
 import { crc32c } from '../../src/core/crc32c.ts';
-import { unavailable, VedetteError } from '../../src/core/errors.ts';
+import { unavailable } from '../../src/core/errors.ts';
 import type { AgentId, HostId } from '../../src/core/ids.ts';
 import { limits } from '../../src/core/limits.ts';
 import { present } from '../../src/core/assert.ts';
@@ -123,20 +123,6 @@ test('a new scrape waits for those of its service that release 0.2.0 has queued'
   await cluster.advance(1_000);
   assert.equal(await valuesOf(cluster, 'orders_total'), ['3']);
   agent.stop();
-});
-
-test('a broker without the method Write gets rows, with all that release 0.1.0 can store', async () => {
-  const cluster = await started(3, 1, 1);
-  const host = hostOf(cluster, `# TYPE orders counter\norders 3\nlong{a="${'x'.repeat(1_001)}"} 1\nidle NaN\n`);
-  const agent = host.start(host.failingWith(new VedetteError('UNIMPLEMENTED', 'no such method')));
-  await cluster.advance(12_000);
-  assert.equal(await valuesOf(cluster, 'count_over_time(orders{instance="web-1",job="shop"}[1m])'), ['2']);
-  assert.equal(await valuesOf(cluster, 'up{job="shop"}'), ['1']);
-  assert.is(host.warnings.length, 1, host.warnings.join('\n'));
-  assert.match(host.warnings.join(), /refused 1 of them: label a of long is longer than 1000 .* release 0.1.0/);
-  agent.stop();
-  await cluster.advance(30_000);
-  assert.equal(await states(cluster), ['web-1 offline']);
 });
 
 test('the *.prom files of a directory become series of the host, and a broken one costs only itself', async () => {

@@ -14,5 +14,5 @@ export function routerWithoutReceivers(clock: Clock, silences: readonly Silence[
     versionOf: () => 0,
     now: clock.now(),
   });
-  return createRouter(dispatch, { labelsOf: () => undefined, hasNewFormats: true });
+  return createRouter(dispatch, { labelsOf: () => undefined });
 }

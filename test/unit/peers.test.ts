@@ -495,12 +495,14 @@ test('a stopped broker neither dials nor accepts connections', () => {
 test('a broker that cannot read the formats of the cluster is told what to do, and stops nobody else', () => {
   for (const [current, outdated] of ['ab', 'ba']) {
     const network = createPeerNetwork(['a', 'b']);
-    const features = { readable: ['samples'], enabled: [] as string[], isHeld: false };
+    const features = { readable: ['samples', 'alerts', 'people'], enabled: [] as string[], isHeld: false };
     const node = network.start(current ?? '', { hello: { features } });
-    const old = network.start(outdated ?? '');
+    const old = network.start(outdated ?? '', {
+      hello: { features: { ...features, readable: ['samples', 'alerts'], enabled: [] } },
+    });
     network.clock.advance(1_000);
     assert.equal(node.state(old.id), 'up');
-    features.enabled.push('samples');
+    features.enabled.push('people');
     node.peers.repeatHello();
     network.clock.advance(5_000);
     assert.deepEqual(node.events, [`opened ${old.id}`, `closed ${old.id}`]);

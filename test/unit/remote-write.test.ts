@@ -1,14 +1,11 @@
 // How the series of remote writes are recognized, and become records.
 import { strict as assert } from 'node:assert';
 import { test } from 'uvu';
-import { schemaOf } from '../../src/actors/shard/schemas.ts';
 import { seriesKey } from '../../src/core/names.ts';
 import { prometheus } from '../../src/core/proto.ts';
 import { LabelCache } from '../../src/core/protocols/label-cache.ts';
-import { oldRowsOf } from '../../src/core/protocols/old-rows.ts';
 import type { Report } from '../../src/core/protocols/reported-series.ts';
 import { SeriesBlocks } from '../../src/core/protocols/series-blocks.ts';
-import { unpack } from '../../src/core/series-codec.ts';
 import { STALE } from '../../src/core/series/sample-record.ts';
 import { finish } from '../../src/core/work.ts';
 import { reportFromRemoteWrite } from '../support/remote-write.ts';
@@ -157,35 +154,6 @@ test('keys with the same hash stay apart, also after they have moved to other pa
     ),
     [],
   );
-});
-
-test('rows for release 0.1.0 are split by times, and keep to its limits', () => {
-  const series = (n: string, ...times: number[]) => [
-    NAME,
-    HOST,
-    label('n', n),
-    ...times.map((time) => sample(time, time)),
-  ];
-  const [record] = reportFromRemoteWrite(
-    request(series('a', 1, 2), series('b', 3), series('c', 1, 2), series('d', 1)),
-  ).records;
-  assert.ok(record);
-  const long = { metric: 'long', labels: { x: 'x'.repeat(1_001) }, unit: '', kind: 'gauge' } as const;
-  const refused: string[] = [];
-  const schema = schemaOf([...record.schema.series.slice(0, 3), long]);
-  const rows = finish(oldRowsOf([{ ...record, schema }], schemaOf, (_, reason) => refused.push(reason)));
-  assert.deepEqual(
-    rows.map((some) => [some.schema.keys, some.timestamps, [...unpack(some.packed)]]),
-    [
-      [
-        ['a{n=a}', 'a{n=c}'],
-        [1, 2],
-        [1, 2, 1, 2],
-      ],
-      [['a{n=b}'], [3], [3]],
-    ],
-  );
-  assert.match(refused.join(), /^label x of long is longer than 1000 characters; .* release 0\.1\.0$/);
 });
 
 test.run();

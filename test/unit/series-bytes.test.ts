@@ -43,9 +43,8 @@ function openBroker(memoryBytes: number) {
   const intake = createSampleIntake({
     ...{ hosts: new ReportingHosts(), intern: schemas.intern, clock, random: createRandom(1) },
     sink: {
-      takesRecords: () => true,
       acceptedTimes: () => ({ now: NOW, pastMaxMs: MINUTE, futureMaxMs: MINUTE }),
-      store: async ({ samples }) => (samples.forEach((record) => store.add(record)), { samples: 0, reason: '' }),
+      store: async (samples) => (samples.forEach((record) => store.add(record)), { samples: 0, reason: '' }),
     },
   });
   memory.intake = intake.known;

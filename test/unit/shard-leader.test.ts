@@ -49,7 +49,6 @@ function replica() {
     seriesMemory: new SeriesMemory(() => 0),
     seriesLimits: () => seriesLimitsOf(1_000, 0, 0),
     mayLogJobs: () => true,
-    mayLogSamples: () => true,
     mayDrop: () => true,
     filedHosts: async () => [],
     budget: createWindowBudget(() => 1e9),

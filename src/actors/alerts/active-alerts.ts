@@ -19,7 +19,6 @@ import type { AlertJson, Alerts } from './alerts.ts';
 export interface ActiveAlertsPorts {
   readonly dispatch: () => Dispatch;
   readonly linesOf: Excerpts['linesOf'];
-  readonly hasNewFormats: () => boolean;
   /** True once the cluster has the format `jobs`. A leader of release 0.2.0 would record an ended alert again. */
   readonly mayEnd: () => boolean;
   /** Makes a change to the control group's state. Rejects with a VedetteError. */
@@ -101,7 +100,6 @@ export function createActiveAlerts(ports: ActiveAlertsPorts): Pick<Alerts, 'list
     },
     async acknowledge(id, by) {
       await ports.caughtUp();
-      if (!ports.hasNewFormats()) throw needsFormat('alerts', 'id', 'acknowledging an alert');
       const before = firedAlert(ports.dispatch(), id);
       if (before.acknowledged === null) {
         await ports.change({ alertAcknowledged: { id, by } });

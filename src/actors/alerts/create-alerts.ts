@@ -85,7 +85,6 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const [{ state }, externalLabels] = [control, createExternalLabels(promql, clock)];
   const send = withExternalLabels(createSender(ports.send, clock), externalLabels);
   const stores = openAlertStores({ ...ports, state });
-  const hasNewFormats = () => control.features.has('alerts');
   const hasJobs = () => control.features.has('jobs');
   const documents = createAlertDocuments(stores, (feature) => control.features.has(feature));
   const readings = createReadings({
@@ -121,7 +120,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   const silences = () => [...documents.silences().values()];
   const explainer = createExplainer({
     ...common,
-    isOn: () => isLeading() && hasNewFormats(),
+    isOn: isLeading,
     recorded: () => state.alerts.active,
     hosts: readings.hosts,
     explain: ports.explain,
@@ -133,7 +132,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
     readings,
     tokenHosts: ports.tokenHosts,
     excuses: createExcuses({ ...ports, rules: documents.rules }),
-    router: () => createRouter(dispatch(), { labelsOf, hasNewFormats: hasNewFormats(), hasJobs: hasJobs() }),
+    router: () => createRouter(dispatch(), { labelsOf, hasJobs: hasJobs() }),
     recorded: () => state.alerts.active,
     inspector,
   });
@@ -194,7 +193,7 @@ export function createAlerts(ports: AlertsPorts): Alerts {
   });
 
   return {
-    ...createActiveAlerts({ dispatch, linesOf, hasNewFormats, mayEnd: hasJobs, change, caughtUp }),
+    ...createActiveAlerts({ dispatch, linesOf, mayEnd: hasJobs, change, caughtUp }),
     ...silenceStore,
     ...createRules({ documents, store: stores.rules, names, caughtUp, pool, promql, clock }),
     ...createReceivers({

@@ -40,9 +40,7 @@ function* usableBuiltIn(has: (feature: Feature) => boolean): Iterable<[string, R
   for (const [name, newest] of builtInRules) {
     const format = FORMAT_OF_RULE.get(name);
     if (format !== undefined && !has(format)) continue;
-    const rule = has('jobs') ? newest : withFormerMetric(newest);
-    // A leader of release 0.1.0 would end the alerts of single series, and begin those of their hosts.
-    yield [name, has('alerts') ? rule : { ...rule, each: 'host' }];
+    yield [name, has('jobs') ? newest : withFormerMetric(newest)];
   }
 }
 

@@ -144,7 +144,8 @@ function recordsOf(
   // If the clock was set back, an acknowledgement would otherwise stay newer than the message about it.
   const atMs = alerts.reduce((time, { acknowledged }) => Math.max(time, acknowledged?.atMs ?? 0), dispatch.now);
   const delivery = {
-    ...(ports.hasFeature('alerts') && { atMs, refusedVersion: isRefused ? dispatch.versionOf(name) : 0 }),
+    atMs,
+    refusedVersion: isRefused ? dispatch.versionOf(name) : 0,
     ...(ports.hasFeature('pagerduty-keys') && { target: targetOf(receiver) }),
   };
   return Array.from({ length: Math.ceil(alerts.length / perEntryMax) }, (_, at) => {

@@ -16,17 +16,15 @@ export interface Router {
 export interface RouterPorts {
   /** Undefined if the host is not known now, for example because its shard has no leader. */
   readonly labelsOf: (host: string) => Labels | undefined;
-  /** False while the cluster keeps to the formats of release 0.1.0. */
-  readonly hasNewFormats: boolean;
   /** True once the cluster has the format `jobs`. */
   readonly hasJobs?: boolean;
 }
 
-export function createRouter(dispatch: Dispatch, { labelsOf, hasNewFormats, hasJobs }: RouterPorts): Router {
+export function createRouter(dispatch: Dispatch, { labelsOf, hasJobs }: RouterPorts): Router {
   const withHost = (alert: Watched, before: AgreedAlert | undefined) => ({
     ...alert,
     seriesLabels: (hasJobs === true && alert.seriesLabels) || {},
-    hostLabels: (hasNewFormats ? labelsOf(alert.host) : undefined) ?? before?.hostLabels ?? {},
+    hostLabels: labelsOf(alert.host) ?? before?.hostLabels ?? {},
   });
   return {
     isSilenced: (alert, before) => dispatch.isSilenced(withHost(alert, before)),
@@ -38,7 +36,7 @@ export function createRouter(dispatch: Dispatch, { labelsOf, hasNewFormats, hasJ
       const waitsUntilMs = hasJobs ? dispatch.waitsUntil({ ...alert, waitsUntilMs: same?.waitsUntilMs ?? 0 }) : 0;
       const fields = { hostLabels, seriesLabels, waitsUntilMs };
       if (state === 'recovering') return { ...fields, to, raisedMs: raisedBefore };
-      const isSent = state === 'firing' && hasNewFormats && dispatch.heldBy(alert) === undefined;
+      const isSent = state === 'firing' && dispatch.heldBy(alert) === undefined;
       // Nobody can acknowledge an alert of which nobody was told. So its time for `after` begins anew.
       const raisedMs = isSent ? raisedBefore || dispatch.now : notified.length > 0 ? raisedBefore : 0;
       const receivers =

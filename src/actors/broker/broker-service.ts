@@ -38,9 +38,7 @@ export interface BrokerServicePorts {
   readonly stops: Stops;
   readonly directory: Directory;
   readonly config: () => ClusterConfig;
-  /** True once all brokers can read records of samples. */
-  readonly takesRecords: () => boolean;
-  /** Likewise for imported samples. */
+  /** True once all brokers can read imported samples. */
   readonly takesImports: () => boolean;
   readonly isPlanned: BrokerHistoryPorts['isPlanned'];
   readonly clusterEvents: ClusterEvents;
@@ -68,9 +66,9 @@ export interface BrokerServicePorts {
 export type BrokerService = ReturnType<typeof createBrokerService>;
 
 function createIntakes(ports: Omit<BrokerServicePorts, 'clusterEvents'>, router: Gatherer) {
-  const { broker, directory, stops, queue, config, takesRecords, takesImports } = ports;
+  const { broker, directory, stops, queue, config, takesImports } = ports;
   const common: BrokerIntakePorts = {
-    ...{ router, queue, config, takesRecords, clock: broker.clock, heapBytes: broker.heapBytes },
+    ...{ router, queue, config, clock: broker.clock, heapBytes: broker.heapBytes },
     address: broker.grpcAddress,
     shardOf: (host) => directory.shardOf(host),
     intern: ports.schemas.intern,
@@ -115,7 +113,7 @@ export function createBrokerService({ broker, directory, config, clusterEvents, 
     redis: storage.reads,
     published: broker.redis?.aggregates ?? null,
   });
-  const aggregates = createAggregates({ directory, clock, reach, reader, hasSamples: ports.takesRecords });
+  const aggregates = createAggregates({ directory, clock, reach, reader });
   const queries = createQueries({ directory, clock, reach, reader });
   const explain = createExplain({ directory, clock, reach, reader });
   const memoryBytes = () => guard.rowBytes(config()['memory.windowBytes'] || broker.memoryBytes);

@@ -62,7 +62,7 @@ interface Peer {
   heardAt: Millis;
   /** The time at which the connection ended, if the broker was not heard after that. */
   closedAt: Millis | null;
-  /** Null for a broker of version 0.1.0, which sends no reports. */
+  /** Null until the broker has sent a report. */
   report: LoadReport | null;
   reportedAt: Millis;
 }

@@ -88,7 +88,6 @@ export function createClusterWatch(ports: ClusterWatchPorts): { stop(): void } {
 
   /** Returns `before` until the storage of a broker has been in another state for a moment. A broker that is not heard keeps its state. */
   function degradedStorage(before: readonly DegradedStorage[]): readonly DegradedStorage[] {
-    if (!control.features.has('alerts')) return before;
     const now = clock.monotonic();
     const differing = [...ports.storageProblems()].filter(
       ([id, reason]) => state.brokers.has(id) && (reason !== '') !== before.some(({ broker }) => broker === id),

@@ -5,13 +5,23 @@
 //
 // Each feature is switched by itself. Those that are on stay on, whatever keeps the others off.
 //
+// The required features wait for nobody: a broker turns them on when it starts. Peers of an older release that hold them learn this from its
+// hello, and their leader then adds the entry.
+//
 // Invariants
 //   1. The leader waits for every member, also for learners, and for those that are leaving or cannot be reached. A new cluster does not
 //      wait for missing founders, because they have no data to protect.
 //   2. A feature is in identity.json before this broker stores anything in its formats, so older versions refuse the directory. The control
 //      group's entry may arrive late, but a peer's hello always comes before its log entries.
 //   3. A broker with a feature has no link to one that cannot read it (peers/handshake.ts).
-import { type BrokerFeatures, type Feature, FEATURES, isFeature, unreadable } from '../../core/control/features.ts';
+import {
+  type BrokerFeatures,
+  type Feature,
+  FEATURES,
+  isFeature,
+  REQUIRED_FEATURES,
+  unreadable,
+} from '../../core/control/features.ts';
 import type { BrokerId } from '../../core/ids.ts';
 import type { Peers } from '../peers/peers.ts';
 import type { IdentityStore } from '../stores/identity.ts';
@@ -35,7 +45,7 @@ export interface FeatureSwitchPorts {
   readonly self: BrokerId;
   readonly identity: Pick<IdentityStore, 'identity' | 'setFeatures'>;
   readonly isHeld: boolean;
-  /** Default: all features. */
+  /** Is given to a broker that stands in for an older release, which requires no features. Default: all features. */
   readonly readable?: readonly Feature[] | undefined;
   readonly peers: () => Pick<Peers, 'views' | 'repeatHello'>;
   readonly say: (message: string) => void;
@@ -65,21 +75,28 @@ export function createFeatureSwitch(ports: FeatureSwitchPorts): FeatureSwitch {
     return readable.filter((feature) => enabled.has(feature) || isAllowed(feature));
   }
 
+  /** Returns true if any of them was off. */
+  function turnOn(features: Iterable<string>): boolean {
+    const added = [...features].filter(isFeature).filter((feature) => pending().includes(feature));
+    if (added.length === 0) return false;
+    try {
+      identity.setFeatures([...enabled, ...added]);
+    } catch (error) {
+      fail(error);
+      return false;
+    }
+    for (const feature of added) enabled.add(feature);
+    if (identity.identity.cluster !== '')
+      say(`the cluster uses new formats (${added.join(', ')}). Older versions cannot open its data`);
+    return true;
+  }
+
+  if (ports.readable === undefined) turnOn(REQUIRED_FEATURES);
   return {
     enabled,
     forHello,
     adopt(features) {
-      const added = [...features].filter(isFeature).filter((feature) => !enabled.has(feature));
-      if (added.length === 0) return;
-      try {
-        identity.setFeatures([...enabled, ...added]);
-      } catch (error) {
-        return fail(error);
-      }
-      for (const feature of added) enabled.add(feature);
-      if (identity.identity.cluster !== '')
-        say(`the cluster uses new formats (${added.join(', ')}). Older versions cannot open its data`);
-      peers().repeatHello();
+      if (turnOn(features)) peers().repeatHello();
     },
     pending,
     obstacles: (members) => [...members].flatMap((id) => obstacleAt(id, pending())),

@@ -1,5 +1,5 @@
 // GET /api/v1/explain, on the dashboard and on every broker.
-import { invalidArgument, renameField, unavailable } from '../../core/errors.ts';
+import { invalidArgument, renameField } from '../../core/errors.ts';
 import { chartedFromProto } from '../../core/explain/change.ts';
 import { isWord, keepSelected } from '../../core/explain/topics.ts';
 import { limits } from '../../core/limits.ts';
@@ -10,7 +10,6 @@ import { checkParameters, choiceOf, listOf } from '../api/query-parameters.ts';
 import { route } from '../api/route.ts';
 import { completeJson, rangeOf } from '../queries/aggregate-routes.ts';
 import { nameWarnings } from '../queries/name-warnings.ts';
-import { isFromOldBroker, OLD_BROKER } from './explain.ts';
 
 /** The URL parameter for each field of the message. */
 const FIELDS = { host_ids: 'hosts', metrics: 'metric', start_time: 'start', end_time: 'end' };
@@ -25,10 +24,7 @@ export const explainRoutes = (pool: QueryPool, clock: Clock): Route[] => [
     const request = { hostIds, metrics, findOnset, k: countOf(query.get('k')), ...rangeOf(query, clock.now()) };
     const answer = await pool
       .call(
-        (client, deadlineMs, cancelled) =>
-          client
-            .explain(request, { deadlineMs, signal: cancelled })
-            .catch((error: unknown) => Promise.reject(isFromOldBroker(error) ? unavailable(OLD_BROKER) : error)),
+        (client, deadlineMs, cancelled) => client.explain(request, { deadlineMs, signal: cancelled }),
         callTimeoutFactor,
         { signal, hedges: false },
       )

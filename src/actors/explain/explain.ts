@@ -1,7 +1,7 @@
 // Implements Explain of MonitorService, and Compare, which brokers call on each other.
 //
 //   question ─▶ each shard's broker: scores its series, returns its best k ─▶ the best k of these
-import { invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
+import { invalidArgument, VedetteError } from '../../core/errors.ts';
 import {
   byScore,
   chartedToProto,
@@ -11,7 +11,7 @@ import {
 } from '../../core/explain/change.ts';
 import { decodeChanges, decodeQuestion, encodeChanges, encodeQuestion } from '../../core/explain/codec.ts';
 import { keepSelected, matchTopics } from '../../core/explain/topics.ts';
-import { type Millis, parseHostName } from '../../core/ids.ts';
+import type { Millis } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { isGlob, matchSeries } from '../../core/names.ts';
 import type { vedette } from '../../core/proto.ts';
@@ -21,8 +21,8 @@ import { createQueryQueue } from '../../streams/concurrency.ts';
 import { createPace, runWork, withDeadline } from '../../streams/run-work.ts';
 import type { MonitorService } from '../api/monitor-service.ts';
 import { checkPatterns, missingRows } from '../queries/check-request.ts';
-import { createGathering, type Gathered, type GatheringPorts } from '../queries/gather.ts';
-import { missingReason, shardsOf } from '../queries/list-hosts.ts';
+import { createGathering, type GatheringPorts } from '../queries/gather.ts';
+import { missingReason } from '../queries/list-hosts.ts';
 import { ceilMillis, floorMillis, parseInstant } from '../queries/timestamps.ts';
 import type { Reader } from '../reader/reader.ts';
 import { readChanges } from './read-changes.ts';
@@ -37,13 +37,8 @@ const NOTHING: FoundChanges = { changes: [], compared: 0, onsetMs: null, missing
 const ESTIMATE =
   'the values are estimates from the rollups of minutes, because the samples have expired or are too many';
 
-export const OLD_BROKER = 'a broker of release 0.1.0 cannot say what changed: upgrade it';
-export const isFromOldBroker = (error: unknown): boolean =>
-  error instanceof VedetteError && error.code === 'UNIMPLEMENTED';
-
 export function createExplain(ports: GatheringPorts & { readonly reader: Reader }): Explain {
-  const { clock, reader, directory } = ports;
-  const metOldBroker = new WeakSet<ExplainRequest>();
+  const { clock, reader } = ports;
   const gathering = createGathering<ExplainRequest, FoundChanges>(ports, {
     empty: NOTHING,
     timeoutFactor: 1,
@@ -52,12 +47,7 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
     startOf: (request) => periodsOf(request).beforeMs,
     read: (shards, request, signal) =>
       readChanges({ reader, shards, request, signal, pace: createPace(clock, signal) }),
-    ask: (client, asked, options) =>
-      client.compare(encodeQuestion(asked), options).then(decodeChanges, (error: unknown) => {
-        if (!isFromOldBroker(error)) throw error;
-        metOldBroker.add(asked.request);
-        throw unavailable(OLD_BROKER);
-      }),
+    ask: (client, asked, options) => client.compare(encodeQuestion(asked), options).then(decodeChanges),
   });
   const enqueue = createQueryQueue(limits.explain);
   const timedOut = () =>
@@ -68,22 +58,15 @@ export function createExplain(ports: GatheringPorts & { readonly reader: Reader 
   const limited = <T>(signal: AbortSignal | undefined, run: (signal: AbortSignal) => Promise<T>): Promise<T> =>
     withDeadline(clock, { timeoutMs: deadlineMs, timedOut, signal }, run);
 
-  const gather = (request: ExplainRequest, signal: AbortSignal): Promise<Gathered<FoundChanges>> =>
-    gathering.gather(request, true, signal).catch((error: unknown) => {
-      // Another broker would find the same, so this is an answer.
-      if (!metOldBroker.has(request) || !(error instanceof VedetteError) || error.code !== 'UNAVAILABLE') throw error;
-      return { partials: [], missing: shardsOf(request.hosts, directory, parseHostName), unconfirmed: [] };
-    });
-
   async function find(request: ExplainRequest, signal: AbortSignal): Promise<vedette.v1.IExplainResponse> {
-    const { partials, missing, unconfirmed } = await gather(request, signal);
+    const { partials, missing, unconfirmed } = await gathering.gather(request, true, signal);
     const { changes: all, reason } = keepSelected(
       partials.flatMap(({ changes }) => changes),
       request.metrics,
     );
     const missingThrough = partials.flatMap(({ missingThroughMs }) => missingThroughMs ?? []);
     const reasons = [
-      ...(missing.length === 0 ? [] : [missingReason(missing), ...(metOldBroker.has(request) ? [OLD_BROKER] : [])]),
+      ...(missing.length === 0 ? [] : [missingReason(missing)]),
       ...(unconfirmed.length === 0 ? [] : [`${missingReason(unconfirmed)}: recent rows may be missing`]),
       ...(missingThrough.length === 0 ? [] : [missingRows(Math.max(...missingThrough))]),
       ...(partials.some(({ isEstimate }) => isEstimate) ? [ESTIMATE] : []),

@@ -1,6 +1,6 @@
 // The handshake between two brokers: each checks the other's hello before it sends anything else. In a hello (streams/envelope.ts),
 // `incarnation` identifies the data directory, `runId` the process, and `founding` the flags with which the cluster was founded.
-import { unreadable } from '../../core/control/features.ts';
+import { REQUIRED_FEATURES, unreadable } from '../../core/control/features.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import type { BrokerId, ClusterId } from '../../core/ids.ts';
 import type { PeerHello } from '../../streams/envelope.ts';
@@ -79,6 +79,11 @@ export function outdatedRefusal(hello: Pick<PeerHello, 'broker' | 'features'>, m
   const missing = unreadable(mine.features?.enabled ?? [], hello.features);
   if (missing.length === 0) return null;
   const { broker } = hello;
+  if (unreadable(REQUIRED_FEATURES, hello.features).length > 0)
+    return {
+      code: 'FAILED_PRECONDITION',
+      reason: `${broker} runs vedette 0.1.0, which cannot be in one cluster with the version of ${mine.broker}. Stop all brokers of 0.1.0, upgrade them, and start them again with the same data directories`,
+    };
   return {
     code: 'FAILED_PRECONDITION',
     reason: `${broker} runs an older version of vedette, which cannot read the formats of this cluster (${missing.join(', ')}). Upgrade ${broker} and start it again with the same data directory, or run "vedette cluster remove ${broker}"`,

@@ -1,5 +1,4 @@
 // Lists of label names or values. They travel as selections of series, and each name or value of the answer is a series with that one label.
-// A broker of release 0.1.0 ignores the parameter that asks for this, and answers with whole series, which give the same list.
 import { invalidArgument } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { labelTexts } from '../../core/prometheus/selector.ts';

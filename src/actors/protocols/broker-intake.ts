@@ -2,6 +2,7 @@
 // their hosts.
 import { unavailable, type VedetteError } from '../../core/errors.ts';
 import type { InternSchema } from '../../core/frame-check.ts';
+import type { SampleRecord } from '../../core/frame.ts';
 import type { HostId, Millis, ShardId } from '../../core/ids.ts';
 import { limits } from '../../core/limits.ts';
 import { ReportingHosts } from '../../core/protocols/reporting-hosts.ts';
@@ -16,7 +17,6 @@ import { type BatchSplit, createBatchSplit } from '../ingest/batch-split.ts';
 import type { Gatherer } from '../ingest/gatherer.ts';
 import type { RowQueue } from '../ingest/row-queue.ts';
 import type { RefusedSamples } from '../shard/row-proposal.ts';
-import type { Records } from '../shard/rows-codec.ts';
 import { createSampleIntake, type Refusal, type SampleIntake } from './sample-intake.ts';
 
 export interface BrokerIntake extends SampleIntake {
@@ -30,8 +30,6 @@ export interface BrokerIntakePorts {
   readonly shardOf: (host: HostId) => ShardId;
   readonly queue: Pick<RowQueue, 'add'>;
   readonly intern: InternSchema;
-  /** True once all brokers can read records of samples. */
-  readonly takesRecords: () => boolean;
   readonly config: () => ClusterConfig;
   readonly clock: Clock;
   readonly random: Random;
@@ -43,13 +41,12 @@ type Parts = ReturnType<BatchSplit['finish']>;
 const { acknowledgeMs, blockIdleMs, proposalsAtOnce } = limits.protocols;
 
 export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
-  const { router, queue, clock, config, takesRecords } = ports;
+  const { router, queue, clock, config } = ports;
   const hosts = new ReportingHosts();
   let beatsDueAt: Millis = Number.NEGATIVE_INFINITY;
 
-  function* partsOf({ rows, samples }: Records): Work<Parts> {
+  function* partsOf(samples: readonly SampleRecord[]): Work<Parts> {
     const split = createBatchSplit(ports.shardOf);
-    yield* each(rows, 100, (some) => split.add(some));
     yield* each(samples, 100, (record) => split.addSamples(record));
     return split.finish();
   }
@@ -111,7 +108,6 @@ export function createBrokerIntake(ports: BrokerIntakePorts): BrokerIntake {
     ...ports,
     hosts,
     sink: {
-      takesRecords,
       acceptedTimes: () => acceptedTimes(clock, config()),
       async store(records, signal, sender) {
         const parts = await runWork(partsOf(records), clock, signal);

@@ -1,16 +1,14 @@
 // Takes the samples of other programs: bodies of remote write and OTLP, and the results of recording rules.
 //
 //   body ─▶ parser ─▶ blocks and columns ─▶ records ─▶ sink ─▶ acknowledged by a quorum ─▶ answer
-//                                              └─▶ rows, while release 0.1.0 must be able to read them
 //
 // Invariant: UNAVAILABLE depends on the brokers and on other requests, never on the request itself. Senders repeat such a request for ever.
 import { describeError, invalidArgument, unavailable, VedetteError } from '../../core/errors.ts';
 import type { AcceptedTimes, InternSchema } from '../../core/frame-check.ts';
+import type { SampleRecord } from '../../core/frame.ts';
 import type { HostId } from '../../core/ids.ts';
-import { formerHostId } from '../../core/instances.ts';
 import { limits } from '../../core/limits.ts';
 import { vedette } from '../../core/proto.ts';
-import { oldRowsOf } from '../../core/protocols/old-rows.ts';
 import { reportFromOtlp } from '../../core/protocols/otlp-metrics.ts';
 import { decodeOtlp, measureOtlp } from '../../core/protocols/otlp-request.ts';
 import { readRemoteWrite } from '../../core/protocols/remote-write.ts';
@@ -30,7 +28,6 @@ import { runWork, whenAborted } from '../../streams/run-work.ts';
 import { hostCheck } from '../access/tokens.ts';
 import { TOKEN_HOST_LENGTH_MAX, TOKEN_HOSTS_MAX } from '../api/caller.ts';
 import type { CallContext } from '../api/monitor-service.ts';
-import type { Records } from '../shard/rows-codec.ts';
 import { expandSnappy } from '../stores/native-functions.ts';
 
 /** The samples of a request that were not stored. */
@@ -42,15 +39,13 @@ export interface Refusal {
 
 /** Brings samples to the brokers that store them. */
 export interface SampleSink {
-  /** False while some broker can read only rows. */
-  takesRecords(): boolean;
   acceptedTimes(): AcceptedTimes;
   /**
    * Resolves when a quorum has the samples, except those that were refused.
    * @param sender names the connection that they came from.
    * @throws VedetteError UNAVAILABLE, or the reason of `signal`.
    */
-  store(records: Records, signal: AbortSignal, sender?: string): Promise<Refusal>;
+  store(records: readonly SampleRecord[], signal: AbortSignal, sender?: string): Promise<Refusal>;
 }
 
 /** Both methods throw VedetteError UNAVAILABLE if the brokers take too long, or too many samples are waiting. Trying again is harmless. */
@@ -119,21 +114,18 @@ export function createSampleIntake(ports: SampleIntakePorts): SampleIntake {
     });
   });
 
-  function* recordsOf({ read, showsLife }: Request, batch: SampleBatch): Work<Records> {
+  function* recordsOf({ read, showsLife }: Request, batch: SampleBatch): Work<readonly SampleRecord[]> {
     yield* read(batch);
-    const takesRecords = sink.takesRecords();
-    if (showsLife) hosts.note(batch, clock.monotonic(), takesRecords ? undefined : formerHostId);
-    const samples = yield* batch.records(intern);
-    if (takesRecords) return { rows: [], samples };
-    const rows = yield* oldRowsOf(samples, intern, (count, reason) => {
-      batch.accepted -= count;
-      batch.reject(count, reason);
-    });
-    return { rows, samples: [] };
+    if (showsLife) hosts.note(batch, clock.monotonic());
+    return yield* batch.records(intern);
   }
 
   /** Decoded bodies take turns, or many small requests would fill the memory together. There is one thread anyway. */
-  async function readInTurn(request: Request, batch: SampleBatch, signal: AbortSignal): Promise<Records> {
+  async function readInTurn(
+    request: Request,
+    batch: SampleBatch,
+    signal: AbortSignal,
+  ): Promise<readonly SampleRecord[]> {
     const read = () => runWork(recordsOf(request, batch), clock, signal);
     if (request.measure === undefined) return read();
     return ((await runWork(request.measure(), clock, signal)) > largeBytes ? large : small)(read, signal);

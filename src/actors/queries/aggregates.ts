@@ -31,8 +31,6 @@ export interface AggregatesPorts {
   readonly clock: Clock;
   readonly reach: ReachShard;
   readonly reader: Reader;
-  /** True once the feature `samples` is on. Before that, nothing is derived, and a broker may not know selectors such as `{state=}`. */
-  readonly hasSamples: () => boolean;
 }
 
 export function createAggregates(ports: AggregatesPorts): Aggregates {
@@ -76,7 +74,7 @@ export function createAggregates(ports: AggregatesPorts): Aggregates {
     const [missing, unconfirmed] = [new Set<ShardId>(), new Set<ShardId>()];
     const run = <T>(work: Work<T>): Promise<T> => runWork(work, clock, signal);
     async function read(asked: ReduceRequest): Promise<readonly PartialResult[]> {
-      const exact = ports.hasSamples() ? withoutDoubles(asked) : asked;
+      const exact = withoutDoubles(asked);
       const wider = withOldAgents(exact);
       const gathered = await gathering.gather(wider?.request ?? exact, eventual, signal);
       for (const shard of gathered.missing) missing.add(shard);

@@ -51,8 +51,6 @@ export interface ShardPorts
   readonly budget: WindowBudget;
   readonly seriesMemory: SeriesMemory;
   readonly seriesLimits: () => SeriesLimits;
-  /** False until all brokers can read records of samples. */
-  readonly mayLogSamples: () => boolean;
   /** Shared by all shards of this broker. */
   readonly schemas: SchemaCache;
   readonly tick: Tick;
@@ -111,7 +109,6 @@ export function createShard(ports: ShardPorts): Shard {
     self,
     series: () => series,
     seriesLimits: ports.seriesLimits,
-    mayLogSamples: ports.mayLogSamples,
     isFilingBehind: () => isFilingBehind,
     intern: ports.schemas.intern,
     schemas,
@@ -129,7 +126,6 @@ export function createShard(ports: ShardPorts): Shard {
     heartbeats: ports.heartbeats,
     heartbeatMs: ports.heartbeatMs,
     lostTime: ports.lostTime,
-    mayRemove: ports.mayLogSamples,
     series: () => series,
     announce: (update) => proposer.announce(update),
   });

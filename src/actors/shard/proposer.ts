@@ -50,8 +50,6 @@ export interface Proposer {
 export interface ProposerPorts extends Omit<SampleFilterPorts, 'isLogged'> {
   readonly raft: RaftGroup;
   readonly window: WritableWindow;
-  /** False until all brokers can read records of samples. */
-  readonly mayLogSamples: () => boolean;
   /** True while the files are behind the log. An import then has to wait, or it would fill the log, and live rows would be refused. */
   readonly isFilingBehind: () => boolean;
   readonly schemas: SchemaTable;
@@ -341,10 +339,8 @@ function headBytes({ rows, samples = [], hosts }: LeaderProposal, isLogged: (sch
 }
 
 /** Returns the reason why the leader cannot take a proposal now; null if it can. */
-function refusalOf({ samples = [], isImport }: LeaderProposal, ports: ProposerPorts): NotDone | null {
+function refusalOf({ isImport }: LeaderProposal, ports: ProposerPorts): NotDone | null {
   const { id, status } = ports.raft;
-  if (samples.length > 0 && !ports.mayLogSamples())
-    return notDone('UNAVAILABLE', 'the new formats are not on yet', status.leader);
   if (isImport === true && ports.isFilingBehind())
     return notDone('RESOURCE_EXHAUSTED', `the history files of ${id} are behind its log`, status.leader);
   return null;

@@ -15,7 +15,6 @@ export interface HostHint {
 
 export interface RowProposal {
   readonly rows: readonly HostRows[];
-  /** Only once the feature `samples` is on (core/control/features.ts). */
   readonly samples?: readonly SampleRecord[];
   readonly hosts: readonly HostHint[];
   /** True if the leader may keep it until its next tick (tick.ts). */

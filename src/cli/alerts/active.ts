@@ -23,9 +23,6 @@ function stateText({ state, acknowledged, heldBy, replacedBy = [] }: Json<'Alert
 const notifiedText = ({ notified, refusedBy }: Json<'Alert'>): string =>
   notified.map((name) => (refusedBy.includes(name) ? `${name} (refused)` : name)).join(', ') || '–';
 
-/** Brokers of release 0.1.0 do not send these fields. */
-const FORMER = { severity: 'warning', acknowledged: null, heldBy: '', refusedBy: [], explanation: null };
-
 /** Says which rules fail. Their alerts are missing from every list. */
 export async function warnOfFailingRules(ask: AskBrokers): Promise<void> {
   const [alert, recording] = await Promise.all([ask('GET /api/v1/alerts/rules'), ask('GET /api/v1/recording-rules')]);
@@ -51,7 +48,7 @@ export async function list(values: Values): Promise<number> {
     if (error instanceof VedetteError && error.field === 'logLines') return ask('GET /api/v1/alerts');
     throw error;
   });
-  const alerts = answer.alerts.map((alert): Json<'Alert'> => ({ ...FORMER, ...alert }));
+  const { alerts } = answer;
   if (values.switch('json')) print(jsonLine(answer));
   else if (alerts.length === 0) print(answer.complete ? 'There are no active alerts.\n' : 'No alert is known.\n');
   else

@@ -10,10 +10,10 @@ import {
 } from './built-in.ts';
 import { parseStoredReceiver, withFormerKeys } from './former-keys.ts';
 import { receiverSecrets, shownReceiver } from './receiver-secrets.ts';
-import { newFieldOf, parseReceiver, type Receiver } from './receiver.ts';
+import { parseReceiver, type Receiver } from './receiver.ts';
 import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
-import { NEW_SILENCE_FIELDS, parseSilence, type Silence } from './silence.ts';
+import { parseSilence, type Silence } from './silence.ts';
 import { storedRule } from './stored-rule.ts';
 
 const needsMatchers = (field: string | undefined): Format[] =>
@@ -34,7 +34,7 @@ export const ruleKind = documentKind({
   onlyAnswered: ['error', 'errorUnknown'],
   read: parseStoredRule,
   parse: (name, written) => parseRule(name, withBuiltIn(name, written)),
-  stored: (rule, has) => storedRule(has('jobs') ? rule : withFormerMetric(rule), has('alerts')),
+  stored: (rule, has) => storedRule(has('jobs') ? rule : withFormerMetric(rule)),
   formats: ({ metric }): Format[] => {
     const feature = FORMAT_OF_METRIC.get(metric);
     return feature === undefined ? [] : [{ feature, field: 'metric', what: metric }];
@@ -54,10 +54,7 @@ export const silenceKind = documentKind({
     return parseSilence(written, now);
   },
   stored: ({ by, ...silence }: Silence, has) => ({ ...silence, ...(has('people') && { by }) }),
-  formats: (silence) => [
-    ...NEW_SILENCE_FIELDS.filter((field) => field in silence).map((field): Format => ({ feature: 'alerts', field })),
-    ...needsMatchers(silence.matchers && 'matchers'),
-  ],
+  formats: (silence) => needsMatchers(silence.matchers && 'matchers'),
   shown: (silence) => silence,
 });
 
@@ -76,11 +73,8 @@ export const receiverKind = documentKind({
   },
   stored: ({ former, ...receiver }: Receiver, has) => ({ ...receiver, ...(has('pagerduty-keys') && { former }) }),
   formats(receiver) {
-    const field = newFieldOf(receiver);
-    const what = field === 'kind' ? `the kind ${receiver.kind}` : field;
-    const ofAlerts: Format[] = field === undefined || what === undefined ? [] : [{ feature: 'alerts', field, what }];
     const ofLines: Format[] = receiver.logLines ? [{ feature: 'log-lines', field: 'logLines' }] : [];
-    return [...needsMatchers(matchersFieldOf(receiver)), ...ofAlerts, ...ofLines];
+    return [...needsMatchers(matchersFieldOf(receiver)), ...ofLines];
   },
   shown: shownReceiver,
   secrets: receiverSecrets,

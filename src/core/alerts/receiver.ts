@@ -42,9 +42,9 @@ export interface Receiver extends Routing {
   readonly secret: string;
   /** The address of the dashboard for browsers. Without it, messages have no links. */
   readonly dashboard: string;
-  /** The URL of an HTTP proxy, or `NO_PROXY`. Without it, the environment decides. Release 0.1.0 cannot read a receiver that has this field. */
+  /** The URL of an HTTP proxy, or `NO_PROXY`. Without it, the environment decides. */
   readonly proxy?: string;
-  /** The certificates to trust instead of the usual ones, as PEM. Release 0.1.0 cannot read this field either. */
+  /** The certificates to trust instead of the usual ones, as PEM. */
   readonly ca?: string;
   /** Messages have the journal's lines. Needs the format `log-lines`. */
   readonly logLines?: true;
@@ -174,12 +174,6 @@ export function parseConnection(proxy: string, ca: string): Pick<Receiver, 'prox
   if (ca.includes('PRIVATE KEY')) throw invalidArgument('ca', 'ca contains a private key: give only the certificate');
   return { ...(proxy !== '' && { proxy }), ...(ca !== '' && { ca }) };
 }
-
-const NEW_KINDS: readonly ReceiverKind[] = ['ntfy', 'pagerduty', 'heartbeat'];
-
-/** The field for which the cluster needs the feature `alerts` (core/control/features.ts); undefined if release 0.1.0 can read them all. */
-export const newFieldOf = (receiver: Receiver): string | undefined =>
-  NEW_KINDS.includes(receiver.kind) ? 'kind' : ['proxy', 'ca', ...ROUTING_FIELDS].find((field) => field in receiver);
 
 /** Problems that do not keep a receiver from being stored. */
 export function warningsAboutReceiver(receiver: Receiver): string[] {

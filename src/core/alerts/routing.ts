@@ -21,7 +21,7 @@ export interface Match {
   readonly matchers?: readonly string[];
 }
 
-/** Fields without an effect are left out, so that release 0.1.0 can read a receiver that does not use them. */
+/** Fields without an effect are left out. */
 export interface Routing {
   readonly match?: Match;
   /** The receiver gets only the alerts that go to no other receiver. */

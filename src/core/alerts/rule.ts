@@ -107,9 +107,6 @@ export function checkName(name: string, field = 'name'): string {
   );
 }
 
-/** True if release 0.1.0 accepts this name for a rule. */
-export const isFormerName = (name: string): boolean => NAME.test(name);
-
 /** A rule may have a name in any script. @throws VedetteError INVALID_ARGUMENT naming `name`. */
 export function checkRuleName(name: string): void {
   if (RULE_NAME.test(name)) return;

@@ -11,7 +11,7 @@ import { type RuleJson } from './rule.ts';
 import { type Labels, type Selectable, rulesOf, selectAlerts } from './selection.ts';
 import { isWithin, nextChange, parseWeekly, type Weekly } from './weekly.ts';
 
-/** Optional fields are left out if they have no effect, so that release 0.1.0 can read a silence that does not use them. */
+/** Optional fields are left out if they have no effect. */
 export interface Silence {
   /** Names or globs. Empty matches all. */
   readonly hosts: readonly string[];
@@ -28,9 +28,6 @@ export interface Silence {
   /** The owner of the token that saved it last. The route sets it, never the user. */
   readonly by?: string;
 }
-
-/** The fields that need the feature `alerts` (core/control/features.ts). */
-export const NEW_SILENCE_FIELDS = ['labels', 'from', 'weekly'] as const;
 
 /** The `until` of a weekly silence without an end. Programs expect a time there. */
 export const NO_END: Millis = Date.UTC(9999, 0);

@@ -22,7 +22,6 @@ export const annotationKind: ServedKind<Annotation, '/api/v1/annotations'> = {
   path: '/api/v1/annotations',
   key: 'id',
   read: (_, stored) => parseAnnotation(stored, null),
-  formats: () => [{ feature: 'alerts', field: 'text', what: 'an annotation' }],
   quota: { size: limits.annotations.stored, evicts: true },
   audit: { deleted: (id, annotation) => `deleted the annotation ${id} ${JSON.stringify(annotation?.text ?? '')}` },
 };

@@ -95,11 +95,7 @@ export const checkKind = documentKind({
     return parseStoredCheck(storedJson({ check, createdMs, sinceMs: sinceOf(check, before, now) }), 0);
   },
   stored: (stored: StoredCheck) => storedJson(stored),
-  formats: ({ check }) => [
-    { feature: 'alerts', field: 'name', what: 'a check' },
-    ...probeFormats(check),
-    ...jobFormats(check),
-  ],
+  formats: ({ check }) => [...probeFormats(check), ...jobFormats(check)],
   quota: limits.checks,
   // A new version would void the votes, and files are applied again and again.
   keepsVersion: true,

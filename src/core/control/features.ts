@@ -3,7 +3,7 @@ import { VedetteError } from '../errors.ts';
 
 /**
  * `samples`: records of samples in proposals, log entries and snapshots (core/series).
- * `alerts`: the fields of rules, alerts, silences and receivers that release 0.1.0 would misread or drop; and checks, which it would not run.
+ * `alerts`: checks, dashboards, and more fields of rules, alerts, silences and receivers. Entries before its switch are applied as 0.1.0 did.
  * `token-labels`: tokens that are bound to labels. Release 0.2.0 would ignore them, and give such a token the secrets of all checks.
  * `pagerduty-keys`: the former keys of a receiver, for which release 0.2.0 would ignore it; and the key of each delivery (alerts/former-keys.ts).
  * `matchers`: the fields `matchers` and `fallback`. Release 0.2.0 would ignore a silence or a receiver that has one.
@@ -42,6 +42,9 @@ export const FEATURES = [
   'release-0.4',
 ] as const;
 export type Feature = (typeof FEATURES)[number];
+
+/** A broker turns these on when it starts, also with --hold-formats. Only release 0.1.0 lacks them, and it cannot be a peer. */
+export const REQUIRED_FEATURES: readonly Feature[] = ['samples', 'alerts'];
 
 export const isFeature = (name: unknown): name is Feature => FEATURES.some((feature) => feature === name);
 

@@ -65,9 +65,8 @@ function* novelties(dashboard: Dashboard): Generator<string> {
 
 function formats(dashboard: Dashboard): Format[] {
   const [novelty] = novelties(dashboard);
-  const first: Format = { feature: 'alerts', field: 'name', what: 'a dashboard' };
-  if (novelty === undefined) return [first];
-  return [first, { feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` }];
+  if (novelty === undefined) return [];
+  return [{ feature: 'grafana-dashboards', field: 'panels', what: `a dashboard with ${novelty}` }];
 }
 
 /** A name is a part of a URL's path, where proxies change slashes and dots. @throws VedetteError INVALID_ARGUMENT naming `name`. */

@@ -55,10 +55,6 @@ export const protocols = {
   forwardBytesPerMs: 200,
   /** Its call to a broker ends after this time. Prometheus gives up after half of it. */
   forwardDeadlineMs: 60_000,
-  /** The interval at which a dashboard asks brokers that take only rows whether they have been upgraded. */
-  askOldBrokersMs: 10_000,
-  /** About how many values one batch for such a broker has, so that each is soon acknowledged. */
-  batchValues: 20_000,
 } as const;
 
 /** Rows sent to another system by remote write. */

@@ -76,7 +76,5 @@ export const recordingRuleKind = documentKind({
   read: parseStoredRecordingRule,
   parse: parseRecordingRule,
   stored: recordingJson,
-  formats: ({ prometheus }) =>
-    prometheus === null ? [] : [{ feature: 'alerts', field: 'prometheus', what: 'a rule of Prometheus' }],
   shown: recordingJson,
 });

@@ -17,14 +17,13 @@ import type { MonitorClient } from '../../api/monitor-client.ts';
 import type { SampleQueue } from '../../stores/queue.ts';
 import type { ReporterPorts } from '../broker-link.ts';
 import { createProblemLog } from '../problem-log.ts';
-import { type Refusal, writeAsRows } from './write-as-rows.ts';
 
-export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'version' | 'clock' | 'random' | 'warn'> {
+export interface ScrapeSenderPorts extends Pick<ReporterPorts, 'agentId' | 'clock' | 'random' | 'warn'> {
   readonly hostId: HostId;
   readonly queue: SampleQueue;
   /** The address of the broker that has the agent's session; null while there is none. */
   readonly broker: () => string | null;
-  readonly clients: (address: string) => Pick<MonitorClient, 'write' | 'reportMetrics'>;
+  readonly clients: (address: string) => Pick<MonitorClient, 'write'>;
   /** Is told what the brokers have refused of a scrape, or ''. Returns true if it writes that to the log itself. */
   readonly answered?: (target: string, problem: string) => boolean;
   readonly signal: AbortSignal;
@@ -35,6 +34,8 @@ export interface ScrapeSender {
   /** Call this when a scrape was added to the queue. */
   recorded(): void;
 }
+
+type Refusal = Pick<vedette.v1.WriteResponse, 'rejected' | 'reason'>;
 
 interface Sending {
   readonly sequence: number;
@@ -146,25 +147,12 @@ function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: 
     return error.code === 'INVALID_ARGUMENT' || (error.code === 'RESOURCE_EXHAUSTED' && error.field === 'body');
   }
 
-  async function write(
-    client: ReturnType<ScrapeSenderPorts['clients']>,
-    body: Uint8Array,
-    showsLife: boolean,
-  ): Promise<Refusal> {
-    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !showsLife };
-    try {
-      return await client.write(request, { deadlineMs: requestMs, signal });
-    } catch (error) {
-      if (error instanceof VedetteError && error.code === 'UNIMPLEMENTED') return writeAsRows(client, body, ports);
-      throw error;
-    }
-  }
-
   return async function sendUntilAnswered(
     sequence: number,
     scrape: vedette.v1.QueuedScrape,
     body: Uint8Array,
   ): Promise<Refusal> {
+    const request = { format: vedette.v1.WriteFormat.REMOTE_WRITE_2, body, noHeartbeats: !scrape.showsLife };
     for (let failures = 0; !signal.aborted && sequence >= queue.firstSequence; ) {
       const address = ports.broker();
       if (address === null) {
@@ -172,7 +160,7 @@ function createRequestSender(ports: ScrapeSenderPorts, reportFailure: (problem: 
         continue;
       }
       try {
-        return await write(ports.clients(address), body, scrape.showsLife);
+        return await ports.clients(address).write(request, { deadlineMs: requestMs, signal });
       } catch (error) {
         const reason = describeError(error);
         if (isFinal(error, scrape)) return { rejected: 0, reason };

@@ -66,8 +66,6 @@ export interface HostStatesPorts {
   /** The heartbeat interval of agents. Assumed for each host until its first heartbeat arrives here. */
   readonly heartbeatMs: () => Millis;
   readonly lostTime: () => LostTime;
-  /** False until all brokers know the state `removed`. */
-  readonly mayRemove: () => boolean;
   readonly series: () => SeriesStore;
   readonly announce: (update: HostUpdate) => void;
 }
@@ -212,7 +210,7 @@ export function createHostStates(ports: HostStatesPorts): HostStates {
     if (isDropped === true || kind === 'target' || (isAway(state) && stateOf(host) === state)) close(host);
     else open(host);
     // A node that falls silent after it has announced its leaving has not failed. The alerts know that, too (alerts/host-list.ts).
-    if (stateOf(host) === 'offline' && isLeaving(hosts.get(host)) && ports.mayRemove()) tell(host, 'remove');
+    if (stateOf(host) === 'offline' && isLeaving(hosts.get(host))) tell(host, 'remove');
   }
 
   function checkRemoval(host: HostId): void {
