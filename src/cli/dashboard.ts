@@ -160,7 +160,7 @@ async function runDashboard(values: Values): Promise<number> {
   const tokens = createKnownTokens({ pool: dashboard.pool, fetchJson, isBrokerLocal, clock, warn });
   const askBrokers = createAskBrokers(dashboard.pool, clock, fetchJson);
   const logins = createBrokerLogins(askBrokers, tokens, clock);
-  const brokers = createSignOnClient({ pool: dashboard.pool, fetchJson, tokens, clock });
+  const brokers = createSignOnClient({ pool: dashboard.pool, fetchJson, tokens, clock, warn });
   const gate = createGate({ tokens, noteUse: logins.noteUse, clock, needsTokens: certificates !== null, warn });
   const login = loginRoutes({ check: gate.check, logins, isEncrypted: certificates !== null, basePath });
   const sessions = startWebTransport({
@@ -181,7 +181,7 @@ async function runDashboard(values: Values): Promise<number> {
     mcpRoute({ routes: dashboard.routes, version: programVersion(), clock }),
     webTransportRoute(sessions),
     ...login,
-    ...browserRoutes({ brokers, isEncrypted: certificates !== null, basePath, warn }),
+    ...browserRoutes({ brokers, isEncrypted: certificates !== null, basePath, clock, warn }),
   ];
   const http = await startHttpServer({
     address,
@@ -190,7 +190,7 @@ async function runDashboard(values: Values): Promise<number> {
     files,
     publicHosts,
     certificates,
-    gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, warn }),
+    gate: loginProxy === null ? gate : createProxyGate(loginProxy, { gate, tokens, brokers, clock, warn }),
   });
   const sockets = startWsServer(http, STREAM_PATH, gate);
   const subscription = merge(sockets.connections, sessions.connections).subscribe(connections);

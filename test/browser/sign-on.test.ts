@@ -238,9 +238,9 @@ test('while the provider hangs, logins and tokens keep working, and a new login 
   const [anna, late, other] = [await logIn('anna'), await newPage(), await newPage()];
   provider.hangs = true;
   const [saved, role] = await Promise.all([
-    change({}),
+    // A broker keeps the provider's addresses for a moment, but not across a change.
+    change({}).finally(() => late.goto(`${url}/login/start`)),
     roleOf(anna),
-    late.goto(`${url}/login/start`),
     logInWithToken(other, url),
   ]).finally(() => (provider.hangs = false));
   assert.is(role, 'operator');

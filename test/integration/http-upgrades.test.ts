@@ -1,12 +1,15 @@
-// Requests that the HTTP server meets before any route: offers to upgrade, and very long request lines.
+// Requests that the HTTP server meets before any route: offers to upgrade, very long request lines, and requests in a row.
 import { strict as assert } from 'node:assert';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { json, text } from 'node:stream/consumers';
+import { connect as connectTls } from 'node:tls';
 import { suite } from 'uvu';
 import type { Route } from '../../src/actors/api/http-route.ts';
+import type { Certificates } from '../../src/actors/transports/certificates.ts';
 import { type HttpServer, startHttpServer } from '../../src/actors/transports/http-server.ts';
+import { issue } from '../support/probe-servers.ts';
 
 const test = suite('upgrades and long requests');
 
@@ -59,6 +62,29 @@ test('a request line may name thousands of hosts, and the answer to a longer one
   assert.match(JSON.stringify(body), /must not be larger than 1 MiB/);
   assert.match(await text(connect(server.port, '127.0.0.1').end('what?\r\n\r\n')), /^HTTP\/1.1 400 /);
   await stop(server);
+});
+
+test('over HTTPS, a request that arrives before the last answer has drained is answered, too', async () => {
+  const { cert, key } = await issue('server', { days: 1, hosts: ['127.0.0.1'] });
+  const loaded = { ca: Buffer.from(cert), own: { cert, key } };
+  const follow = (listener: (now: unknown) => void) => (listener(loaded), () => {});
+  const server = await startHttpServer({
+    address: '127.0.0.1:0',
+    routes: [...ROUTES, { method: 'GET', path: '/large', access: 'viewer', handle: () => new Uint8Array(30_000_000) }],
+    certificates: { role: 'dashboard', current: loaded, follow } as unknown as Certificates,
+  });
+  const body = JSON.stringify('x'.repeat(50_000));
+  const put = (more = '') =>
+    `PUT /echo HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n${more}\r\n${body}`;
+  try {
+    const socket = connectTls({ host: '127.0.0.1', port: server.port, ca: cert });
+    socket.write('GET /large HTTP/1.1\r\nHost: a\r\n\r\n');
+    await once(socket, 'readable');
+    socket.write(put() + put('Connection: close\r\n'));
+    assert.equal((await text(socket)).match(/HTTP\/1.1 200 /g)?.length, 3);
+  } finally {
+    await stop(server);
+  }
 });
 
 test.run();

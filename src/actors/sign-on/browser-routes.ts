@@ -1,7 +1,11 @@
 // The part of a dashboard in single sign-on (openid.ts): it redirects the browser, and sets its cookies.
+import { cached } from '../../core/cached.ts';
 import { describeError } from '../../core/errors.ts';
 import { limits } from '../../core/limits.ts';
 import { problemOf, refusal } from '../../core/sign-on/roles.ts';
+import { toUrl } from '../../core/url.ts';
+import type { Clock } from '../../streams/clock.ts';
+import { withBudget } from '../../streams/warning-budget.ts';
 import { type Headers, sessionCookie } from '../access/token-header.ts';
 import type { Reply, Route } from '../api/http-route.ts';
 import { route } from '../api/route.ts';
@@ -13,6 +17,7 @@ export interface BrowserPorts {
   /** True if the dashboard uses HTTPS. */
   readonly isEncrypted: boolean;
   readonly basePath: string;
+  readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
 
@@ -24,16 +29,27 @@ const ATTEMPT = new RegExp(`(?:^|; *)${PREFIX}([\\w-]+)=([^;]*)`, 'g');
 const attemptsIn = ({ cookie }: Headers) =>
   [...String(cookie).matchAll(ATTEMPT)].map(([{ length }, state = '', value = '']) => ({ state, value, length }));
 
-export function browserRoutes({ brokers, isEncrypted, basePath, warn }: BrowserPorts): Route[] {
+/** Returns null if the address of the provider's page does not ask for the scope `groups`. */
+function withoutGroups(address: string): string | null {
+  const url = toUrl(address);
+  const scopes = url.searchParams.get('scope')?.split(' ') ?? [];
+  url.searchParams.set('scope', scopes.filter((scope) => scope !== 'groups').join(' '));
+  return scopes.includes('groups') ? url.href : null;
+}
+
+export function browserRoutes({ brokers, isEncrypted, basePath, clock, warn }: BrowserPorts): Route[] {
   const { attemptMs, attemptsBytesMax, nextLengthMax } = limits.signOn;
+  /** Each problem has its own budget, so that strangers cannot hide why a person has no role. */
+  const warnings = new Map<string, typeof warn>();
 
   /** An empty value deletes the cookie. */
   const attemptCookie = (state: string, value = ''): string =>
     `${PREFIX}${state}=${value}; Path=${basePath}/login; Max-Age=${value === '' ? 0 : attemptMs / 1000}; HttpOnly; SameSite=Lax${isEncrypted ? '; Secure' : ''}`;
 
   function refused(error: unknown, next: string, cookies: readonly string[] = []): Reply {
-    warn(`single sign-on failed: ${describeError(error)}`);
-    return goTo(`${basePath}/login?next=${encodeURIComponent(next)}#${problemOf(error) ?? 'sso-later'}`, cookies);
+    const problem = problemOf(error) ?? 'sso-later';
+    cached(warnings, problem, () => withBudget(warn, clock))(`single sign-on failed: ${describeError(error)}`);
+    return goTo(`${basePath}/login?next=${encodeURIComponent(next)}#${problem}`, cookies);
   }
 
   function pageOf(asked: string | null): string {
@@ -42,24 +58,33 @@ export function browserRoutes({ brokers, isEncrypted, basePath, warn }: BrowserP
     return [page, page.replace(/\?.*/, '')].find(fits) ?? `${basePath}/`;
   }
 
+  /** @param used the cookie that ends an attempt whose scopes the provider has refused. This one then leaves out `groups`. */
+  async function begin(redirectUri: string, next: string, headers: Headers, used?: string): Promise<Reply> {
+    const ended = used === undefined ? [] : [used];
+    try {
+      const { url, state, verifier } = await brokers.start({ redirectUri });
+      const fallback = withoutGroups(url);
+      const mayRetry = used === undefined && fallback !== null;
+      const kept = new URLSearchParams({ verifier, redirectUri, next, ...(mayRetry && { mayRetry: 'yes' }) });
+      const cookie = attemptCookie(state, kept.toString());
+      let bytes = cookie.length;
+      const dropped = attemptsIn(headers)
+        .toReversed()
+        .filter(({ length }) => (bytes += length) > attemptsBytesMax)
+        .map((attempt) => attemptCookie(attempt.state));
+      return goTo(mayRetry ? url : (fallback ?? url), [cookie, ...ended, ...dropped]);
+    } catch (error) {
+      return refused(error, next, ended);
+    }
+  }
+
   return [
     // The error would tell strangers about the brokers.
     route('GET /login/options', () => brokers.options().catch(() => ({ hasProvider: false, complete: false }))),
-    route('GET /login/start', async ({ query, headers }) => {
-      const next = pageOf(query.get('next'));
+    route('GET /login/start', ({ query, headers }) => {
       // A false Host does no harm, because the provider accepts only the addresses that are registered with it.
       const redirectUri = `${isEncrypted ? 'https' : 'http'}://${String(headers['host'])}${basePath}/login/done`;
-      try {
-        const { url, state, verifier } = await brokers.start({ redirectUri });
-        const cookie = attemptCookie(state, new URLSearchParams({ verifier, redirectUri, next }).toString());
-        let bytes = cookie.length;
-        const dropped = attemptsIn(headers)
-          .toReversed()
-          .filter(({ length }) => (bytes += length) > attemptsBytesMax);
-        return goTo(url, [cookie, ...dropped.map((attempt) => attemptCookie(attempt.state))]);
-      } catch (error) {
-        return refused(error, next);
-      }
+      return begin(redirectUri, pageOf(query.get('next')), headers);
     }),
     route('GET /login/done', async ({ query, headers }) => {
       const attempt = attemptsIn(headers).find(({ state }) => state === query.get('state'));
@@ -69,6 +94,8 @@ export function browserRoutes({ brokers, isEncrypted, basePath, warn }: BrowserP
       if (attempt === undefined || verifier === undefined || redirectUri === undefined)
         return refused(refusal('state', 'the browser has no cookie for this state'), next);
       const used = attemptCookie(attempt.state);
+      // Keycloak lists the scopes of its whole realm, but refuses those that are not assigned to this client.
+      if (query.get('error') === 'invalid_scope' && 'mayRetry' in kept) return begin(redirectUri, next, headers, used);
       try {
         const token = await brokers.logIn('done', { verifier, redirectUri, query: query.toString() });
         // The browser comes from the provider's site, so it would not send a strict cookie to the next page.

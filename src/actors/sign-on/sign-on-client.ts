@@ -22,12 +22,13 @@ export interface SignOnClientPorts {
   readonly fetchJson: FetchJson;
   readonly tokens: Tokens;
   readonly clock: Clock;
+  readonly warn: (message: string) => void;
 }
 
 const OK = 200;
 const LOOK_MS = 20;
 
-export function createSignOnClient({ pool, fetchJson, tokens, clock }: SignOnClientPorts): SignOnClient {
+export function createSignOnClient({ pool, fetchJson, tokens, clock, warn }: SignOnClientPorts): SignOnClient {
   async function call<Result>(address: string, name: string, change?: ChangeRequest): Promise<Result> {
     const { status, body } = await fetchJson(address, `/api/v1/login/${name}`, change);
     if (status === OK) return body as Result;
@@ -62,7 +63,8 @@ export function createSignOnClient({ pool, fetchJson, tokens, clock }: SignOnCli
     options: async () => (await find(false)).options,
     start: (body) => send('start', body),
     async logIn(step, body) {
-      const { token } = await send<Json<'Login'>>(step, body);
+      const { token, warning } = await send<Json<'Login'>>(step, body);
+      if (warning !== undefined) warn(warning);
       for (let waitedMs = 0; findToken(tokens, token) === null; waitedMs += LOOK_MS) {
         if (waitedMs >= limits.signOn.arrivalMs) throw unavailable('the new login has not reached this dashboard');
         await sleep(clock, LOOK_MS);

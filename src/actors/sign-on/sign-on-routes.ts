@@ -3,7 +3,8 @@ import type { DocumentKind } from '../../core/control/document-kind.ts';
 import { describeError, unavailable, VedetteError } from '../../core/errors.ts';
 import { providerKind, withdrawnRoles } from '../../core/sign-on/provider.ts';
 import { PROXY_ISSUER, proxyLoginKind } from '../../core/sign-on/proxy-login.ts';
-import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf } from '../../core/sign-on/roles.ts';
+import { providerLineWarnings, proxyLineWarnings } from '../../core/sign-on/role-lines.ts';
+import { lowerOf, type Member, memberOf, PERSON_ROLES, refusal, roleOf, withheld } from '../../core/sign-on/roles.ts';
 import { countText, parseDuration, shortList } from '../../core/units.ts';
 import { forEachConcurrently } from '../../streams/concurrency.ts';
 import type { ClusterAccess } from '../access/cluster-access.ts';
@@ -46,7 +47,11 @@ async function endLogins(
   return logins.length;
 }
 
-function openSetting<Value extends object>(kind: DocumentKind<Value, Value>, ports: SignOnPorts) {
+function openSetting<Value extends object>(
+  kind: DocumentKind<Value, Value>,
+  ports: SignOnPorts,
+  warningsAbout: (value: Value) => string[],
+) {
   const { caughtUp } = ports.documents;
   const store = openDocuments(kind, ports.documents);
   const missing = `there is no ${kind.noun}: set it up with "vedette sign-on", or on the page Settings`;
@@ -56,7 +61,13 @@ function openSetting<Value extends object>(kind: DocumentKind<Value, Value>, por
     const { complete, incompleteReason = '' } = await store.completeness();
     const value = stored();
     if (value === undefined) throw complete ? new VedetteError('NOT_FOUND', missing) : unavailable(incompleteReason);
-    return { ...kind.shown(value), version: store.versionOf(NAME), ...(!complete && { complete, incompleteReason }) };
+    const warnings = warningsAbout(value);
+    return {
+      ...kind.shown(value),
+      version: store.versionOf(NAME),
+      ...(warnings.length > 0 && { warnings }),
+      ...(!complete && { complete, incompleteReason }),
+    };
   }
 
   return {
@@ -84,7 +95,11 @@ function openSetting<Value extends object>(kind: DocumentKind<Value, Value>, por
         await caughtUp();
         const before = stored();
         const { value, version } = await store.save(NAME, written, expected);
-        const warnings = [...(await apply(value, before)), ...(ports.hasCertificates ? [] : [NO_CERTIFICATES])];
+        const warnings = [
+          ...warningsAbout(value),
+          ...(await apply(value, before)),
+          ...(ports.hasCertificates ? [] : [NO_CERTIFICATES]),
+        ];
         return { ...kind.shown(value), version, warnings };
       }),
     async remove(issuerOf: (value: Value) => string) {
@@ -95,15 +110,15 @@ function openSetting<Value extends object>(kind: DocumentKind<Value, Value>, por
   };
 }
 
-const withoutRole = ({ name, groups }: Member, ifNoGroups: string): VedetteError =>
-  refusal(
-    'group',
-    `${JSON.stringify(name)} has no role: ${groups.length === 0 ? ifNoGroups : `roles lists none of the groups ${shortList(groups, NAMES_SHOWN)}`}`,
-  );
+function withoutRole({ name, groups }: Member, ifNoGroups: string, known: readonly string[] = []): VedetteError {
+  const reasons = [...known];
+  if (groups.length > 0) reasons.push(`roles lists none of the groups ${shortList(groups, NAMES_SHOWN)}`);
+  return refusal('group', `${JSON.stringify(name)} has no role: ${reasons.join('; ') || ifNoGroups}`);
+}
 
 function providerRoutes(ports: SignOnPorts): Route[] {
   const { loadOpenId } = ports;
-  const setting = openSetting(providerKind, ports);
+  const setting = openSetting(providerKind, ports, providerLineWarnings);
   return [
     route('GET /api/v1/login/provider', setting.get),
     route('PUT /api/v1/login/provider', ({ body }) =>
@@ -133,18 +148,30 @@ function providerRoutes(ports: SignOnPorts): Route[] {
       const { issuer, roles, groupsClaim, expires } = provider;
       const member = memberOf(claims, groupsClaim);
       const role = roleOf(roles, member);
+      const reasons = withheld(claims, roles, groupsClaim, role);
       if (role === undefined) {
         const sent = shortList([...new Set(claims.flatMap((each) => Object.keys(each)))], NAMES_SHOWN);
-        throw withoutRole(member, `the claim ${groupsClaim} has no groups. The provider has sent the claims ${sent}`);
+        throw withoutRole(
+          member,
+          `the claim ${groupsClaim} has no groups. The provider has sent the claims ${sent}`,
+          reasons,
+        );
       }
       const lifetime = expires === undefined ? {} : { lifetimeMs: parseDuration(expires, 'expires') };
-      return setting.issue(provider, { person: { issuer, subject }, name: member.name, role, ...lifetime });
+      const login = await setting.issue(provider, {
+        person: { issuer, subject },
+        name: member.name,
+        role,
+        ...lifetime,
+      });
+      if (reasons.length === 0) return login;
+      return { ...login, warning: `${JSON.stringify(member.name)} got the role ${role}: ${reasons.join('; ')}` };
     }),
   ];
 }
 
 function proxyRoutes(ports: SignOnPorts): Route[] {
-  const setting = openSetting(proxyLoginKind, ports);
+  const setting = openSetting(proxyLoginKind, ports, proxyLineWarnings);
   return [
     route('GET /api/v1/login/proxy', setting.get),
     route('PUT /api/v1/login/proxy', ({ body }) =>

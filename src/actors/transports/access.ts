@@ -21,6 +21,7 @@ import { parseUrl } from '../../core/url.ts';
 import type { Clock, Timer } from '../../streams/clock.ts';
 import { createRealClock } from '../../streams/real-clock.ts';
 import { alignedDelay } from '../../streams/repeat.ts';
+import { withBudget } from '../../streams/warning-budget.ts';
 import { type Access, type Caller, type CertificateRole, checkRole } from '../api/caller.ts';
 import { GRPC_ACCESS } from '../access/rules.ts';
 import { bearerIn, type Headers, tokenIn } from '../access/token-header.ts';
@@ -132,7 +133,8 @@ function withoutBrowser(call: Call): Call {
 }
 
 export function createGate(options: GateOptions): Gate {
-  const { tokens, needsTokens, warn, noteUse, clock = createRealClock() } = options;
+  const { tokens, needsTokens, noteUse, clock = createRealClock() } = options;
+  const warn = options.warn && withBudget(options.warn, clock);
   let waiting = 0;
 
   /** Resolves with null if the token does not reach this process within the delay. */

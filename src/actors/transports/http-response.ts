@@ -71,8 +71,8 @@ export function refuseSocket(socket: Duplex, error: unknown, status = STATUS[toV
     `HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n` +
       `Content-Type: application/json; charset=utf-8\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
   );
-  // A close with unread bytes resets the connection, and the client may lose the answer.
-  socket.resume();
+  // A close with unread bytes resets the connection, and the client may lose the answer. A paused parser must not get them.
+  socket.removeAllListeners('data').resume();
   const timer = setTimeout(() => socket.destroy(), limits.http.lingerMs);
   socket.once('close', () => clearTimeout(timer));
 }

@@ -53,7 +53,17 @@ export function createNodeServer(certificates: Certificates | null, listener: Re
   });
   server.on('close', unfollow);
   disconnectOnNewAuthority(server, certificates);
+  server.on('secureConnection', parseFromStream);
   return server.on('tlsClientError', answerPlainHttp).on('clientError', answerMalformed);
+}
+
+/**
+ * Node.js pauses its parser if a request arrives before the last answer has drained. TLS still hands it the rest of what it has read, which
+ * is then lost (HPE_PAUSED). A listener for `data` makes Node.js feed the parser from the socket's stream, which keeps that rest.
+ */
+function parseFromStream(socket: TLSSocket): void {
+  const listener = () => {};
+  socket.on('data', listener).off('data', listener);
 }
 
 /** The answers of Node.js have no body, so they name no limit. */

@@ -11,12 +11,24 @@ export const loginProxyFlags: Flags = {
   'login-user-header': { value: 'NAME', help: 'header in which that proxy names the person; default: Remote-User' },
   // A default would let people choose their groups behind a proxy that does not set this header.
   'login-groups-header': { value: 'NAME', help: 'header in which that proxy lists the groups; default: none' },
+  'login-groups-separator': {
+    value: 'CHARACTER',
+    help: 'character between those groups; default: a comma, or | in X-authentik-groups',
+  },
 };
 
 function headerOf(values: Values, flag: string): string | undefined {
   const name = values.optional(flag);
   if (name === undefined || /^[\w-]+$/.test(name)) return name?.toLowerCase();
   throw invalidArgument(flag, `--${flag} is ${JSON.stringify(name)}; write the name of a header, such as Remote-User`);
+}
+
+function separatorOf(values: Values): string {
+  const flag = 'login-groups-separator';
+  const usual = headerOf(values, 'login-groups-header') === 'x-authentik-groups' ? '|' : ',';
+  const separator = values.optional(flag) ?? usual;
+  if (/^[,|;]$/.test(separator)) return separator;
+  throw invalidArgument(flag, `--${flag} is ${JSON.stringify(separator)}; it must be one of , | ;`);
 }
 
 /** Returns null if it is off. @throws VedetteError INVALID_ARGUMENT */
@@ -29,5 +41,6 @@ export function loginProxyOf(values: Values, hasCertificates: boolean): LoginPro
     addresses: parseNetworks(addresses, 'login-proxy'),
     userHeader: headerOf(values, 'login-user-header') ?? 'remote-user',
     groupsHeader: headerOf(values, 'login-groups-header'),
+    groupsSeparator: separatorOf(values),
   };
 }

@@ -60,7 +60,7 @@ function nullIfMissing(error: unknown): null {
 
 function textOf(way: Way, settings: Settings | null): string {
   if (settings === null) return `${way}: off\n`;
-  const { roles, version: _, complete: __, ...fields } = settings;
+  const { roles, version: _, complete: __, warnings: ___, ...fields } = settings;
   const rows = [
     ...Object.entries({ ...fields, ...('ca' in fields && { ca: 'set' }) }),
     ...Object.entries(roles).map((pair) => ['group', pair.join('=')] as const),
@@ -91,6 +91,7 @@ async function list(values: Values): Promise<number> {
   const ask = await findBrokers(values);
   const provider = await ask('GET /api/v1/login/provider').catch(nullIfMissing);
   const proxy = await ask('GET /api/v1/login/proxy').catch(nullIfMissing);
+  for (const warning of [provider, proxy].flatMap((way) => way?.warnings ?? [])) hint(`warning: ${warning}`);
   return print(values, { provider, proxy }, textOf('provider', provider) + textOf('proxy', proxy));
 }
 

@@ -22,7 +22,15 @@ import type { Role } from './roles.ts';
 /** Flags that are passed on unchanged. */
 export const PASSED_ON = {
   broker: ['data', 'memory', 'shards', 'zone', 'retention', 'retention-rollups', 'retention-bytes', 'hold-formats'],
-  dashboard: ['quic', 'public-host', 'base-path', 'login-proxy', 'login-user-header', 'login-groups-header'],
+  dashboard: [
+    'quic',
+    'public-host',
+    'base-path',
+    'login-proxy',
+    'login-user-header',
+    'login-groups-header',
+    'login-groups-separator',
+  ],
   agent: ['host-id', 'label', 'services', 'service', 'journal'],
 } as const satisfies Record<Role, readonly string[]>;
 

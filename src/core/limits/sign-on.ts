@@ -13,6 +13,10 @@ export const signOn = {
   stepMs: 10_000,
   /** The size of an answer of the provider. */
   answerBytesMax: 1 * MIB,
+  /** A broker reads the provider's addresses at most once in this time, however many people or strangers begin a login. */
+  discoveryKeptMs: 1_000,
+  /** The different warnings in a minute about one way in which logins fail, such as wrong tokens. More are only counted. */
+  warningsPerMinute: 10,
   /** The steps of logins that wait for the provider at one broker. More are refused. */
   stepsMax: 200,
   /** A dashboard waits this long to learn of a new login. It needs three seconds if the broker that it asks for tokens hangs. */

@@ -6,6 +6,7 @@ import { invalidArgument } from '../errors.ts';
 import { limits } from '../limits.ts';
 import { quotedAddress } from '../secrets.ts';
 import { durationText } from '../units.ts';
+import { refuseDeadLines } from './role-lines.ts';
 import { parseRoles, PERSON_ROLES, type PersonRole, type Roles } from './roles.ts';
 import { isUrl, toUrl } from '../url.ts';
 
@@ -121,7 +122,7 @@ export const providerKind = documentKind({
   plural: 'providers',
   path: '/api/v1/login/provider',
   read: parseProvider,
-  parse: parseProvider,
+  parse: (name, written) => refuseDeadLines(parseProvider(name, written), 'provider'),
   shown: (provider: Provider): Provider => ({
     ...provider,
     clientSecret: provider.clientSecret === '' ? '' : HIDDEN,

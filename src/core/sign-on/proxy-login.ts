@@ -2,6 +2,7 @@
 // `maxRole` is what a stolen key of a dashboard is worth.
 import { checkFields } from '../alerts/fields.ts';
 import { documentKind } from '../control/document-kind.ts';
+import { refuseDeadLines } from './role-lines.ts';
 import { parseRole, parseRoles, type PersonRole, type Roles } from './roles.ts';
 
 export interface ProxyLogin {
@@ -23,7 +24,7 @@ export const proxyLoginKind = documentKind({
   plural: 'proxies',
   path: '/api/v1/login/proxy',
   read: parseProxyLogin,
-  parse: parseProxyLogin,
+  parse: (name, written) => refuseDeadLines(parseProxyLogin(name, written), 'proxy'),
   shown: (settings: ProxyLogin) => settings,
   formats: () => [{ feature: 'people', field: 'roles', what: 'a login by a proxy' }],
 });

@@ -38,12 +38,19 @@ export function parseRoles(value: unknown): Roles {
 
 /** Reads `GROUP=ROLE`, as people write it. A group from LDAP has `=` in its name. */
 export function rolesIn(pairs: readonly string[]): Roles {
-  const entries = pairs.map((pair) => {
-    const [, group, role = ''] = /^(.+)=([^=]*)$/.exec(pair.trim()) ?? [];
-    if (group !== undefined) return [group, role.trim()];
-    throw invalidArgument('roles', `${JSON.stringify(pair)} has no role: write GROUP=ROLE, such as ops=operator`);
-  });
-  return parseRoles(Object.fromEntries(entries));
+  const roles = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, group, role = ''] = /^(.+)=([^=]*)$/.exec(pair.trim())?.map((part) => part.trim()) ?? [];
+    if (group === undefined)
+      throw invalidArgument('roles', `${JSON.stringify(pair)} has no role: write GROUP=ROLE, such as ops=operator`);
+    if ((roles.get(group) ?? role) !== role)
+      throw invalidArgument(
+        'roles',
+        `${JSON.stringify(group)} has two roles, ${roles.get(group)} and ${role}: keep one`,
+      );
+    roles.set(group, role);
+  }
+  return parseRoles(Object.fromEntries(roles));
 }
 
 export const lowerOf = (a: PersonRole, b: PersonRole): PersonRole =>
@@ -52,10 +59,13 @@ export const lowerOf = (a: PersonRole, b: PersonRole): PersonRole =>
 /** These keys of the table never match a group, because some providers let everybody create and name groups. */
 const NO_GROUP = /^(?:(?:email|domain|user):|\*$)/;
 
+/** `toLowerCase` would also turn the Kelvin sign into k, and so give one address the role of another. */
+const foldAscii = (text: string): string => text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+
 export interface Member {
   readonly name: string;
   readonly groups: readonly string[];
-  /** Further keys that match, such as `email:ADDRESS`. Addresses and domains are in lower case. */
+  /** Further keys that match, such as `email:ADDRESS`. The ASCII letters of addresses and domains are in lower case. */
   readonly keys: readonly string[];
 }
 
@@ -63,7 +73,7 @@ export interface Member {
 export function roleOf(roles: Roles, { groups, keys }: Member): PersonRole | undefined {
   const matches = (key: string): boolean =>
     NO_GROUP.test(key)
-      ? keys.includes(key.startsWith('user:') ? key : key.toLowerCase())
+      ? keys.includes(key.startsWith('user:') ? key : foldAscii(key))
       : groups.includes(key) || groups.includes(`/${key}`);
   return PERSON_ROLES.findLast((rank) => Object.entries(roles).some(([key, role]) => role === rank && matches(key)));
 }
@@ -100,6 +110,26 @@ export function memberOf(sources: readonly Fields[], groupsClaim: string): Membe
   return {
     name: name && account && name !== account ? `${short} <${account}>` : (account ?? short ?? all('sub')[0] ?? ''),
     groups: [...new Set(groups)],
-    keys: keys.map((key) => key.toLowerCase()),
+    keys: keys.map(foldAscii),
   };
+}
+
+/** Names what the provider has held back, if it may have given the person a higher role than `role`. */
+export function withheld(sources: readonly Fields[], roles: Roles, groupsClaim: string, role?: PersonRole): string[] {
+  const isHigher = (other?: PersonRole) =>
+    other !== undefined && (role === undefined || lowerOf(other, role) !== other);
+  const reasons: string[] = [];
+  for (const address of new Set(sources.flatMap((claims) => textsIn(claims['email']).map(foldAscii)))) {
+    const listed = roleOf(roles, { name: '', groups: [], keys: [`email:${address}`] });
+    if (isHigher(listed))
+      reasons.push(
+        `${address} is listed as ${listed}, but the provider has not verified it: the claim email_verified is not true`,
+      );
+  }
+  const isOverage = sources.some((claims) => claimAt(claims['_claim_names'], groupsClaim) !== undefined);
+  if (isOverage && isHigher('admin'))
+    reasons.push(
+      `the provider has sent _claim_names in place of ${groupsClaim}, as Entra does for a person with too many groups. Let it send only the groups that are assigned to the application, or use app roles`,
+    );
+  return reasons;
 }

@@ -76,7 +76,12 @@ export const accessSchemas = {
     expiresMs: time.describe('The link must be used before this time.'),
   }),
   LinkCode: z.strictObject({ code: text }),
-  Login: z.object({ id: text, token: text, expiresMs: time }),
+  Login: z.object({
+    id: text,
+    token: text,
+    expiresMs: time,
+    warning: text.exactOptional().describe('Why the person may have a lower role than intended.'),
+  }),
   KnownTokens,
   AuditLog: z.object({
     changes: z.array(

@@ -40,9 +40,10 @@ const redirectUri = text
   .refine(isHttp, 'a URL')
   .meta({ format: 'uri', description: 'The address of /login/done, as the browser sees it.' });
 const verifier = text.describe('The secret of the attempt, which the browser keeps.');
+const lineWarnings = texts.exactOptional().describe('The lines of `roles` that cannot match, or are unlikely to.');
 
 export const signOnSchemas = {
-  Provider: z.object({ ...provider, version, ...mayBeOld }),
+  Provider: z.object({ ...provider, version, warnings: lineWarnings, ...mayBeOld }),
   NewProvider: z.object({
     ...provider,
     clientSecret: clientSecret.exactOptional(),
@@ -50,7 +51,7 @@ export const signOnSchemas = {
     version: version.exactOptional(),
   }),
   SavedProvider: z.object({ ...provider, version, warnings: texts }),
-  ProxyLogin: z.object({ ...proxyLogin, version, ...mayBeOld }),
+  ProxyLogin: z.object({ ...proxyLogin, version, warnings: lineWarnings, ...mayBeOld }),
   NewProxyLogin: z.object({ ...proxyLogin, maxRole: maxRole.exactOptional(), version: version.exactOptional() }),
   SavedProxyLogin: z.object({ ...proxyLogin, version, warnings: texts }),
   EndedLogins: z.object({ endedLogins: count }),

@@ -1,7 +1,8 @@
 // Talks to a provider of OpenID Connect (sign-on/openid.ts). Load this file on demand: openid-client needs the classes of `fetch`, which take
-// megabytes. Each step reads the provider's addresses and keys anew, because logins are rare, and a cache could be old.
+// megabytes. Logins are rare, and a cache could be old, so the provider's keys are never kept, and its addresses only for a moment.
 import { createHash } from 'node:crypto';
 import * as client from 'openid-client';
+import { cached } from '../../../core/cached.ts';
 import { describeError, VedetteError } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
 import {
@@ -19,7 +20,7 @@ import { proxyFor } from '../notifications/proxy.ts';
 import { httpRequest } from '../outgoing/http-client.ts';
 import { basicAuthorization } from '../outgoing/url-parts.ts';
 
-const { requestMs, stepMs, stepsMax, answerBytesMax } = limits.signOn;
+const { requestMs, stepMs, stepsMax, answerBytesMax, discoveryKeptMs } = limits.signOn;
 const REASON_MAX = 300;
 const USUAL_SCOPES = ['profile', 'email'];
 
@@ -69,13 +70,17 @@ const authenticate =
 
 type Configure = (method: Method) => client.Configuration;
 
+const discovered = new WeakMap<Provider, Promise<client.Configuration>>();
+
 async function discover(provider: Provider): Promise<[client.ServerMetadata, Configure]> {
   const bare = (issuer: string) => issuer.replace(/\/$/, '');
   const send = fetchFor(provider, AbortSignal.timeout(stepMs));
   // `send` allows http only on the loopback.
   const options = { [client.customFetch]: send, execute: [client.allowInsecureRequests] };
   const url = toUrl(bare(provider.issuer) + DISCOVERY_PATH);
-  const server = (await client.discovery(url, provider.clientId, undefined, undefined, options)).serverMetadata();
+  const forget = () => void setTimeout(() => discovered.delete(provider), discoveryKeptMs).unref();
+  const read = () => client.discovery(url, provider.clientId, undefined, undefined, options).finally(forget);
+  const server = (await cached(discovered, provider, read)).serverMetadata();
   // The library's comparison would accept every tenant of Microsoft, and refuse a missing slash.
   if (bare(server.issuer) !== bare(provider.issuer))
     throw new Error(`issuer is ${provider.issuer}, but the provider calls itself ${server.issuer}`);
@@ -114,9 +119,10 @@ function refusalOf(error: unknown, provider: Provider): VedetteError {
   const own = causesOf(error).find((cause) => problemOf(cause) !== null);
   if (own instanceof VedetteError) return own;
   const reason = reasonOf(error, provider);
-  return error instanceof client.AuthorizationResponseError
-    ? refusal('denied', `the provider has refused the login (${reason})`)
-    : refusal('answer', `the provider's answer cannot be accepted (${reason})`);
+  if (!(error instanceof client.AuthorizationResponseError))
+    return refusal('answer', `the provider's answer cannot be accepted (${reason})`);
+  const advice = error.error === 'invalid_scope' ? '. Name the scopes that this client may have with --scopes' : '';
+  return refusal('denied', `the provider has refused the login (${reason})${advice}`);
 }
 
 let steps = 0;

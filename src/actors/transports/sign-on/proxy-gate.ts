@@ -7,6 +7,8 @@ import { BlockList, isIP } from 'node:net';
 import { cached } from '../../../core/cached.ts';
 import { describeError, invalidArgument } from '../../../core/errors.ts';
 import { limits } from '../../../core/limits.ts';
+import type { Clock } from '../../../streams/clock.ts';
+import { withBudget } from '../../../streams/warning-budget.ts';
 import { bearerIn, tokenIn } from '../../access/token-header.ts';
 import { findToken, hasExpired, type Tokens } from '../../access/tokens.ts';
 import { SESSION_COOKIE } from '../../api/caller.ts';
@@ -19,10 +21,15 @@ export interface LoginProxy {
   /** In lower case. */
   readonly userHeader: string;
   readonly groupsHeader: string | undefined;
+  /** Only one character may separate groups. With two, whoever can name a group `x|ops` would be in `ops`. */
+  readonly groupsSeparator: string;
 }
 
 /** If nobody has logged in, Apache sends `(null)`, and Caddy may send its placeholder. */
 const NOBODY = /^(?:|\(null\)|\{http\..*\})$/;
+
+/** `trim` would also remove spaces of Unicode, which are a part of the name. */
+const withoutBlanks = (text: string): string => /[^ \t](?:.*[^ \t])?/s.exec(text)?.[0] ?? '';
 
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
@@ -46,15 +53,17 @@ export interface ProxyGatePorts {
   readonly gate: Gate;
   readonly tokens: Tokens;
   readonly brokers: SignOnClient;
+  readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
 
-export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, warn }: ProxyGatePorts): Gate {
+export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, clock, warn }: ProxyGatePorts): Gate {
   const logins = new Map<string, Promise<string>>();
+  const warnOfStranger = withBudget(warn, clock);
 
   function isValid(text = ''): boolean {
     const token = findToken(tokens, text);
-    return token !== null && !hasExpired(token, Date.now());
+    return token !== null && !hasExpired(token, clock.now());
   }
 
   function personOf({ headers, remoteAddress = '' }: Call): Json<'ProxyUser'> | null {
@@ -68,12 +77,10 @@ export function createProxyGate(proxy: LoginProxy, { gate, tokens, brokers, warn
     if (NOBODY.test(user) || bearerIn(headers)?.startsWith('vedette_') === true) return null;
     if (isValid(tokenIn(headers))) return null;
     if (!proxy.addresses.check(remoteAddress, familyOf(remoteAddress))) {
-      warn(`ignored the header ${proxy.userHeader} from ${remoteAddress}, which is not in --login-proxy`);
+      warnOfStranger(`ignored the header ${proxy.userHeader} from ${remoteAddress}, which is not in --login-proxy`);
       return null;
     }
-    const groups = textOf(proxy.groupsHeader)
-      .split(/[,|]/)
-      .map((group) => group.trim());
+    const groups = textOf(proxy.groupsHeader).split(proxy.groupsSeparator).map(withoutBlanks);
     return { user, groups: groups.filter((group) => group !== '').sort() };
   }
 

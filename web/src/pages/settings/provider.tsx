@@ -84,7 +84,7 @@ function Way<Settings extends Json<'Provider' | 'ProxyLogin'>>(props: {
     <section class="card sign-on" aria-label={props.title}>
       <h2>{props.title}</h2>
       <p class="muted">{props.children}</p>
-      <Show when={failure() ?? error() ?? settings()?.incompleteReason}>
+      <Show when={failure() ?? error() ?? settings()?.incompleteReason ?? settings()?.warnings?.join('. ')}>
         {(problem) => (
           <p class="notice" role="alert">
             {messageOf(problem())}
