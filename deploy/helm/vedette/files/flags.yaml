@@ -80,6 +80,7 @@ dashboard:
   - login-proxy
   - login-user-header
   - login-groups-header
+  - login-groups-separator
   - quic
   - check
   - log-format
