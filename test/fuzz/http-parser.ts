@@ -59,6 +59,7 @@ const login = loginRoutes({ check: async () => ({ role: 'viewer' }), isEncrypted
 
 const BODIES: Record<NonNullable<Route['body']>, (text: string) => unknown> = {
   ignored: () => undefined,
+  text: (text) => text,
   json: (text) => JSON.parse(text) as unknown,
   form: (text) => new URLSearchParams(text),
   bytes: (text) => Buffer.from(text, 'latin1'),

@@ -405,12 +405,12 @@ test('only admins see the secret URL of a job, which needs no token; a cookie ne
   const path = '/api/v1/checks/nightly';
   const operator = await create({ role: 'operator' });
   const read = async (token: string, address: string, what = path) => JSON.stringify(await ask(token, address, what));
-  const statusOf = (url: string, method = 'GET', headers = {}) =>
+  const statusOf = (url: string, method = 'GET', headers = {}, body = '') =>
     new Promise((resolve, reject) => {
       const options = { method, headers, ca: readFileSync(join(directory, 'ca.crt')) };
       request(url, options, (response) => resolve(response.resume().statusCode))
         .on('error', reject)
-        .end();
+        .end(body);
     });
   await ask(admin.token, dashboard, path, 'PUT', { cron: '0 3 * * *' });
   for (const address of [broker, dashboard]) {
@@ -418,6 +418,16 @@ test('only admins see the secret URL of a job, which needs no token; a cookie ne
     assert.match(url, `https://${address}/ping/nightly/`);
     assert.equal([await statusOf(url), await statusOf(`${url}/3`, 'HEAD')], [200, 200]);
     assert.match(await read(operator.token, address), 'exit code 3');
+    for (const [end, body, reason] of [
+      ['?status=down&msg=disk+full', '', 'a failure: disk full'],
+      ['/TERM/', '', 'signal TERM'],
+      ['', '{"exit_code": 7}', 'exit code 7'],
+      ['', 'a long log\n'.repeat(300_000), 'up'],
+    ] as const) {
+      assert.is(await statusOf(url + end, 'POST', {}, body), 200);
+      assert.match(await read(operator.token, address), reason === 'up' ? '"state":"up"' : reason);
+    }
+    assert.equal([await statusOf(`${url}/`), await statusOf(url.slice(0, -32))], [400, 404]);
     assert.is(await statusOf(url.replace('nightly', 'backup')), 404);
     for (const method of ['GET', 'HEAD', 'POST'])
       assert.is(

@@ -171,7 +171,7 @@ export function createWorld(options: WorldOptions): World {
     const url = new URL(path, 'http://world');
     const method = change?.method ?? 'GET';
     for (const route of brokerRoutes(process.broker, process.clock, process.inspector, () => '')) {
-      const params = route.method === method ? compilePath(route.path)(url.pathname) : null;
+      const params = route.method === method ? compilePath(route.path, route.takesRest)(url.pathname) : null;
       if (params === null) continue;
       let breakIt = () => {};
       const broken = new Promise<never>((_, reject) => (breakIt = () => reject(new Error(`${address} is gone`))));

@@ -2,13 +2,13 @@
 import { invalidArgument } from '../../core/errors.ts';
 
 /** Compiles a pattern such as `/a/{id}/b`. The result returns the decoded parameters of a path, or null if it does not match. */
-export function compilePath(pattern: string): (path: string) => Record<string, string> | null {
+export function compilePath(pattern: string, takesRest = false): (path: string) => Record<string, string> | null {
   const names: string[] = [];
-  const expression = pattern.split('/').map((part) => {
+  const expression = pattern.split('/').map((part, at, parts) => {
     const name = /^\{(\w+)\}$/.exec(part)?.[1];
     if (name === undefined) return part.replace(/[.*+?^$()|[\]\\]/g, '\\$&');
     names.push(name);
-    return '([^/]+)';
+    return takesRest && at === parts.length - 1 ? '(.*)' : '([^/]+)';
   });
   if (names.length === 0) return (path) => (path === pattern ? {} : null);
   const matcher = new RegExp(`^${expression.join('/')}$`);

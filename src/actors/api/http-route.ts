@@ -37,14 +37,17 @@ export interface HttpReply<Body = unknown> {
  * - `json`: the parsed value, from `application/json`.
  * - `form`: URLSearchParams, from `application/x-www-form-urlencoded`. Forms of other sites can send it, so the route must not change anything.
  * - `bytes`: a Uint8Array, from any type that forms of other sites cannot send, such as `application/x-protobuf`.
+ * - `text`: a string, from any type. A body that is too long is cut, and not refused.
  * - `ignored`: none. Clients may send anything, or nothing.
  */
-export type BodyKind = 'json' | 'form' | 'bytes' | 'ignored';
+export type BodyKind = 'json' | 'form' | 'bytes' | 'text' | 'ignored';
 
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Such as `/api/v1/hosts/{id}`. */
   readonly path: string;
+  /** The last name in the path takes the rest of it. */
+  readonly takesRest?: true;
   /** The access rule (access/rules.ts). */
   readonly access: Access;
   /** The reason why the route needs no token, or is not a GET and not only for operators and admins. */

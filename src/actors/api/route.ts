@@ -50,8 +50,16 @@ type NoneOf<Names> = [Names] extends [never] ? unknown : { readonly fieldsMissin
 /** Creates a route whose answer comes from another process, so that its type cannot be checked here. The body is not checked either. */
 export function relayRoute(key: RouteKey, handle: Route['handle']): Route {
   const [method, path] = splitKey(key);
-  const { access, whyOpen, bodyKind } = entryOf(key);
-  return { method, path, access, ...(whyOpen && { whyOpen }), ...(bodyKind && { body: bodyKind }), handle };
+  const { access, whyOpen, bodyKind, takesRest } = entryOf(key);
+  return {
+    method,
+    path,
+    access,
+    ...(whyOpen && { whyOpen }),
+    ...(bodyKind && { body: bodyKind }),
+    ...(takesRest && { takesRest }),
+    handle,
+  };
 }
 
 function checkedRoute(key: RouteKey, handler: unknown): Route {

@@ -6,7 +6,7 @@ import { route } from '../api/route.ts';
 import type { RouteKey } from '../api/table/routes.ts';
 import { documentRoutes } from '../control/document-routes.ts';
 import type { Checks } from './checks.ts';
-import { errorForCaller, hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
+import { errorForCaller, failureOfCall, hasPingUrls, seesPingUrls, withPingUrls } from './ping-urls.ts';
 
 const PINGS = [
   '/api/v1/checks/{name}/ping',
@@ -32,8 +32,8 @@ function addPingUrls(checks: Checks, plain: Route): Route {
 export const checkRoutes = (checks: Checks): Route[] => [
   ...documentRoutes(checkKind, checks).map((plain) => addPingUrls(checks, plain)),
   ...PINGS.flatMap((path) => [`GET ${path}`, `POST ${path}`] as const).map((key) =>
-    route(key, ({ params }) =>
-      checks.jobs.ping(params).catch((error: unknown) => {
+    route(key, async (request) =>
+      checks.jobs.ping(request.params, failureOfCall(request)).catch((error: unknown) => {
         throw errorForCaller(key, error);
       }),
     ),

@@ -4,7 +4,8 @@
 // To replace a URL, the job gets a key of its own.
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { cached } from '../../core/cached.ts';
-import { type Deadlines, deadlinesOf, failureOf, type JobCheck } from '../../core/checks/job.ts';
+import { type Deadlines, deadlinesOf, earlyStartOf, type JobCheck } from '../../core/checks/job.ts';
+import { failureText, type JobFailure } from '../../core/checks/job-report.ts';
 import { checkKind, type Ping, pingKind, type StoredCheck } from '../../core/checks/stored-check.ts';
 import type { StoredKind } from '../../core/control/document-kind.ts';
 import { invalidArgument, VedetteError } from '../../core/errors.ts';
@@ -18,7 +19,7 @@ import { nextStart } from './schedule.ts';
 /** Promises reject only with a VedetteError. */
 export interface Jobs {
   /** Resolves when a quorum has the call. Without `secret`, the caller must have been admitted. */
-  ping(call: { readonly name: string; readonly secret?: string; readonly result?: string }): Promise<Json<'Ping'>>;
+  ping(call: { readonly name: string; readonly secret?: string }, failure?: JobFailure): Promise<Json<'Ping'>>;
   lastCall(name: string, stored: StoredCheck): Ping | undefined;
   deadlines(name: string, stored: StoredCheck, job: JobCheck): Deadlines;
   /** Creates the shared key if a job needs it. If that fails, jobs have no URL until the next time. */
@@ -77,26 +78,30 @@ export function createJobs(ports: JobsPorts, checks: () => ReadonlyMap<string, S
     throw new VedetteError('FAILED_PRECONDITION', message, { field: 'name' });
   }
 
+  function deadlines(name: string, stored: StoredCheck, job: JobCheck): Deadlines {
+    const last = lastCall(name, stored);
+    const byCall = cached(known, stored, () => new WeakMap<object, Deadlines>());
+    return cached(byCall, last ?? job, () => deadlinesOf(job, stored.sinceMs ?? stored.createdMs, last, nextStart));
+  }
+
   return {
     lastCall,
-    deadlines(name, stored, job) {
-      const last = lastCall(name, stored);
-      const byCall = cached(known, stored, () => new WeakMap<object, Deadlines>());
-      return cached(byCall, last ?? job, () => deadlinesOf(job, stored.sinceMs ?? stored.createdMs, last, nextStart));
-    },
-    async ping({ name, secret, result }) {
-      const [atMs, failure] = [Math.floor(clock.now()), failureOf(result)];
+    deadlines,
+    async ping({ name, secret }, reported) {
+      const atMs = Math.floor(clock.now());
+      const failure = reported && failureText(reported);
       for (let attempt = 1; ; attempt++) {
         await caughtUp();
         if (secret !== undefined) checkSecret(name, secret);
-        const [stored, { withinMs }] = jobNamed(name);
+        const [stored, job] = jobNamed(name);
         const last = lastCall(name, stored);
         // Each call is an entry in the log, and a script may call in a loop.
         const isSoon =
-          attempt > 1 || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, withinMs / 10);
+          attempt > 1 || Math.abs(atMs - (last?.atMs ?? 0)) < Math.min(limits.checks.pingMs, job.withinMs / 10);
         if (last !== undefined && last.failure === failure && isSoon) return { name, atMs: last.atMs };
+        const startMs = earlyStartOf(job, atMs, last, deadlines(name, stored, job).dueMs, nextStart);
         try {
-          const ping = { atMs, createdMs: stored.createdMs, ...(failure !== undefined && { failure }) };
+          const ping = { atMs, startMs, createdMs: stored.createdMs, ...(failure !== undefined && { failure }) };
           await pings.write(name, ping, pings.versionOf(name));
           return { name, atMs };
         } catch (error) {

@@ -1,7 +1,9 @@
-// Decides who sees the secret URL of a job. Each server that an answer passes does so again, and puts in its own address.
+// The URLs of jobs, in brokers and dashboards. Each server that an answer passes decides again who sees a secret URL, and puts in its own address.
+import { failureIn, isExitCode, type JobFailure } from '../../core/checks/job-report.ts';
 import { unavailable, VedetteError } from '../../core/errors.ts';
 import { isObject } from '../../core/is-object.ts';
 import { localCaller, mayCall } from '../api/caller.ts';
+import { fillPath } from '../api/http-path.ts';
 import type { HttpRequest } from '../api/http-route.ts';
 import { entryOf, type RouteKey } from '../api/table/routes.ts';
 
@@ -19,6 +21,20 @@ export const seesPingUrls = ({ caller = localCaller }: HttpRequest): boolean => 
 export function errorForCaller(key: RouteKey, error: unknown): unknown {
   const isOutage = error instanceof VedetteError && ['UNAVAILABLE', 'DEADLINE_EXCEEDED'].includes(error.code);
   return isOutage && key.includes(' /ping/') ? unavailable('the call cannot be recorded now: try again') : error;
+}
+
+/** @throws VedetteError INVALID_ARGUMENT */
+export const failureOfCall = ({ params, query, body }: HttpRequest): JobFailure | undefined =>
+  failureIn({ result: params['result'], query, body });
+
+/** The path by which a dashboard passes on a call. Its result is in the path, because a broker of 0.3.0 reads nothing else. */
+export function pathOfCall(pattern: string, request: HttpRequest): string {
+  const plain = pattern.replace('/{result}', '');
+  const failure = failureOfCall(request);
+  if (failure === undefined) return fillPath(plain, request.params);
+  const { cause, message } = failure;
+  const params = { ...request.params, result: isExitCode(cause) ? cause : 'fail' };
+  return fillPath(`${plain}/{result}`, params, { status: cause, msg: message });
 }
 
 const pathIn = ({ pingUrl }: Named): string | undefined => pingUrl?.replace(/^https?:\/\/[^/]*/, '');

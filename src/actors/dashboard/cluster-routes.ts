@@ -4,7 +4,7 @@ import { limits } from '../../core/limits.ts';
 import type { Clock } from '../../streams/clock.ts';
 import { asksForLogs } from '../api/caller.ts';
 import { type HttpReply, reply, type Route } from '../api/http-route.ts';
-import { errorForCaller, hasPingUrls, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
+import { errorForCaller, hasPingUrls, pathOfCall, seesPingUrls, withPingUrls } from '../checks/ping-urls.ts';
 import type { BrokerPool } from './broker-pool.ts';
 import { firstAnswer, isTimeout } from './first-answer.ts';
 import { unknownOutcome } from './unknown-outcome.ts';
@@ -78,11 +78,13 @@ export function clusterRoutes(pool: BrokerPool, clock: Clock, fetchJson: FetchJs
   return forwarded.map((key) => {
     const [method, path] = splitKey(key);
     return relayRoute(key, async (request) => {
-      const { params, query, caller, body, signal } = request;
+      const { params, query, caller, signal } = request;
+      const isCall = entryOf(key).answer === 'Ping';
+      const body = isCall ? undefined : request.body;
       const wantsUrls = hasPingUrls(key) && seesPingUrls(request);
       const answer = await ask(
         key,
-        fillPath(path, params, entryOf(key).query === undefined ? {} : query),
+        isCall ? pathOfCall(path, request) : fillPath(path, params, entryOf(key).query === undefined ? {} : query),
         // For all that a viewer may not do, the brokers check the rights of the user, never those of the dashboard.
         method === 'GET' && entryOf(key).access === 'viewer' && !asksForLogs(query, caller) && !wantsUrls
           ? undefined

@@ -15,6 +15,7 @@ const DISCARD_FACTOR = 16;
 const { formFieldsMax } = limits.requests;
 
 export async function readBody(request: IncomingMessage, kind: BodyKind): Promise<unknown> {
+  if (kind === 'text') return readText(request);
   if (request.method === 'GET' || request.method === 'HEAD' || kind === 'ignored') return undefined;
   const bytesMax = kind === 'bytes' ? limits.protocols.requestBytesMax : BODY_BYTES_MAX;
   const chunks: Buffer[] = [];
@@ -42,6 +43,19 @@ export async function readBody(request: IncomingMessage, kind: BodyKind): Promis
   } catch {
     throw invalidArgument('body', 'the body must be JSON');
   }
+}
+
+/** Reads the start of a body, and discards the rest. */
+async function readText(request: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes >= BODY_BYTES_MAX) break;
+  }
+  request.resume();
+  return Buffer.concat(chunks).toString('utf8', 0, BODY_BYTES_MAX);
 }
 
 const tooLarge = (bytesMax: number): VedetteError =>

@@ -70,7 +70,7 @@ export async function startHttpServer({
     );
   const { host, port } = splitAddress(address);
   const checkOrigin = createOriginCheck(certificates === null ? [host, ...publicHosts] : null);
-  const patterns = routes.map((route) => ({ route, match: compilePath(route.path) }));
+  const patterns = routes.map((route) => ({ route, match: compilePath(route.path, route.takesRest) }));
   const server = createNodeServer(certificates, (request, response) => {
     handle(request, response).catch((error: unknown) => sendError(request, response, error));
   });
@@ -102,7 +102,7 @@ export async function startHttpServer({
     // People type the address of a status page.
     if (method === 'GET' && /^\/status\/[\w.-]+\/$/.test(url.pathname))
       return void response.writeHead(302, { Location: basePath + url.pathname.slice(0, -1) }).end();
-    if (files !== undefined && method === 'GET' && !url.pathname.startsWith('/api/')) {
+    if (files !== undefined && method === 'GET' && !/^\/(?:api|ping)\//.test(url.pathname)) {
       if (!files.isOpen(url.pathname) && (await askToLogIn(url, request, response))) return;
       if (files.serve(url.pathname, request, response)) return;
     }

@@ -25,10 +25,12 @@ export interface JobCall {
   readonly atMs: Millis;
   /** The reason; missing after a success. */
   readonly failure?: string;
+  /** A start after the call, for which it counts (`earlyStartOf`). */
+  readonly startMs?: Millis | undefined;
 }
 
 export const JOB_FIELDS = ['heartbeat', 'cron', 'zone', 'grace'];
-const { heartbeatMaxMs, earlyCallMs } = limits.checks;
+const { heartbeatMaxMs, earlyCallMs, clockAheadMaxMs } = limits.checks;
 
 const firstIn = (json: Fields): string | undefined => JOB_FIELDS.find((field) => (json[field] ?? null) !== null);
 
@@ -58,18 +60,6 @@ export function parseJob(json: Fields, others: readonly string[]): JobCheck {
 export const jobJson = ({ schedule, withinMs }: JobCheck) =>
   schedule === null ? { heartbeat: durationText(withinMs) } : { ...schedule, grace: durationText(withinMs) };
 
-/** Reads the last part of the path of a call. @throws VedetteError INVALID_ARGUMENT */
-export function failureOf(result = '0'): string | undefined {
-  if (result === 'fail') return 'the job has reported a failure';
-  // Exit codes of Windows have 32 bits, and PowerShell prints them with a sign.
-  if (!/^-?\d{1,10}$/.test(result))
-    throw invalidArgument(
-      'result',
-      `result is ${JSON.stringify(result)}; it must be fail, or an exit code such as 0 or 1`,
-    );
-  return Number(result) === 0 ? undefined : `the job has failed with exit code ${Number(result)}`;
-}
-
 /** The times after which a job is late. */
 export interface Deadlines {
   /** By its last call; -Infinity without one. */
@@ -78,16 +68,41 @@ export interface Deadlines {
   readonly dueMs: Millis;
 }
 
+type NextStart = (schedule: Schedule, after: Millis) => Millis;
+
 /** @param sinceMs the time at which the job was created, was resumed, or got its schedule. */
 export function deadlinesOf(
   { schedule, withinMs }: JobCheck,
   sinceMs: Millis,
   last: JobCall | undefined,
-  nextStart: (schedule: Schedule, after: Millis) => Millis,
+  nextStart: NextStart,
 ): Deadlines {
   const after = (ms: Millis) => (schedule === null ? ms : nextStart(schedule, ms + earlyCallMs)) + withinMs;
-  const ofCallMs = last === undefined ? Number.NEGATIVE_INFINITY : after(last.atMs);
+  const ofCallMs = last === undefined ? Number.NEGATIVE_INFINITY : after(last.startMs ?? last.atMs);
   return { ofCallMs, dueMs: last !== undefined && last.atMs >= sinceMs ? ofCallMs : after(sinceMs) };
+}
+
+/**
+ * A short job on a host whose clock is ahead calls before its start. Returns that start if the call counts for it: it comes soon, and
+ * the start before needs no call.
+ * @param dueMs the deadline before this call.
+ */
+export function earlyStartOf(
+  { schedule, withinMs }: JobCheck,
+  atMs: Millis,
+  last: JobCall | undefined,
+  dueMs: Millis,
+  nextStart: NextStart,
+): Millis | undefined {
+  if (schedule === null) return undefined;
+  const startSoonAfter = (ms: Millis): Millis | undefined => {
+    const start = nextStart(schedule, ms);
+    return start - ms <= Math.min(clockAheadMaxMs, (nextStart(schedule, start) - start) / 2) ? start : undefined;
+  };
+  const start = startSoonAfter(atMs);
+  if (start === undefined || dueMs - withinMs >= start) return start;
+  // A run was missed. If a host that always calls early had to make up for it, it would be late every time from then on.
+  return atMs > dueMs && last !== undefined && startSoonAfter(last.atMs) !== undefined ? start : undefined;
 }
 
 export function jobVerdict(

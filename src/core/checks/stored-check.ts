@@ -50,9 +50,14 @@ function jobFormats(check: Check): Format[] {
 
 /** @throws VedetteError INVALID_ARGUMENT */
 function parsePing(document: unknown): Ping {
-  const { atMs, createdMs, failure } = (isObject(document) ? document : {}) as Record<string, unknown>;
+  const { atMs, createdMs, failure, startMs } = (isObject(document) ? document : {}) as Record<string, unknown>;
   if (typeof atMs === 'number' && typeof createdMs === 'number')
-    return { atMs, createdMs, ...(typeof failure === 'string' && { failure }) };
+    return {
+      atMs,
+      createdMs,
+      ...(typeof failure === 'string' && { failure }),
+      ...(typeof startMs === 'number' && { startMs }),
+    };
   throw invalidArgument('atMs', 'a ping needs atMs and createdMs');
 }
 
@@ -106,6 +111,7 @@ export const checkKind = documentKind({
 export const pingKind: StoredKind<Ping> = {
   name: 'ping',
   read: (_, stored) => parsePing(stored),
+  stored: ({ startMs, ...ping }, has) => ({ ...ping, ...(has('release-0.4') && { startMs }) }),
   formats: ({ failure }) =>
     failure === undefined ? [] : [{ feature: 'cron', field: 'result', what: 'the failure of a job' }],
 };

@@ -70,6 +70,8 @@ export const checks = {
   pingMs: 1_000,
   /** A call that comes this much before a start by `cron` counts for that start, because the job's clock may be ahead. */
   earlyCallMs: 2_000,
+  /** The same if the start before has its call. At most half the time between two starts counts. */
+  clockAheadMaxMs: 5 * 60 * 1000,
   /** A time without a leader of the control group is an outage if it is longer than this. */
   outageMs: 5_000,
   /** After an outage, no job alerts for the time of its `heartbeat` or `grace`, but at most for this time. */

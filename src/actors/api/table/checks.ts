@@ -11,7 +11,11 @@ const ping = {
   access: 'agent',
   whyOpen: "A job reports like an agent, and must not need an admin's token.",
   ...ofCheck,
-  bodyKind: 'ignored',
+  query: {
+    status: { about: '`up` or `down`, or anything that `result` takes. An unknown parameter is refused.' },
+    msg: { about: 'Becomes part of the reason of a failure.' },
+  },
+  bodyKind: 'text',
   answer: 'Ping',
 } as const;
 const secretPing = {
@@ -20,9 +24,9 @@ const secretPing = {
   whyOpen: 'The secret in the path admits the calls of one job.',
   params: { ...ping.params, secret: 'The last part of the `pingUrl` of the job.' },
 } as const;
-const result = '`fail`, or an exit code. Only 0 is a success.';
-const pingResult = { ...ping, params: { ...ping.params, result } } as const;
-const secretPingResult = { ...secretPing, params: { ...secretPing.params, result } } as const;
+const result = '`fail`, an exit code, or a signal such as `TERM`. Of the codes, only 0 is a success.';
+const pingResult = { ...ping, params: { ...ping.params, result }, takesRest: true } as const;
+const secretPingResult = { ...secretPing, params: { ...secretPing.params, result }, takesRest: true } as const;
 
 export const checks = {
   ...documentEntries(

@@ -29,6 +29,8 @@ export interface Entry {
   readonly whyOpen?: string;
   /** Describes each name in braces in the path. */
   readonly params?: Readonly<Record<string, string>>;
+  /** The last name in the path takes the rest of it, which may be empty or have slashes. */
+  readonly takesRest?: true;
   readonly query?: Parameters;
   /** The schema of a JSON body. The body is checked before the handler gets it, unless `isParsedByHandler` is set. */
   readonly body?: SchemaName;
