@@ -53,12 +53,15 @@ export function parseDuration(text: string, field: string): Millis {
   throw invalidArgument(field, `--${field} ${JSON.stringify(text)} is not a duration: ${hint}`);
 }
 
-/** Like `Date.parse`, but NaN for a day that does not exist. `Date.parse` reads 2026-02-31 as March 3. */
+/**
+ * Like `Date.parse`, but NaN for a day that does not exist, and for a zone that can mean several. `Date.parse` reads 2026-02-31 as March 3,
+ * and the CST of China as that of Chicago.
+ */
 export function parseDate(text: string): Millis {
   const [, year, month, day] = /^(\d{4})-(\d\d?)-(\d\d?)/.exec(text) ?? [];
   const exists =
     day === undefined || Date.UTC(Number(year), Number(month) - 1, Number(day)) < Date.UTC(Number(year), Number(month));
-  return exists ? Date.parse(text) : Number.NaN;
+  return exists && !/(?:CST|PST)(?!\))/i.test(text) ? Date.parse(text) : Number.NaN;
 }
 
 /** `512M`, `10 GiB`, Kubernetes's `512Mi`, `4096`; powers of 1024. Null if the text is not a size. */

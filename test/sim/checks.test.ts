@@ -390,12 +390,44 @@ test('a job with a schedule is late after its grace time, and down from a failur
   assert.equal((await after('')).dueMs, NOW + DAY_MS + 70_000);
   assert.equal((await after('/2')).reason, 'the job has failed with exit code 2 at 2026-01-01 12:01 UTC');
   assert.deepEqual([(await after('/0')).state, (await after('/fail')).state], ['up', 'down']);
-  await assert.rejects(after('/start'), /it must be fail, or an exit code/);
+  await assert.rejects(after('/start'), /only the end of a job is recorded/);
   assert.equal((await put('backup', { heartbeat: '1h' })).pingUrl, pingUrl);
   await call('/api/v1/checks/backup', 'DELETE');
   await cluster.advance(10);
   await put('backup', { heartbeat: '1h' });
   await assert.rejects(after(''), /no job has this URL/);
+});
+
+test('a zone that can mean several is refused, and one that may mean another gets a warning', async () => {
+  const { call, put } = await started();
+  const job = (zone: string) => put('backup', { cron: '0 3 15 7 *', zone });
+  const silence = (zone: string) =>
+    call<Json<'SavedSilence'>>('/api/v1/silences', 'POST', { hosts: ['*'], weekly: { days: ['sat'], zone } });
+  for (const save of [job, silence]) {
+    await assert.rejects(save('BST'), /"BST" can mean several time zones: write Europe\/London/);
+    for (const zone of ['ist', 'CST', 'EST', 'AST', 'ART', 'CEST', '+02:00', 'UTC+2'])
+      await assert.rejects(save(zone), /write \w+\/\w+/, zone);
+    assert.match(String((await save('Etc/GMT+2')).warnings), /2 hours behind UTC/);
+    assert.match(String((await save('GMT')).warnings), /no summer time.*Europe\/London/);
+    for (const zone of ['UTC', 'CET', 'JST', 'Europe/London', 'EST5EDT'])
+      assert.doesNotMatch(String((await save(zone)).warnings), /zone/, zone);
+  }
+  await assert.rejects(call('/api/v1/silences', 'POST', { hosts: ['*'], until: '2026-01-02 12:00 CST' }), /RFC 3339/);
+});
+
+test('a stored zone that can mean several keeps working, with a warning', async () => {
+  const { cluster, call, put, get } = await started();
+  const job = { cron: '0 3 * * *', zone: 'BST' };
+  const silence = { hosts: ['*'], until: NOW + 30 * DAY_MS, weekly: { days: ['sat'], zone: 'BST' } };
+  const { documents } = cluster.broker(cluster.ids[0] as BrokerId);
+  for (const [kind, body] of Object.entries({ check: { ...job, createdMs: NOW }, silence })) {
+    const documentChanged = { kind, name: 'old', version: 0, body: JSON.stringify(body) };
+    await answerOf(cluster, kind, documents.change({ documentChanged }));
+  }
+  const { silences } = await call<Json<'SilenceList'>>('/api/v1/silences');
+  const saved = await call<Json<'SavedSilence'>>('/api/v1/silences/old', 'PUT', silence);
+  for (const answer of [await get('old'), await put('old', job), silences[0], saved])
+    assert.match(String(answer?.warnings), /"BST" can mean several time zones, and is taken for Asia\/Dhaka/);
 });
 
 test('during an outage, the URL of a job tells a stranger nothing about the brokers', async () => {

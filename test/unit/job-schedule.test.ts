@@ -2,7 +2,7 @@
 import { strict as assert } from 'node:assert';
 import { suite } from 'uvu';
 import { nextStart } from '../../src/actors/checks/schedule.ts';
-import { checkFormat } from '../../src/cli/checks/check-files.ts';
+import { newCheckFormat } from '../../src/cli/checks/check-files.ts';
 
 const test = suite('the schedule of a job');
 
@@ -40,10 +40,11 @@ test('a mistake in a schedule is named', () => {
     [{ cron: '0 0 30 2 *' }, /never comes/],
     [{ cron: '* 2 25-31 3 */7', zone: 'Europe/Berlin' }, /never comes/],
     [{ cron: '@daily', zone: 'Berlin' }, /did you mean Europe\/Berlin/],
+    [{ cron: '@daily', zone: 'BST' }, /write Europe\/London/],
     [{ cron: '@daily', heartbeat: '1h' }, /leave out cron/],
     [{ url: 'https://shop.test', grace: '1h' }, /grace is for a job with cron/],
   ] as const)
-    assert.throws(() => checkFormat.parse('backup', written), message);
+    assert.throws(() => newCheckFormat.parse('backup', written), message);
 });
 
 test.run();

@@ -12,7 +12,7 @@ import type { Json } from '../api/table/json.ts';
 export type AlertJson = Json<'Alert'> & { readonly value: number };
 export type RuleAnswer = Json<'RuleAnswer'>;
 export type ReceiverAnswer = Json<'Receiver'>;
-export type SilenceAnswer = Json<'Silence'>;
+export type SilenceAnswer = Json<'SilenceList'>['silences'][number];
 export type StoredSilence = Json<'SavedSilence'>;
 export type RuleTest = Json<'RuleTest'>;
 

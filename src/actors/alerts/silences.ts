@@ -4,6 +4,7 @@ import { builtInAlerts } from '../../core/alerts/built-in.ts';
 import { silenceKind } from '../../core/alerts/kinds.ts';
 import { selectorWarnings } from '../../core/alerts/selection-warnings.ts';
 import { isInEffect, selectionOf, type Silence, windowOf } from '../../core/alerts/silence.ts';
+import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
 import { type KnownNames, namesakeWarnings, NOT_CHECKED, silenceWarnings } from '../../core/alerts/warnings.ts';
 import type { ControlChange, ControlState } from '../../core/control/control-state.ts';
 import type { Millis } from '../../core/ids.ts';
@@ -36,7 +37,9 @@ export function createSilences(
 
   function answerOf({ name: id, version, value: silence }: Entry<Silence>): SilenceAnswer {
     const now = clock.now();
-    return { id, version, ...silence, active: isInEffect(silence, now), window: windowOf(silence, now) };
+    const warnings = zoneWarnings(silence.weekly?.zone, 'weekly.zone');
+    const answer = { id, version, ...silence, active: isInEffect(silence, now), window: windowOf(silence, now) };
+    return { ...answer, ...(warnings.length > 0 && { warnings }) };
   }
 
   // Passing the version protects a silence that somebody has just extended.
@@ -56,6 +59,7 @@ export function createSilences(
     const hosts = names?.hosts && [...names.hosts, ...state.brokers.keys(), ...alerts.map(hostOrSubject), 'cluster'];
     return [
       ...never,
+      ...zoneWarnings(silence.weekly?.zone, 'weekly.zone'),
       ...(names === null ? [NOT_CHECKED] : []),
       ...silenceWarnings(silence, { hosts, rules: [...documents.rules().keys(), ...builtInAlerts] }),
       ...namesakeWarnings(silence, rules),

@@ -1,4 +1,5 @@
 // The checks of a broker (docs/checks.md): their documents, the calls of jobs, and their states.
+import { zoneWarnings } from '../../core/alerts/unclear-zones.ts';
 import { jobVerdict } from '../../core/checks/job.ts';
 import { shownCheck } from '../../core/checks/secrets.ts';
 import type { checkKind, StoredCheck } from '../../core/checks/stored-check.ts';
@@ -14,7 +15,7 @@ import { type DocumentPorts, openDocuments } from '../control/document-store.ts'
 import { RANGES, readAvailability, recordVerdicts, type RecordingPorts } from './availability.ts';
 import { createJobs, type Jobs, type JobsPorts } from './jobs.ts';
 import { watchOutages } from './outages.ts';
-import { scheduledCheckKind } from './schedule.ts';
+import { newCheckKind } from './schedule.ts';
 import { createVotes, type Votes, type VotesPorts } from './votes.ts';
 
 /** Promises reject only with a VedetteError. */
@@ -43,7 +44,7 @@ const EXCUSED = waitingFor('the next call of the job');
 
 export function createChecks(ports: ChecksPorts): Checks {
   const { clock } = ports;
-  const documents = openDocuments(scheduledCheckKind, ports);
+  const documents = openDocuments(newCheckKind, ports);
   const checks = documents.all;
   const jobs = createJobs(ports, checks);
   const votes = createVotes({ ...ports, checks });
@@ -88,7 +89,7 @@ export function createChecks(ports: ChecksPorts): Checks {
     const from = check.kind === 'service' && verdict.agents.length === 0 ? check.from : {};
     const warnings = [
       ...foreignLabelWarnings('from', Object.entries(from)),
-      ...(check.kind === 'service' ? addressWarnings(check.url) : []),
+      ...(check.kind === 'service' ? addressWarnings(check.url) : zoneWarnings(check.schedule?.zone, 'zone')),
     ];
     return {
       name,

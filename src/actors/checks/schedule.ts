@@ -5,6 +5,7 @@
 //   minute or hour with a *    does not run               runs both times
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
+import { refuseUnclearZone } from '../../core/alerts/unclear-zones.ts';
 import { offsetAt } from '../../core/alerts/weekly.ts';
 import type { Schedule } from '../../core/checks/job.ts';
 import { checkKind, type StoredCheck } from '../../core/checks/stored-check.ts';
@@ -75,6 +76,19 @@ export const scheduledCheckKind: typeof checkKind = {
     const schedule = stored.check.kind === 'job' ? stored.check.schedule : null;
     if (schedule !== null && !Number.isFinite(nextStart(schedule, context.now)))
       throw refuse(schedule.cron, 'this time never comes');
+    return stored;
+  },
+};
+
+const zoneOf = (stored?: StoredCheck): string | undefined =>
+  stored?.check.kind === 'job' ? stored.check.schedule?.zone : undefined;
+
+/** It also refuses an unclear zone, unless the stored check has it. */
+export const newCheckKind: typeof checkKind = {
+  ...checkKind,
+  *parse(name, written, context): Work<StoredCheck> {
+    const stored = yield* parseDocument(scheduledCheckKind, name, written, context);
+    refuseUnclearZone(zoneOf(stored), zoneOf(context.before), 'zone');
     return stored;
   },
 };

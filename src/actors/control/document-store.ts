@@ -110,7 +110,7 @@ export function openDocuments<Value, Shown extends object>(
     // The secrets must come from the very version that is replaced.
     const readsBefore = secrets !== undefined || kind.keepsVersion === true;
     if (readsBefore) await ports.caughtUp();
-    const before = readsBefore ? store.all().get(name) : undefined;
+    const before = store.all().get(name);
     const expected = version ?? (readsBefore ? store.versionOf(name) : undefined);
     const whole = secrets && isObject(written) ? secrets.restore(written, before, version !== undefined) : written;
     const context = { now: ports.clock.now(), ...(before !== undefined && { before }) };

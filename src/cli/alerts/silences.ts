@@ -167,6 +167,8 @@ export async function silences(values: Values): Promise<number> {
         ]),
       ),
     );
+  for (const { id, warnings = [] } of answer.silences)
+    for (const warning of warnings) hint(`warning: ${id}: ${warning}`);
   return 0;
 }
 

@@ -4,7 +4,7 @@
 //     home: https://example.com
 //     shop: { url: https://shop.example.com/health, every: 10s, expect: { text: ok } }
 //     backup: { heartbeat: 25h }
-import { scheduledCheckKind } from '../../actors/checks/schedule.ts';
+import { newCheckKind, scheduledCheckKind } from '../../actors/checks/schedule.ts';
 import { isObject } from '../../core/is-object.ts';
 import { type EntryFormat, formatOf } from '../common/named-entries.ts';
 
@@ -19,5 +19,11 @@ function bodyOf(written: unknown): unknown {
   return { ...written, ...Object.fromEntries(switches) };
 }
 
-const plain = formatOf(scheduledCheckKind);
-export const checkFormat: EntryFormat = { ...plain, parse: (name, written) => plain.parse(name, bodyOf(written)) };
+function fileFormatOf(kind: typeof newCheckKind): EntryFormat {
+  const plain = formatOf(kind);
+  return { ...plain, parse: (name, written) => plain.parse(name, bodyOf(written)) };
+}
+
+/** For `apply`. It leaves an unclear zone to the brokers, which know whether the check has it already. */
+export const checkFormat: EntryFormat = fileFormatOf(scheduledCheckKind);
+export const newCheckFormat: EntryFormat = fileFormatOf(newCheckKind);

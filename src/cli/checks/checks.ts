@@ -5,7 +5,7 @@ import { credentialFlags } from '../common/connect.ts';
 import { documentActions } from '../common/document-actions.ts';
 import type { Command } from '../common/flags.ts';
 import { add, addFlags } from './add.ts';
-import { checkFormat } from './check-files.ts';
+import { checkFormat, newCheckFormat } from './check-files.ts';
 import { jobActions } from './jobs.ts';
 import { showChecks } from './list.ts';
 import { SUMMARIES } from '../summaries.ts';
@@ -18,5 +18,10 @@ export const checksCommand: Command = {
   details:
     'A URL begins with http://, https://, tcp://, tls://, dns://, smtp://, imap:// or ping://; example.com and db:5432 work, too. Agents run checks only with --run-checks.',
   flags: { brokers: brokersFlag, ...credentialFlags, ...addFlags, json: { help: 'print JSON, as the HTTP API does' } },
-  run: runAction('checks', { ...documentActions(checkFormat, { show: showChecks }), ...jobActions, add }),
+  run: runAction('checks', {
+    ...documentActions(checkFormat, { show: showChecks }),
+    check: documentActions(newCheckFormat, { show: showChecks }).check,
+    ...jobActions,
+    add,
+  }),
 };

@@ -66,5 +66,6 @@ export async function showChecks(checks: readonly Json<'Check'>[], ask: AskBroke
       ]);
     print(table(['state', 'name', 'url', 'response', 'certificate', '24 hours', '30 days', 'reason'], rows));
   }
+  for (const check of checks) for (const warning of check.warnings ?? []) warnings.add(`${check.name}: ${warning}`);
   for (const warning of warnings) hint(`warning: ${warning}`);
 }

@@ -14,6 +14,7 @@ import { parseReceiver, type Receiver } from './receiver.ts';
 import { matchersFieldOf } from './routing.ts';
 import { checkName, parseRule, parseStoredRule, ruleJson } from './rule.ts';
 import { parseSilence, type Silence } from './silence.ts';
+import { refuseUnclearZone } from './unclear-zones.ts';
 import { storedRule } from './stored-rule.ts';
 
 const needsMatchers = (field: string | undefined): Format[] =>
@@ -49,9 +50,11 @@ export const silenceKind = documentKind({
   key: 'id',
   onlyAnswered: ['active', 'window', 'matching', 'by'],
   read: (_, stored) => parseSilence(stored, null),
-  parse(id, written, { now }) {
+  parse(id, written, { now, before }): Silence {
     checkName(id, 'id');
-    return parseSilence(written, now);
+    const silence = parseSilence(written, now);
+    refuseUnclearZone(silence.weekly?.zone, before?.weekly?.zone, 'weekly.zone');
+    return silence;
   },
   stored: ({ by, ...silence }: Silence, has) => ({ ...silence, ...(has('people') && { by }) }),
   formats: (silence) => needsMatchers(silence.matchers && 'matchers'),

@@ -6,6 +6,7 @@ import { invalidArgument } from '../errors.ts';
 import type { Millis } from '../ids.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../units.ts';
 import { checkFields, listOf, textOf } from './fields.ts';
+import { adviceAboutZone } from './unclear-zones.ts';
 
 export const DAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 type Day = (typeof DAYS)[number];
@@ -72,6 +73,9 @@ export function checkZone(zone: string, field = 'weekly.zone'): string {
     formatOf(zone);
     return zone;
   } catch {
+    const advice = adviceAboutZone(zone);
+    if (advice !== undefined)
+      throw invalidArgument(field, `${field} ${JSON.stringify(zone)} is not a time zone: ${advice}`);
     const zones = Intl.supportedValuesOf('timeZone');
     const city = zones.find((each) => each.toLowerCase().endsWith(`/${zone.toLowerCase()}`));
     const hint = city === undefined ? didYouMean(zone, zones, 'write Europe/Berlin or UTC') : `; did you mean ${city}?`;

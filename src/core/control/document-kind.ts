@@ -80,7 +80,7 @@ export interface Secrets<Value> {
 /** A kind that people write with PUT, and keep in files. */
 export interface DocumentKind<Value, Shown extends object = object, Path extends string = string>
   extends ServedKind<Value, Path> {
-  /** Checks the name and what a user wrote. `before` is given only to kinds with secrets. */
+  /** Checks the name and what a user wrote. `before` is the stored document; it may be old unless the kind has secrets. */
   parse(
     name: string,
     written: unknown,

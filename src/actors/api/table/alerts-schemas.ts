@@ -287,7 +287,7 @@ export const alertSchemas = {
   SavedSilence: Silence.extend({ warnings: texts.describe('Points out what selects nothing.'), matching: Matching }),
   SavedReceiver: Receiver.extend({ matching: Matching }),
   Matching,
-  SilenceList: z.object({ silences: z.array(Silence), ...completeness }),
+  SilenceList: z.object({ silences: z.array(Silence.extend({ warnings: texts.exactOptional() })), ...completeness }),
   RecordingRule,
   NewRecordingRule: z.strictObject({
     version: replaced,

@@ -70,7 +70,7 @@ const Check = z.object({
     .array(text)
     .exactOptional()
     .describe(
-      'Present if no agent runs it, and `from` looks like another syntax; or if the address in `url` may mean another one.',
+      'Present if no agent runs it, and `from` looks like another syntax; or if the address in `url`, or `zone`, may mean another one.',
     ),
   ...mayBeOld,
 });
